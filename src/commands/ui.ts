@@ -1,6 +1,7 @@
 import { boolean, custom } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../cli/flags/confirm.js';
+import { advanced } from '../cli/flags/help-group.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
 import type { RemoteFlagValues } from '../cli/flags/remote.js';
@@ -19,25 +20,25 @@ import type { Streamed } from '../cli/base/output-command.js';
 export default class Ui extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
   static override changes = ['write'];
-  static override summary = 'See the ensemble, the tree and who holds what in a browser.';
-  static override description = `Serves a page on 127.0.0.1 until Ctrl-C, prints its address, and opens the browser if zkd runs at a terminal. The address has a token: anyone on this machine who knows it sees what you see.
-The page is read-only without --write, and in a dry run. The data of a znode is hidden if not everybody may read it or one above it.`;
+  static override summary = 'Browse an ensemble, its znodes and its locks in a web UI.';
+  static override description = `Serves the web UI on 127.0.0.1 until you press Ctrl-C, prints its URL, and opens your browser. The UI is read-only unless you pass --write.
+The URL contains an access token. Any user of this machine who knows the URL can see what you see.`;
   static override examples = [
-    { description: 'An ensemble of zkd', command: '<%= config.bin %> ui --cluster zk' },
-    { description: 'With editing, and without opening the browser', command: '<%= config.bin %> ui --write --no-open' },
+    { description: 'Open the web UI for an ensemble or a remote', command: '<%= config.bin %> ui --cluster zk' },
+    { description: 'Allow changes, and only print the URL', command: '<%= config.bin %> ui --write --no-open' },
+    { description: 'Open it for any ZooKeeper', command: '<%= config.bin %> ui --connect zk1:2181,zk2:2181' },
   ];
   static override flags = {
+    write: boolean({ summary: 'Allow editing, moving, deleting and restoring znodes.' }),
     port: custom<number>({
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Port', 0, 65_535),
-      summary: 'Port of the page. [default: any that is free]',
+      summary: 'Port to listen on. [default: any free port]',
     })(),
     'no-open': boolean({ summary: 'Do not open the browser.' }),
-    write: boolean({ summary: 'Allow changes: edit, copy, move and delete znodes, set ACLs, and undo.' }),
-    ...dryRunFlag,
+    'show-secrets': { ...showSecretsFlag['show-secrets'], summary: 'Show data that an ACL hides from other clients.' },
     ...protectionYesFlag,
-    ...showSecretsFlag,
-    registry: withoutVariable(registryFlag.registry),
+    ...advanced({ ...dryRunFlag, registry: withoutVariable(registryFlag.registry) }),
   };
   protected override isStream = true;
 

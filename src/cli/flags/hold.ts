@@ -7,6 +7,7 @@ import type { ContenderKind } from '../../recipes/index.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { sessionTimeoutFlag } from './session.js';
 import { durationFlag } from './duration.js';
+import { advanced } from './help-group.js';
 
 /** Parses `--wait`. It also accepts yes and no, because ZKD_WAIT is a boolean for other commands. */
 function parseWait(input: string): number {
@@ -17,46 +18,46 @@ function parseWait(input: string): number {
 }
 
 export const holdFlags = {
-  ...sessionTimeoutFlag({ default: '30s' }),
+  'no-wait': boolean({ env: 'ZKD_NO_WAIT', summary: 'Exit with 7 instead of waiting.' }),
   wait: custom<number>({
     env: 'ZKD_WAIT',
     helpValue: 'DURATION',
     parse: async (input) => parseWait(input),
-    summary: 'Maximum time to wait until it is free. [default: no limit]',
+    summary: 'Maximum time to wait. [default: no limit]',
     exclusive: ['no-wait'],
   })(),
-  'no-wait': boolean({ env: 'ZKD_NO_WAIT', summary: 'Do not wait: exit 7 if somebody else holds it.' }),
+  ...advanced(sessionTimeoutFlag({ default: '30s' })),
 };
 
 export const lockFlags = {
-  mode: option({
-    options: ['read', 'write'] as const,
-    env: 'ZKD_MODE',
-    summary: 'Take the read or the write side of a read-write lock, instead of a mutex.',
-    exclusive: ['permits'],
-  })(),
   permits: custom<number>({
     env: 'ZKD_PERMITS',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Number of permits', 1, 100_000),
-    summary: 'Take one of N permits of a semaphore. All users of it must give the same N.',
+    summary: 'Allow N holders at a time. All must use the same N.',
+  })(),
+  mode: option({
+    options: ['read', 'write'] as const,
+    env: 'ZKD_MODE',
+    summary: 'Use a read-write lock, which readers can share.',
+    exclusive: ['permits'],
   })(),
 };
 
-export const graceFlags = {
+export const graceFlags = advanced({
   grace: durationFlag({
     env: 'ZKD_GRACE',
     label: 'Grace',
     summary:
-      'How long before the session can expire the command gets SIGTERM; at most a third of the session timeout. [default: 5s]',
+      'Time between SIGTERM and SIGKILL if the lock may be lost, at most a third of the session timeout. [default: 5s]',
   }),
   'on-suspend': custom<NodeJS.Signals>({
     env: 'ZKD_ON_SUSPEND',
     helpValue: 'SIGNAL',
     parse: async (input) => parseSignal(input),
-    summary: 'Signal for the command and its process group when ZooKeeper does not confirm the session in time.',
+    summary: 'Send this signal to the command and its process group when ZooKeeper is late in confirming the session.',
   })(),
-};
+});
 
 /** Parsed values of {@link holdFlags}. */
 export interface HoldFlagValues {

@@ -4,6 +4,6 @@ import { boolean } from '@oclif/core/flags';
 export const watchesFlag = {
   watches: boolean({
     env: 'ZKD_WATCHES',
-    summary: 'Also ask for watches (four-letter word wchc). This is slow on servers with many watches.',
+    summary: 'Also report watches. This sends the four-letter word wchc, which is slow on servers with many watches.',
   }),
 };

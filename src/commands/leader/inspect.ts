@@ -20,15 +20,12 @@ type InspectResult = SingleElectionResult | AllElectionsResult;
 export default class LeaderInspect extends SessionCommand<InspectResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'Show the leader of an election and the other candidates.';
-  static override description = `Understands elections of Curator (LeaderLatch, LeaderSelector), kazoo and ZooKeeper's own recipe, and the leaders of Kafka, HBase, HDFS, YARN, Solr, Mesos, Marathon, ClickHouse, Patroni and Pulsar. Flink, Spark and Druid use Curator's elections. "zkd help lock inspect" explains how zkd finds the container of a candidate.
-Without a path, all elections are shown; the JSON document and exit code 9 are then those of "leader ls".`;
+  static override description = `Understands the elections of zkd, Curator, kazoo and ZooKeeper's own recipe, and the leader znodes of Kafka, HBase, HDFS, YARN, Solr, Mesos, Marathon, ClickHouse, Patroni and Pulsar.
+Without PATH, it searches the whole tree and shows all elections.`;
   static override examples = [
-    {
-      description: 'Show the leader and its container',
-      command: '<%= config.bin %> leader inspect /leaders/scheduler',
-    },
-    { description: 'Show all elections with their candidates', command: '<%= config.bin %> leader inspect' },
+    { description: 'Show the leader and its container', command: '<%= config.bin %> leader inspect /leaders/scheduler' },
     { description: "Show Kafka's controller", command: '<%= config.bin %> leader inspect /controller' },
+    { description: 'Show all elections with their candidates', command: '<%= config.bin %> leader inspect' },
   ];
   static override args = optionalPathArgument;
   static override flags = adminFlag;

@@ -12,14 +12,12 @@ interface LsResult {
 
 export default class LeaderLs extends SessionCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'List the elections below a path and their leaders.';
-  static override description = `Lists every election that has a candidate, and the leader znodes of known systems, such as /controller of Kafka. zkd recognises elections by the names of their znodes. Some recipes use the same names for locks and elections: these are listed by "lock ls", too. The exit code is 9 if some znodes cannot be read.`;
+  static override summary = 'List elections and their leaders.';
+  static override description = `Searches the tree below PATH for elections that have a candidate, and for the leader znodes of known systems, such as Kafka's /controller.
+zkd recognises an election by the names of its znodes. Some recipes use the same names for locks, so "zkd lock ls" may list the same path.`;
   static override examples = [
     { description: 'List all elections', command: '<%= config.bin %> leader ls' },
-    {
-      description: 'List the elections below a path, with sessions',
-      command: '<%= config.bin %> leader ls /leaders --output wide',
-    },
+    { description: 'List the elections below /leaders, with their sessions', command: '<%= config.bin %> leader ls /leaders --output wide' },
   ];
   static override args = rootArgument;
   static override flags = { ...adminFlag, ...outputFlag };

@@ -32,13 +32,11 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
   ];
   static override changes = true;
   static override summary = 'Ask the leader of an election to resign.';
-  static override description = `A leader that was started with "zkd leader run" stops its command or container, gives up the leadership, and queues again behind the other candidates. This command waits until the leader has resigned, but no longer than --wait (exit code 7). Other programs cannot be asked (exit code 12). The request is the text __REVOKE__ in the leader's znode, as Curator's Revoker writes it.`;
+  static override description = `The leader stops its command or container, and rejoins the election behind the other candidates. zkd waits until it has stepped down.
+This works only for a leader that was started with "zkd leader run".`;
   static override examples = [
-    { description: 'Let another candidate lead', command: '<%= config.bin %> leader resign /leaders/cron' },
-    {
-      description: 'Give the leader more time to stop',
-      command: '<%= config.bin %> leader resign /leaders/cron --wait 2m',
-    },
+    { description: 'Hand the leadership to the next candidate', command: '<%= config.bin %> leader resign /leaders/cron' },
+    { description: 'Wait longer for a leader that stops slowly', command: '<%= config.bin %> leader resign /leaders/cron --wait 2m' },
   ];
   static override args = pathArgument;
   static override flags = {
@@ -47,7 +45,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       default: DEFAULT_WAIT,
       // Other commands read ZKD_WAIT as a boolean. Here such a value selects the default.
       parse: (input) => parseDurationMs(parseBoolean(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
-      summary: 'Longest time to wait for the leader to resign.',
+      summary: 'Maximum time to wait for the leader.',
     }),
     ...dryRunFlag,
     ...protectionYesFlag,

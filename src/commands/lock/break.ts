@@ -29,25 +29,16 @@ export default class LockBreak extends SessionCommand<BreakResult> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Release a lock whose holder is certainly gone.';
-  static override description = `Removes the znodes of the holders, so that the next contender gets the lock before the old session expires.
-zkd does this only if it is certain that the holder is gone: its container on this engine has stopped since it queued, and no member of the ensemble has a connection of its session. Otherwise the exit code is 12: wait until the session expires, or use --force.
-With --force the znodes are removed in any case. A holder that is still alive may then continue to work, so that two processes use the lock at once. If the holder is a zkd, it notices the removal and ends its command. If it is cut off, it cannot notice it, and both commands run for up to its session timeout (30s by default).
-The time of "zkd lock run --at-least" is ended only by --force.
-If nobody holds the lock, the command succeeds. A znode that has changed in the meantime is not removed (exit code 4).`;
+  static override summary = 'Release a lock whose holder is gone.';
+  static override description = `Removes the holder's znode, so that the next contender does not have to wait until the session expires. zkd refuses unless it can verify that the holder's container has stopped and its session is disconnected.
+With --force, a holder that is still alive may keep working, so two processes can use the lock at the same time.`;
   static override examples = [
-    {
-      description: 'Release the lock of a container that was killed',
-      command: '<%= config.bin %> lock break /locks/migrate',
-    },
-    {
-      description: 'Release it although zkd cannot be certain',
-      command: '<%= config.bin %> lock break /locks/migrate --force',
-    },
+    { description: 'Release the lock of a container that was killed', command: '<%= config.bin %> lock break /locks/migrate' },
+    { description: 'Release it although zkd cannot verify that the holder is gone', command: '<%= config.bin %> lock break /locks/migrate --force' },
   ];
   static override args = pathArgument;
   static override flags = {
-    force: boolean({ summary: 'Release the lock even if its holder may still be alive.' }),
+    force: boolean({ summary: 'Release the lock even if its holder may be alive, or if --at-least still holds it.' }),
     ...dryRunFlag,
     ...protectionYesFlag,
   };

@@ -7,14 +7,15 @@ import { loadInspection, type GraphResult } from '../../recipes/index.js';
 
 export default class LockGraph extends SessionCommand<GraphResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'Show who waits for whom, for all locks below a path.';
-  static override description = `The graph connects sessions, because one session can hold a lock and wait for another lock. A deadlock is a group of sessions that all wait for each other. This can be a false alarm if a client uses one session for several threads. A session that waits for its own lock is shown, but is not a deadlock. With --dot the output is a graph for Graphviz, with deadlocks in red.`;
+  static override summary = 'Show who waits for whom, and find deadlocks.';
+  static override description = `Prints a line for each session that waits for a lock below PATH, and one for each deadlock: a group of sessions that all wait for each other.
+A deadlock can be a false alarm if a client shares one session among several threads.`;
   static override examples = [
     { description: 'Find out why processes are blocked', command: '<%= config.bin %> lock graph' },
-    { description: 'Draw the graph', command: '<%= config.bin %> lock graph /locks --dot | dot -Tsvg >locks.svg' },
+    { description: 'Draw the graph with Graphviz', command: '<%= config.bin %> lock graph /locks --dot | dot -Tsvg >locks.svg' },
   ];
   static override args = rootArgument;
-  static override flags = { dot: boolean({ env: 'ZKD_DOT', summary: 'Print the graph as input for Graphviz.' }) };
+  static override flags = { dot: boolean({ env: 'ZKD_DOT', summary: 'Print the graph for Graphviz, with deadlocks in red.' }) };
 
   async run(): Promise<GraphResult> {
     const { args, flags } = await this.parse(LockGraph);

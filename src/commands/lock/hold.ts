@@ -22,32 +22,24 @@ export default class LockHold extends HoldCommand<Streamed> {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Acquire a lock, and hold it until this command is stopped.';
-  static override description = `This command is for scripts that cannot run inside "zkd lock run". Use "zkd lock run" where you can: it stops your command if the lock is lost.
-The command waits for the lock and prints the znode that holds it. With --json it prints a document {"path","node","session","token","acquiredMs"}. It holds the lock until it gets SIGINT or SIGTERM (exit code 130 or 143), or until the process given with --pid has ended (exit code 0).
-If the lock may soon be lost, the command ends with exit code 8, --grace before that can happen. Your script has to watch for this, and stop its work.`;
+  static override summary = 'Acquire a lock and hold it until you stop this command.';
+  static override description = `Waits for the lock, prints its znode, and holds it until zkd receives SIGINT or SIGTERM, or until the process in --pid exits.
+If the lock may be lost, zkd exits with 8, and your script has to stop its own work. Prefer "zkd lock run", which stops your command for you.`;
   static override examples = [
-    {
-      description: 'Protect a part of a shell script',
-      command:
-        'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$) && read -r node <&3 && echo "held as $node"',
-    },
-    {
-      description: 'Take the lock only if it is free',
-      command: '<%= config.bin %> lock hold /locks/deploy --no-wait --json',
-    },
+    { description: 'Hold a lock for the rest of a bash script', command: 'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$) && read -r node <&3 && echo "held as $node"' },
+    { description: 'Acquire the lock only if it is free, and print its details', command: '<%= config.bin %> lock hold /locks/deploy --no-wait --json' },
   ];
   static override args = pathArgument;
   static override flags = {
     ...holdFlags,
-    ...lockFlags,
-    grace: graceFlags.grace,
     pid: custom<number>({
       env: 'ZKD_PID',
       helpValue: 'PID',
       parse: async (input) => parseWholeNumber(input, 'Process id', 1, 2 ** 31 - 1),
-      summary: 'Release the lock when this process has ended.',
+      summary: 'Release the lock when this process exits.',
     })(),
+    ...lockFlags,
+    grace: { ...graceFlags.grace, summary: 'Exit this long before the lock can be lost. [default: 5s]' },
     ...protectionYesFlag,
   };
 

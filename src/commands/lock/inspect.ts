@@ -27,22 +27,18 @@ export default class LockInspect extends SessionCommand<InspectResult> {
     'denied',
   ];
   static override summary = 'Show who holds a lock and who waits for it.';
-  static override description = `Understands the locks of Curator, kazoo, go-zookeeper and ZooKeeper's own recipes, including read-write locks and semaphores. For each contender it shows its position in the queue, whom it waits for, since when, its session and its owner.
-To find the owner, zkd asks every member who is connected, and the container engine which container has that address. The output says how certain this is: exact (the container had the address when the connection was made), shared-namespace (several containers share the address), gateway (the host, or anybody who uses a published port), declared (the client says so itself) or unknown.
-The exit code is 0 whether the lock is held or not. With --check it is 10 if the lock is held. Without a path, all locks are shown; the JSON document and exit code 9 are then those of "lock ls", and --check asks whether any is held.`;
+  static override description = `Shows the holders and the queue, with the session and the container or address of each client. It understands the locks of zkd, Curator, kazoo, go-zookeeper and ZooKeeper's own recipes.
+Without PATH, it searches the whole tree and shows all locks.`;
   static override examples = [
     { description: 'Show who holds a lock', command: '<%= config.bin %> lock inspect /locks/migrate' },
-    {
-      description: 'Print the container of the holder, for a script',
-      command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].owner.container.name'",
-    },
+    { description: "Print the name of the holder's container", command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].owner.container.name'" },
     { description: 'Show all locks with their queues', command: '<%= config.bin %> lock inspect' },
-    { description: 'Check whether the lock is free', command: '<%= config.bin %> lock inspect /locks/migrate --check' },
+    { description: 'Test in a script whether the lock is free', command: '<%= config.bin %> lock inspect /locks/migrate --check' },
   ];
   static override args = optionalPathArgument;
   static override flags = {
     ...adminFlag,
-    check: boolean({ env: 'ZKD_CHECK', summary: 'End with exit code 10 if the lock is held.' }),
+    check: boolean({ env: 'ZKD_CHECK', summary: 'Exit with 10 if the lock is held.' }),
   };
 
   async run(): Promise<InspectResult> {

@@ -12,11 +12,12 @@ interface LsResult {
 
 export default class LockLs extends SessionCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'List the locks below a path and their holders.';
-  static override description = `Lists every lock that somebody holds or waits for; other locks are not listed. zkd recognises locks by the names of their znodes. Some recipes use the same names for locks and elections: these are listed by "leader ls", too. The exit code is 9 if some znodes cannot be read.`;
+  static override summary = 'List locks and their holders.';
+  static override description = `Searches the tree below PATH for locks that a client holds or waits for.
+zkd recognises a lock by the names of its znodes. Some recipes use the same names for elections, so "zkd leader ls" may list the same path.`;
   static override examples = [
     { description: 'List all locks', command: '<%= config.bin %> lock ls' },
-    { description: 'List the locks below a path, for a script', command: '<%= config.bin %> lock ls /locks --json' },
+    { description: 'List the locks below /locks as JSON', command: '<%= config.bin %> lock ls /locks --json' },
   ];
   static override args = rootArgument;
   static override flags = { ...adminFlag, ...outputFlag };

@@ -4,11 +4,12 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class LockWatch extends WatchHolderCommand {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied'];
-  static override summary = 'Report each change of the holder of a lock.';
-  static override description = `Prints who holds the lock now, and then a line each time the lock is acquired or released, until Ctrl-C (exit code 130). With --json each line is a document: {"type": "acquired|released", "time", "path", "holder"}. If the path does not exist yet, the command waits for it. If several changes happen quickly or while the connection is lost, only their result is reported. If the session ends and no new one can be opened, the exit code is 6.`;
+  static override summary = 'Watch who holds a lock.';
+  static override description = `Prints the current holder, and then a line each time the lock is acquired or released, until you press Ctrl-C. PATH does not have to exist yet.
+If the lock changes hands quickly, or while zkd is disconnected, only the result is reported.`;
   static override examples = [
-    { description: 'Watch who holds a lock', command: '<%= config.bin %> lock watch /locks/migrate' },
-    { description: 'Watch it in a script', command: '<%= config.bin %> lock watch /locks/migrate --json' },
+    { description: 'Watch a lock', command: '<%= config.bin %> lock watch /locks/migrate' },
+    { description: 'Print each change as a line of JSON', command: '<%= config.bin %> lock watch /locks/migrate --json' },
   ];
   static override args = pathArgument;
 

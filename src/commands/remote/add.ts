@@ -35,6 +35,15 @@ interface AddResult {
   readonly dryRun: boolean;
 }
 
+const remoteTlsFlags = withoutVariables({
+  ...tlsFlags,
+  // The shared summary names a variable as the default, but a remote ignores it.
+  'tls-passphrase-file': {
+    ...tlsFlags['tls-passphrase-file'],
+    summary: 'File with the passphrase of an encrypted key or store.',
+  },
+});
+
 /** Returns the absolute path of a file that later commands can read again, unlike a pipe. */
 async function resolveFile(flag: string, path: string): Promise<string> {
   const file = await stat(path).catch((error: unknown) => {
@@ -80,28 +89,26 @@ export default class RemoteAdd extends ZkdCommand<AddResult> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'refused'];
   static override changes = true;
   static override summary = 'Save the addresses and credentials of any ZooKeeper under a name.';
-  static override description = `Afterwards, --cluster NAME works wherever --connect does, without a container engine. A remote stores the paths of files with credentials, never their content, and ignores the credentials in environment variables.
-This command checks the files, but contacts no server.`;
+  static override description = `Afterwards, --cluster NAME works wherever --connect does, without a container engine. This command contacts no server.
+A remote stores the paths of credential files, never their contents. It ignores credentials in environment variables.`;
   static override examples = [
-    { description: 'A staging system', command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app' },
-    {
-      description: 'Production behind a jump host, where every change has to be confirmed',
-      command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect',
-    },
+    { description: 'Save a staging ensemble', command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app' },
+    { description: 'Reach production through a jump host, and confirm every change', command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect' },
   ];
   static override args = {
     name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    connect: asOwnFlag(externalServerFlags.connect),
-    'auth-file': string({ helpValue: 'FILE', summary: 'File with credentials, one scheme:credential per line.' }),
-    via: asOwnFlag(externalServerFlags.via),
-    'via-command': asOwnFlag(externalServerFlags['via-command']),
-    protect: boolean({ summary: "Require --yes, or the remote's name at a prompt, for every change." }),
-    replace: boolean({ summary: 'Replace all settings of a remote that exists.' }),
-    ...advanced(withoutVariables(tlsFlags)),
-    ...dryRunFlag,
-    ...ignoredYesFlag,
+    connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers. Required.' },
+    protect: boolean({ summary: 'Require a confirmation for every change.' }),
+    via: { ...asOwnFlag(externalServerFlags.via), summary: 'Connect through this SSH jump host.' },
+    'via-command': {
+      ...asOwnFlag(externalServerFlags['via-command']),
+      summary: 'Connect through this command, such as kubectl exec. %h is the host, and %p the port.',
+    },
+    'auth-file': string({ helpValue: 'FILE', summary: 'File with one scheme:credential per line.' }),
+    replace: boolean({ summary: 'Replace all settings of an existing remote.' }),
+    ...advanced({ ...remoteTlsFlags, ...dryRunFlag, ...ignoredYesFlag }),
     ...engineFlags,
   };
 

@@ -14,10 +14,11 @@ interface LsResult {
 export default class RemoteLs extends ZkdCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['refused'];
   static override summary = 'List the remotes.';
-  static override description = 'Reads only the remotes file, and contacts no server.';
+  static override description = `Shows the name, servers, tunnel and protection of each remote. It reads only the remotes file, and contacts no server.`;
   static override examples = [
-    { description: 'Only their names, for scripts', command: '<%= config.bin %> remote ls --output name' },
-    { description: 'All remotes, with the paths of their files', command: '<%= config.bin %> remote ls --output wide' },
+    { description: 'List the remotes', command: '<%= config.bin %> remote ls' },
+    { description: 'Include the paths of their credential files', command: '<%= config.bin %> remote ls --output wide' },
+    { description: 'Print only their names', command: '<%= config.bin %> remote ls --output name' },
   ];
   static override flags = { output: withoutVariable(outputFlag.output) };
 

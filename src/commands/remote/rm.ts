@@ -13,10 +13,10 @@ export default class RemoteRm extends ZkdCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override changes = true;
   static override summary = 'Remove a remote.';
-  static override description = 'Removes only the name. The servers, their data and the files with credentials stay.';
+  static override description = `Removes the entry from the remotes file. The servers, their data and your credential files are not touched.`;
   static override examples = [
-    { description: 'Forget a remote', command: '<%= config.bin %> remote rm staging' },
-    { description: 'Only check that it exists', command: '<%= config.bin %> remote rm prod --dry-run' },
+    { description: 'Remove a remote', command: '<%= config.bin %> remote rm staging' },
+    { description: 'Show what would be removed', command: '<%= config.bin %> remote rm prod --dry-run' },
   ];
   static override args = {
     remote: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),

@@ -30,20 +30,14 @@ function parseSession(input: string): string[] {
 export default class SessionInspect extends SessionListCommand<InspectResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'Show the details of a session.';
-  static override description = `Shows its client, the container behind it, the member that it is connected to, and its ephemeral nodes. With --watches, it also shows the paths whose data the session watches, and the number of its child watches if that can be known. See also "zkd help session ls".`;
+  static override description = `Shows the client's address and container, the member that it is connected to, and the paths of its ephemeral znodes. With --watches, it also shows the paths that the session watches.`;
   static override examples = [
-    {
-      description: 'A session that "session ls" lists',
-      command: '<%= config.bin %> session inspect 0x1000553d0620004',
-    },
-    {
-      description: 'With the paths that it watches',
-      command: '<%= config.bin %> session inspect 0x1000553d0620004 --watches',
-    },
+    { description: 'Show a session from "zkd session ls"', command: '<%= config.bin %> session inspect 0x1000553d0620004' },
+    { description: 'Include its watches', command: '<%= config.bin %> session inspect 0x1000553d0620004 --watches' },
   ];
   static override args = {
     id: customArg({ parse: async (input) => parseSession(input) })({
-      description: 'Id of the session, in hex or decimal.',
+      description: 'Session ID, in hex or decimal.',
       required: true,
       ignoreStdin: true,
     }),

@@ -11,17 +11,12 @@ interface LsResult {
 
 export default class SessionLs extends SessionListCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied'];
-  static override summary = 'List the sessions of an ensemble, with the container behind each.';
-  static override description = `Lists every session that a member knows, including those without a connection, and zkd's own unless a server is near its limit of connections. It shows the client's address, the member, the session timeout, the number of ephemeral nodes, and the container behind the session; "zkd help lock inspect" explains how that is found.
-"container gone" means that the container that the session names does not run any more, but the session has not expired yet.
-With --watches, WATCHES counts the watches on data and existence. ZooKeeper counts watches on children only per server, so CHILD WATCHES is "unknown" if they may belong to several sessions, and a warning gives their number.
-The members are asked with the four-letter words cons and dump, which ensembles of zkd allow. Otherwise their AdminServer is asked. If that fails too, the sessions that own ephemeral nodes are listed, and the exit code is 9. All sessions are shown, even if the connection string has a chroot.`;
+  static override summary = 'List the sessions of an ensemble and their clients.';
+  static override description = `Shows each session with its address, member, timeout, number of ephemeral znodes and container. Sessions that have lost their connection are included.
+The servers must allow the four-letter words cons, dump and conf, or zkd must reach their AdminServer. Otherwise the list is incomplete, and zkd exits with 9.`;
   static override examples = [
     { description: 'Show who is connected', command: '<%= config.bin %> session ls' },
-    {
-      description: 'Sessions whose container is gone',
-      command: "<%= config.bin %> session ls --json | jq -r '.sessions[] | select(.containerGone) | .id'",
-    },
+    { description: 'Print the sessions whose container has stopped', command: "<%= config.bin %> session ls --json | jq -r '.sessions[] | select(.containerGone) | .id'" },
   ];
   static override flags = { ...adminFlag, ...outputFlag, ...watchesFlag };
 

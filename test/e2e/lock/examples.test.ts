@@ -77,7 +77,7 @@ it('covers every command', () => {
 });
 
 it('the examples of lock:run work', async () => {
-  expect(await typeAll('lock:run')).toEqual(['migrate with /locks/migrate', 'backup', 'made', 'report', 'report']);
+  expect(await typeAll('lock:run')).toEqual(['migrate with /locks/migrate', 'backup', 'made', 'report']);
 });
 
 it('the examples of lock:hold work', async () => {
