@@ -37,7 +37,7 @@ If the lock may be lost, for example in a network partition, zkd stops the comma
     'at-least': durationFlag({
       env: 'ZKD_AT_LEAST',
       label: 'Minimum hold time',
-      summary: 'Keep the lock this long from the command's start.',
+      summary: "Keep the lock this long from the command's start.",
       exclusive: ['mode', 'permits'],
     }),
     ...lockFlags,
