@@ -76,7 +76,7 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
       ['Session', id],
       ['Address', address ?? (connected === false ? 'none: it has no connection' : 'not known')],
       ['Member', member === null ? '-' : String(member)],
-      ['Time-out', timeoutMs === null ? '-' : `${timeoutMs / 1000} s`],
+      ['Timeout', timeoutMs === null ? '-' : `${timeoutMs / 1000} s`],
       ['Last', lastOperation ?? '-'],
       ['Owner', describeOwner(owner)],
       ['Container', owner.container ? `${owner.container.id.slice(0, 12)} ${owner.container.image}` : '-'],

@@ -204,7 +204,7 @@ describe('session inspect', () => {
     expect(stdout.replace(/(\d+\.){3}\d+:\d+/, 'IP')).toBe(`Session     ${client.id}
 Address     IP
 Member      2
-Time-out    10 s
+Timeout     10 s
 Last        PING
 Owner       worker-1 [web]
 Container   ${world.engine.container('worker-1').id.slice(0, 12)} worker:1
