@@ -23,7 +23,10 @@ export default class LeaderInspect extends SessionCommand<InspectResult> {
   static override description = `Understands the elections of zkd, Curator, kazoo and ZooKeeper's own recipe, and the leader znodes of Kafka, HBase, HDFS, YARN, Solr, Mesos, Marathon, ClickHouse, Patroni and Pulsar.
 Without PATH, it searches the whole tree and shows all elections.`;
   static override examples = [
-    { description: 'Show the leader and its container', command: '<%= config.bin %> leader inspect /leaders/scheduler' },
+    {
+      description: 'Show the leader and its container',
+      command: '<%= config.bin %> leader inspect /leaders/scheduler',
+    },
     { description: "Show Kafka's controller", command: '<%= config.bin %> leader inspect /controller' },
     { description: 'Show all elections with their candidates', command: '<%= config.bin %> leader inspect' },
   ];

@@ -17,7 +17,10 @@ export default class LeaderLs extends SessionCommand<LsResult> {
 zkd recognises an election by the names of its znodes. Some recipes use the same names for locks, so "zkd lock ls" may list the same path.`;
   static override examples = [
     { description: 'List all elections', command: '<%= config.bin %> leader ls' },
-    { description: 'List the elections below /leaders, with their sessions', command: '<%= config.bin %> leader ls /leaders --output wide' },
+    {
+      description: 'List the elections below /leaders, with their sessions',
+      command: '<%= config.bin %> leader ls /leaders --output wide',
+    },
   ];
   static override args = rootArgument;
   static override flags = { ...adminFlag, ...outputFlag };

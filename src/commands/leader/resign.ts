@@ -35,8 +35,14 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
   static override description = `The leader stops its command or container, and rejoins the election behind the other candidates. zkd waits until it has stepped down.
 This works only for a leader that was started with "zkd leader run".`;
   static override examples = [
-    { description: 'Hand the leadership to the next candidate', command: '<%= config.bin %> leader resign /leaders/cron' },
-    { description: 'Wait longer for a leader that stops slowly', command: '<%= config.bin %> leader resign /leaders/cron --wait 2m' },
+    {
+      description: 'Hand the leadership to the next candidate',
+      command: '<%= config.bin %> leader resign /leaders/cron',
+    },
+    {
+      description: 'Wait longer for a leader that stops slowly',
+      command: '<%= config.bin %> leader resign /leaders/cron --wait 2m',
+    },
   ];
   static override args = pathArgument;
   static override flags = {

@@ -27,9 +27,19 @@ export default class LeaderRun extends HoldCommand<HoldResult> {
   static override description = `Start the same command on several hosts. One is elected and runs COMMAND, and another takes over if it fails. zkd stops the old command first.
 When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
   static override examples = [
-    { description: 'Run one scheduler, with the other hosts on standby', command: '<%= config.bin %> leader run /leaders/scheduler -- ./scheduler' },
-    { description: 'Fail over an existing container; run this on each engine', command: '<%= config.bin %> leader run /leaders/cron --container cron --session-timeout 10s' },
-    { description: 'Run hooks at the start and the end of each term', command: "<%= config.bin %> leader run /leaders/api --on-elected './announce up' --on-lost './announce down' -- ./api" },
+    {
+      description: 'Run one scheduler, with the other hosts on standby',
+      command: '<%= config.bin %> leader run /leaders/scheduler -- ./scheduler',
+    },
+    {
+      description: 'Fail over an existing container; run this on each engine',
+      command: '<%= config.bin %> leader run /leaders/cron --container cron --session-timeout 10s',
+    },
+    {
+      description: 'Run hooks at the start and the end of each term',
+      command:
+        "<%= config.bin %> leader run /leaders/api --on-elected './announce up' --on-lost './announce down' -- ./api",
+    },
   ];
   static override args = pathArgument;
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };

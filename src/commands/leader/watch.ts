@@ -9,7 +9,10 @@ export default class LeaderWatch extends WatchHolderCommand {
 If the leader changes quickly, or while zkd is disconnected, only the result is reported.`;
   static override examples = [
     { description: 'Watch an election', command: '<%= config.bin %> leader watch /leaders/scheduler' },
-    { description: "Print each change of Kafka's controller as a line of JSON", command: '<%= config.bin %> leader watch /controller --json' },
+    {
+      description: "Print each change of Kafka's controller as a line of JSON",
+      command: '<%= config.bin %> leader watch /controller --json',
+    },
   ];
   static override args = pathArgument;
 

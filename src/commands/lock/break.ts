@@ -33,8 +33,14 @@ export default class LockBreak extends SessionCommand<BreakResult> {
   static override description = `Removes the holder's znode, so that the next contender does not have to wait until the session expires. zkd refuses unless it can verify that the holder's container has stopped and its session is disconnected.
 With --force, a holder that is still alive may keep working, so two processes can use the lock at the same time.`;
   static override examples = [
-    { description: 'Release the lock of a container that was killed', command: '<%= config.bin %> lock break /locks/migrate' },
-    { description: 'Release it although zkd cannot verify that the holder is gone', command: '<%= config.bin %> lock break /locks/migrate --force' },
+    {
+      description: 'Release the lock of a container that was killed',
+      command: '<%= config.bin %> lock break /locks/migrate',
+    },
+    {
+      description: 'Release it although zkd cannot verify that the holder is gone',
+      command: '<%= config.bin %> lock break /locks/migrate --force',
+    },
   ];
   static override args = pathArgument;
   static override flags = {

@@ -12,10 +12,15 @@ export default class LockGraph extends SessionCommand<GraphResult> {
 A deadlock can be a false alarm if a client shares one session among several threads.`;
   static override examples = [
     { description: 'Find out why processes are blocked', command: '<%= config.bin %> lock graph' },
-    { description: 'Draw the graph with Graphviz', command: '<%= config.bin %> lock graph /locks --dot | dot -Tsvg >locks.svg' },
+    {
+      description: 'Draw the graph with Graphviz',
+      command: '<%= config.bin %> lock graph /locks --dot | dot -Tsvg >locks.svg',
+    },
   ];
   static override args = rootArgument;
-  static override flags = { dot: boolean({ env: 'ZKD_DOT', summary: 'Print the graph for Graphviz, with deadlocks in red.' }) };
+  static override flags = {
+    dot: boolean({ env: 'ZKD_DOT', summary: 'Print the graph for Graphviz, with deadlocks in red.' }),
+  };
 
   async run(): Promise<GraphResult> {
     const { args, flags } = await this.parse(LockGraph);

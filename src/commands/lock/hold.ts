@@ -26,8 +26,15 @@ export default class LockHold extends HoldCommand<Streamed> {
   static override description = `Waits for the lock, prints its znode, and holds it until zkd receives SIGINT or SIGTERM, or until the process in --pid exits.
 If the lock may be lost, zkd exits with 8, and your script has to stop its own work. Prefer "zkd lock run", which stops your command for you.`;
   static override examples = [
-    { description: 'Hold a lock for the rest of a bash script', command: 'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$) && read -r node <&3 && echo "held as $node"' },
-    { description: 'Acquire the lock only if it is free, and print its details', command: '<%= config.bin %> lock hold /locks/deploy --no-wait --json' },
+    {
+      description: 'Hold a lock for the rest of a bash script',
+      command:
+        'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$) && read -r node <&3 && echo "held as $node"',
+    },
+    {
+      description: 'Acquire the lock only if it is free, and print its details',
+      command: '<%= config.bin %> lock hold /locks/deploy --no-wait --json',
+    },
   ];
   static override args = pathArgument;
   static override flags = {

@@ -31,9 +31,15 @@ export default class LockInspect extends SessionCommand<InspectResult> {
 Without PATH, it searches the whole tree and shows all locks.`;
   static override examples = [
     { description: 'Show who holds a lock', command: '<%= config.bin %> lock inspect /locks/migrate' },
-    { description: "Print the name of the holder's container", command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].owner.container.name'" },
+    {
+      description: "Print the name of the holder's container",
+      command: "<%= config.bin %> lock inspect /locks/migrate --json | jq -r '.lock.holders[].owner.container.name'",
+    },
     { description: 'Show all locks with their queues', command: '<%= config.bin %> lock inspect' },
-    { description: 'Test in a script whether the lock is free', command: '<%= config.bin %> lock inspect /locks/migrate --check' },
+    {
+      description: 'Test in a script whether the lock is free',
+      command: '<%= config.bin %> lock inspect /locks/migrate --check',
+    },
   ];
   static override args = optionalPathArgument;
   static override flags = {

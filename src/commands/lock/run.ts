@@ -25,10 +25,22 @@ export default class LockRun extends HoldCommand<HoldResult> {
   static override description = `Waits for the lock, runs the command, releases the lock, and exits with the command's exit code. Use the same PATH on every host.
 If the lock may be lost, for example in a network partition, zkd stops the command before another client can get the lock, and exits with 8.`;
   static override examples = [
-    { description: 'Run one migration at a time', command: '<%= config.bin %> lock run /locks/migrate -- ./migrate.sh' },
-    { description: 'Skip the backup if another one is running', command: '<%= config.bin %> lock run /locks/backup --no-wait -- ./backup.sh' },
-    { description: 'Run at most three builds at a time, and wait up to 30 seconds', command: '<%= config.bin %> lock run /locks/build --permits 3 --wait 30s -- make' },
-    { description: 'Run a job that is scheduled on several hosts only once', command: '<%= config.bin %> lock run /jobs/report --no-wait --at-least 1m -- ./report.sh' },
+    {
+      description: 'Run one migration at a time',
+      command: '<%= config.bin %> lock run /locks/migrate -- ./migrate.sh',
+    },
+    {
+      description: 'Skip the backup if another one is running',
+      command: '<%= config.bin %> lock run /locks/backup --no-wait -- ./backup.sh',
+    },
+    {
+      description: 'Run at most three builds at a time, and wait up to 30 seconds',
+      command: '<%= config.bin %> lock run /locks/build --permits 3 --wait 30s -- make',
+    },
+    {
+      description: 'Run a job that is scheduled on several hosts only once',
+      command: '<%= config.bin %> lock run /jobs/report --no-wait --at-least 1m -- ./report.sh',
+    },
   ];
   static override args = pathArgument;
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };

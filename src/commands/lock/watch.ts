@@ -9,7 +9,10 @@ export default class LockWatch extends WatchHolderCommand {
 If the lock changes hands quickly, or while zkd is disconnected, only the result is reported.`;
   static override examples = [
     { description: 'Watch a lock', command: '<%= config.bin %> lock watch /locks/migrate' },
-    { description: 'Print each change as a line of JSON', command: '<%= config.bin %> lock watch /locks/migrate --json' },
+    {
+      description: 'Print each change as a line of JSON',
+      command: '<%= config.bin %> lock watch /locks/migrate --json',
+    },
   ];
   static override args = pathArgument;
 

@@ -92,8 +92,14 @@ export default class RemoteAdd extends ZkdCommand<AddResult> {
   static override description = `Afterwards, --cluster NAME works wherever --connect does, without a container engine. This command contacts no server.
 A remote stores the paths of credential files, never their contents. It ignores credentials in environment variables.`;
   static override examples = [
-    { description: 'Save a staging ensemble', command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app' },
-    { description: 'Reach production through a jump host, and confirm every change', command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect' },
+    {
+      description: 'Save a staging ensemble',
+      command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app',
+    },
+    {
+      description: 'Reach production through a jump host, and confirm every change',
+      command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect',
+    },
   ];
   static override args = {
     name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),

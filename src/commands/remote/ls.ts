@@ -17,7 +17,10 @@ export default class RemoteLs extends ZkdCommand<LsResult> {
   static override description = `Shows the name, servers, tunnel and protection of each remote. It reads only the remotes file, and contacts no server.`;
   static override examples = [
     { description: 'List the remotes', command: '<%= config.bin %> remote ls' },
-    { description: 'Include the paths of their credential files', command: '<%= config.bin %> remote ls --output wide' },
+    {
+      description: 'Include the paths of their credential files',
+      command: '<%= config.bin %> remote ls --output wide',
+    },
     { description: 'Print only their names', command: '<%= config.bin %> remote ls --output name' },
   ];
   static override flags = { output: withoutVariable(outputFlag.output) };

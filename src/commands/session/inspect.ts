@@ -32,7 +32,10 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
   static override summary = 'Show the details of a session.';
   static override description = `Shows the client's address and container, the member that it is connected to, and the paths of its ephemeral znodes. With --watches, it also shows the paths that the session watches.`;
   static override examples = [
-    { description: 'Show a session from "zkd session ls"', command: '<%= config.bin %> session inspect 0x1000553d0620004' },
+    {
+      description: 'Show a session from "zkd session ls"',
+      command: '<%= config.bin %> session inspect 0x1000553d0620004',
+    },
     { description: 'Include its watches', command: '<%= config.bin %> session inspect 0x1000553d0620004 --watches' },
   ];
   static override args = {

@@ -16,7 +16,10 @@ export default class SessionLs extends SessionListCommand<LsResult> {
 The servers must allow the four-letter words cons, dump and conf, or zkd must reach their AdminServer. Otherwise the list is incomplete, and zkd exits with 9.`;
   static override examples = [
     { description: 'Show who is connected', command: '<%= config.bin %> session ls' },
-    { description: 'Print the sessions whose container has stopped', command: "<%= config.bin %> session ls --json | jq -r '.sessions[] | select(.containerGone) | .id'" },
+    {
+      description: 'Print the sessions whose container has stopped',
+      command: "<%= config.bin %> session ls --json | jq -r '.sessions[] | select(.containerGone) | .id'",
+    },
   ];
   static override flags = { ...adminFlag, ...outputFlag, ...watchesFlag };
 
