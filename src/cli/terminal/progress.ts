@@ -29,6 +29,8 @@ interface Step {
 }
 
 const HEARTBEAT_MS = 10_000;
+/** A heartbeat leaves out the steps that have only just started. */
+const SLOW_STEP_MS = 3000;
 const FRAME_MS = 120;
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 
@@ -46,7 +48,8 @@ export function createLineProgress(write: (line: string) => void, lines: Progres
     return { ...summary, name, elapsedMs: performance.now() - startedAt, note };
   };
   const heartbeat = setInterval(() => {
-    for (const step of running.keys()) write(lines.running(describe(step)));
+    const slowSteps = [...running.keys()].map(describe).filter(({ elapsedMs }) => elapsedMs >= SLOW_STEP_MS);
+    for (const step of slowSteps) write(lines.running(step));
   }, HEARTBEAT_MS);
   heartbeat.unref();
   return {

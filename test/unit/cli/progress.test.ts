@@ -41,6 +41,14 @@ it('prints nothing for an update, but keeps it for the heartbeat of a long wait'
   expect(lines).toHaveLength(3);
 });
 
+it('leaves a step that has only just started out of the heartbeat', () => {
+  progress.start('old');
+  vi.advanceTimersByTime(9900);
+  progress.start('new');
+  vi.advanceTimersByTime(100);
+  expect(lines).toEqual(['old ...', 'new ...', 'old: still running (10 s)']);
+});
+
 it('has no heartbeat after it is closed', () => {
   progress.start('wait');
   progress.close();
