@@ -58,7 +58,7 @@ const TABLES: readonly [line: string, all: string, dropped: string][] = [
   ['znode:ls /locks --long', 'KIND,SIZE,CHILDREN,VERSION,MODIFIED,OWNER,NAME', 'MODIFIED,OWNER'],
   ['containers:ls', 'SERVICE,ID,ADDRESS,CONTAINER,IMAGE,STATE,HEALTH,AGE,NOTE', 'IMAGE,HEALTH,AGE'],
   ['lb:ls', 'NAME,SERVICE,PUBLISHED,MODE,SERVERS UP,STATE,REGISTRY,CONNS,NOTE', 'SERVICE,MODE,REGISTRY'],
-  ['config:status', 'CONTAINER,PATH,IN STEP,WANTED,APPLIED,AGE,NOTE', 'WANTED,APPLIED'],
+  ['config:status', 'CONTAINER,PATH,IN SYNC,WANTED,APPLIED,AGE,NOTE', 'WANTED,APPLIED'],
 ];
 
 describe.each(TABLES)('the table of %s', (line, all, dropped) => {

@@ -51,7 +51,7 @@ export const targetList = (style: Style, now: Date): ListView<TargetStatus> => (
   columns: [
     { title: 'CONTAINER', cell: ({ container }) => container },
     { title: 'PATH', cell: ({ path }) => path },
-    { title: 'IN STEP', cell: ({ inStep }) => (inStep ? style.good('yes') : style.bad('no')) },
+    { title: 'IN SYNC', cell: ({ inStep }) => (inStep ? style.good('yes') : style.bad('no')) },
     { title: 'WANTED', dropOrder: 2, cell: ({ wanted }) => wanted ?? '-' },
     { title: 'APPLIED', dropOrder: 1, cell: ({ applied }) => applied ?? '-' },
     {

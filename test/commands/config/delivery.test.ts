@@ -411,7 +411,7 @@ describe('config status', () => {
     const { exitCode, stdout, stderr } = await runCommand('config:status', [], worldOf(), env());
     expect(exitCode).toBe(0);
     expect(stderr).toContain('state of the containers is unknown');
-    expect(stdout).toMatch(/^CONTAINER +PATH +IN STEP .*\nweb-1 +\/app.env +yes /);
+    expect(stdout).toMatch(/^CONTAINER +PATH +IN SYNC .*\nweb-1 +\/app.env +yes /);
   });
 });
 
