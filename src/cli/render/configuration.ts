@@ -47,7 +47,7 @@ const MAX_VALUE_LENGTH = 60;
 /** Formats a value: a short text in full, and a long one as its start and its length. */
 function formatValue(value: Buffer | null): string {
   if (value === null) return 'secret';
-  if (!isPrintable(value)) return `${value.length} bytes, no text`;
+  if (!isPrintable(value)) return `${formatCount(value.length, 'byte')}, not text`;
   const text = value.toString();
   return text.length <= MAX_VALUE_LENGTH
     ? JSON.stringify(text)
@@ -74,6 +74,6 @@ function formatChange(before: Buffer, after: Buffer): string {
 }
 
 export function renderKeyEvent({ type, key, time, version, dataLength }: KeyEvent, style: Style): string {
-  const details = version === null ? '' : `  ${dataLength} bytes, version ${version}`;
+  const details = version === null ? '' : `  ${formatCount(dataLength, 'byte')}, version ${version}`;
   return `${style.faint(time)} ${changeLabel(type, 8, style)} ${key}${style.faint(details)}`;
 }

@@ -24,7 +24,7 @@ export function renderMatch(node: FoundNode, display: FindDisplay, style: Style)
 }
 
 function describeStat({ stat }: FoundNode): string {
-  const details = [`${stat.dataLength} bytes`, formatKind(stat)];
+  const details = [formatCount(stat.dataLength, 'byte'), formatKind(stat)];
   if (stat.ephemeralOwner !== null) details.push(stat.ephemeralOwner);
   return details.join(', ');
 }

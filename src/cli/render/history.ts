@@ -6,6 +6,7 @@ import type { Style } from '../terminal/style.js';
 import { changeLabel } from './change-colours.js';
 import { describeOwner } from './owner.js';
 import { dataDocument, type DataDocument } from './znode.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export interface HistoryDocument extends Omit<HistoryEntry, 'data' | 'declared'>, Partial<DataDocument> {
   readonly sizeBytes: number | null;
@@ -44,7 +45,7 @@ export function renderHistory(document: HistoryDocument, style: Style): string {
 function listDetails({ session, type, cause, kind, sizeBytes, acl, owner, isNull }: HistoryDocument): string[] {
   const details: string[] = [];
   if (isNull) details.push('null data');
-  else if (sizeBytes !== null) details.push(`${sizeBytes} bytes`);
+  else if (sizeBytes !== null) details.push(formatCount(sizeBytes, 'byte'));
   if (kind && kind !== 'persistent') details.push(kind);
   if (cause) details.push(CAUSES[cause]);
   if (session !== '0x0') details.push(owner ? `session ${session} of ${describeOwner(owner)}` : `session ${session}`);

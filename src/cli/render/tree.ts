@@ -7,7 +7,7 @@ import { urlDecodePath } from '../../runtime/text/url-decode.js';
 /** Formats the size, kind and owner of a znode. Nothing is shown for an empty, persistent znode. */
 function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNode, style: Style): string {
   const attributes: string[] = [];
-  if (dataLength > 0) attributes.push(style.faint(`${dataLength} bytes`));
+  if (dataLength > 0) attributes.push(style.faint(formatCount(dataLength, 'byte')));
   if (kind !== 'persistent') {
     const ttl = ttlMs === null ? '' : ` ${ttlMs}ms`;
     const owner = ephemeralOwner === null ? '' : ` ${ephemeralOwner}`;

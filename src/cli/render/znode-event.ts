@@ -5,6 +5,7 @@
 import type { ZnodeEvent } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 import { changeLabel } from './change-colours.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 /** Returns the JSON document of an event, with the names of the children if they have changed. */
 export const eventDocument = ({ type, path, time, zxid, children }: ZnodeEvent): object => ({
@@ -21,7 +22,7 @@ export function renderEvent(event: ZnodeEvent, style: Style): string {
 }
 
 function formatDetails({ node, children }: ZnodeEvent): string {
-  if (node) return `  ${node.data.length} bytes, version ${node.stat.version}`;
+  if (node) return `  ${formatCount(node.data.length, 'byte')}, version ${node.stat.version}`;
   return children ? `  ${children.length} children` : '';
 }
 

@@ -71,7 +71,7 @@ export function renderStat(stat: Stat, style: Style): string[] {
     ['kind', formatKind(stat)],
     ...(stat.ephemeralOwner === null ? [] : [['owner', stat.ephemeralOwner] as const]),
     ['version', stat.version],
-    ['data', `${stat.dataLength} bytes`],
+    ['data', formatCount(stat.dataLength, 'byte')],
     ['children', stat.numChildren],
     ['created', `${stat.ctime} (${stat.czxid})`],
     ['modified', `${stat.mtime} (${stat.mzxid})`],

@@ -8,6 +8,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { editNode, type EditResult } from '../../znodes/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 interface EditCommandResult extends Omit<EditResult, 'unsaved'> {
   readonly dryRun: boolean;
@@ -56,7 +57,7 @@ export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
       this.summarize(`${path}: would be written; the new data is in ${unsaved.file}`);
       this.suggestNext(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
     } else if (changed) {
-      this.summarize(`${path}: written, version ${stat.version}, ${stat.dataLength} bytes`);
+      this.summarize(`${path}: written, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
     } else {
       this.printInfo(this.withTarget(`${path}: no changes were made`));
     }

@@ -134,7 +134,7 @@ An export is not a snapshot: it may or may not include changes that are made whi
 
   #summarize({ root, nodes, bytes }: ExportResult | FolderExportResult, destination: string): void {
     const verb = this.isDryRun ? 'would be written to' : 'in';
-    this.summarize(`${root}: ${formatNodeCount(nodes)}, ${bytes} bytes of data ${verb} ${destination}`);
+    this.summarize(`${root}: ${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data ${verb} ${destination}`);
   }
 
   /** Writes the export to stdout. Aborts `outputClosed`, which stops the export, if stdout is closed early. */

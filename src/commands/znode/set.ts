@@ -6,6 +6,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 interface SetResult extends WriteResult {
   readonly dryRun: boolean;
@@ -57,14 +58,16 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
       this.execute<SetResult>({
         preview: async () => {
           const { created, stat } = await previewWrite(session, request);
-          const action = created ? 'created' : `overwritten (version ${stat.version}, ${stat.dataLength} bytes)`;
-          this.summarize(`${path}: would be ${action} with ${input.length} bytes`);
+          const action = created
+            ? 'created'
+            : `overwritten (version ${stat.version}, ${formatCount(stat.dataLength, 'byte')})`;
+          this.summarize(`${path}: would be ${action} with ${formatCount(input.length, 'byte')}`);
           return { path, created, stat, dryRun: true };
         },
         apply: async () => {
           const { created, stat } = await writeNode(session, request);
           const action = created ? 'created' : 'written';
-          this.summarize(`${path}: ${action}, version ${stat.version}, ${stat.dataLength} bytes`);
+          this.summarize(`${path}: ${action}, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
           return { path, created, stat, dryRun: false };
         },
       }),

@@ -108,7 +108,7 @@ describe('config diff', () => {
     expect(stdout).toMatch(
       /~ long\/text {2}\.\.\."x+oney+"\.\.\. -> \.\.\."x+twoy+"\.\.\. {2}\(10003 -> 10003 bytes\)\n/,
     );
-    expect(stdout).toContain('~ long/bytes  1 bytes, no text -> "x"\n');
+    expect(stdout).toContain('~ long/bytes  1 byte, not text -> "x"\n');
     expect(stdout.length).toBeLessThan(400);
   });
 

@@ -113,7 +113,7 @@ describe('znode tree', () => {
 ├─ config  4 bytes
 └─ jobs
    ├─ a  100 bytes
-   ├─ b  1 bytes
+   ├─ b  1 byte
    └─ c  container
 
 7 znodes
@@ -126,7 +126,7 @@ describe('znode tree', () => {
 ├─ config  4 bytes
 └─ jobs
    ├─ a  100 bytes
-   ├─ b  1 bytes
+   ├─ b  1 byte
    └─ (1 more)
 
 5 znodes, 1 omitted along with their descendants
