@@ -53,7 +53,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
       within(async ({ folder, file }) => {
         const copy = join(folder, 'copy');
         const from = ['data', 'datalog'].map((kind) => `${ensemble.containers[0]}:/${kind}/version-2`);
-        const name = `cluster backup --no-verify, ${nodes} nodes`;
+        const name = `cluster backup --no-verify, ${nodes} znodes`;
         return compareSeveral({
           comparisons: [
             { name, baseline: 'docker cp of the two folders', limit: 1.6 },
@@ -83,7 +83,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
       within(async ({ file }) => {
         await zkd('backup', file, '--cluster', ensemble.name);
         return compare({
-          name: `cluster restore, ${nodes} nodes`,
+          name: `cluster restore, ${nodes} znodes`,
           baseline: 'three bare starts with this data',
           rounds: rounds(3),
           limit: 1.5,

@@ -101,7 +101,7 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
           comparisons: [
             {
               name: `config watch, ${WATCHED} keys, idle`,
-              baseline: '1 % of a processor',
+              baseline: '1% of a CPU',
               unit: 'ms a minute',
               limit: 1,
             },

@@ -90,7 +90,7 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
           await Promise.all(Array.from({ length: WAITERS }, enter));
           return await compareSeveral({
             comparisons: [
-              { name: `lock inspect, ${WAITERS} contenders`, baseline: 'kazoo reads them, 500 requests under way' },
+              { name: `lock inspect, ${WAITERS} contenders`, baseline: 'kazoo reads them, 500 requests in flight' },
               { name: `lock inspect, ${WAITERS} contenders`, baseline: 'zkd znode export' },
             ],
             rounds: rounds(5),

@@ -124,7 +124,7 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
           await seed(session);
           return await compare({
             name: `containers ls, ${RECORDS} records`,
-            baseline: 'kazoo reads them, 500 requests under way',
+            baseline: 'kazoo reads them, 500 requests in flight',
             rounds: rounds(3),
             measureBaseline: () =>
               kazoo.asynchronous(HOSTS, 'bench:secret', 'export', '/docker', join(folder, 'export')),

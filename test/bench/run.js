@@ -1,5 +1,5 @@
 // npm run bench [-- --only NAME,... --rounds N --nodes N]: compares zkd with the alternatives in a single run. Prints
-// each result as soon as it is available, as a row of docs/speed.md, and saves all samples in test-results/bench.json.
+// each result as soon as it is available, as a row of a table, and saves all samples in test-results/bench.json.
 // A missed limit is shown but does not fail the run, because timings on a shared machine are unreliable. Exits with
 // code 1 if something could not be measured at all.
 import { fork } from 'node:child_process';

@@ -46,7 +46,7 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
         const small = await restoreInTurn(shape, nodes);
         const large = await restoreInTurn(shape, size);
         for (const state of Object.keys(large)) {
-          const title = `znode restore, ${size} ${shape === 'tree' ? 'nodes' : shape}, ${state}`;
+          const title = `znode restore, ${size} ${shape === 'tree' ? 'znodes' : shape}, ${state}`;
           rows.push(await memoryRow(title, large[state]), await timeRow(title, small[state], large[state]));
         }
       }
@@ -56,7 +56,7 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
       await up('--size', '1');
       const small = await restore('tree', size, '--dry-run', '--json');
       const large = await restore('tree', 10 * size, '--dry-run', '--json');
-      const title = `znode restore --dry-run --json, ${10 * size} nodes, missing`;
+      const title = `znode restore --dry-run --json, ${10 * size} znodes, missing`;
       const growth = { name: `${title}, most memory`, baseline: 'a tenth of them', unit: 'MB' };
       return [
         await memoryRow(title, large),

@@ -79,8 +79,8 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       };
       return compareSeveral({
         comparisons: [
-          { name: `${name}, ${fewer} nodes`, baseline: 'kazoo, one request after the other', limit },
-          { name: `${name}, ${fewer} nodes`, baseline: 'kazoo, 500 requests under way', limit: 1 },
+          { name: `${name}, ${fewer} znodes`, baseline: 'kazoo, one request after the other', limit },
+          { name: `${name}, ${fewer} znodes`, baseline: 'kazoo, 500 requests in flight', limit: 1 },
         ],
         rounds: rounds(1),
         // Creating the tree has warmed up the servers, and a round takes long.
@@ -134,7 +134,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
           return Number(stdout);
         };
         return compareSeveral({
-          comparisons: [{ name: 'processor time of a read, 64 at once', baseline: 'kazoo', unit: 'µs' }],
+          comparisons: [{ name: 'CPU time of a read, 64 at once', baseline: 'kazoo', unit: 'µs' }],
           rounds: rounds(5),
           measure: async () => [
             await costOf(kazoo.command('read_cost.py')),
@@ -147,7 +147,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
         await seed(TREE, 20_000);
         const watch = [zkdScript, 'znode', 'watch', TREE, '--recursive'];
         return compare({
-          name: 'znode watch --recursive, until it watches 20,000 nodes',
+          name: 'znode watch --recursive, until it watches 20,000 znodes',
           baseline: 'zkd znode stat of one',
           rounds: rounds(10),
           measureBaseline: () => zkd('stat', TREE),
@@ -158,9 +158,9 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
     walk: () =>
       within(async ({ kazoo, seed, folder }) => {
         await seed(TREE, fewer);
-        const baseline = 'kazoo reads them, 500 requests under way';
+        const baseline = 'kazoo reads them, 500 requests in flight';
         return compareSeveral({
-          comparisons: ['du', 'find --name'].map((words) => ({ name: `znode ${words}, ${fewer} nodes`, baseline })),
+          comparisons: ['du', 'find --name'].map((words) => ({ name: `znode ${words}, ${fewer} znodes`, baseline })),
           rounds: rounds(3),
           async measure() {
             const theirs = await kazoo.asynchronous(HOSTS, CREDENTIAL, 'export', TREE, join(folder, 'export'));
@@ -194,7 +194,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
         for (const [name, args] of Object.entries(commands)) {
           const peak = await peakOf(folder, ...args);
           const comparison = {
-            name: `znode ${name}, ${nodes} nodes, most memory`,
+            name: `znode ${name}, ${nodes} znodes, most memory`,
             baseline: 'its goal',
             limit: 1,
             unit: 'MB',
@@ -203,7 +203,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
             ...(await compareSeveral({ ...single, comparisons: [comparison], measure: () => [MAX_MB, peak] })),
           );
         }
-        const growth = { name: 'znode export, most memory', baseline: `export of ${fewer} nodes`, limit: 1.1 };
+        const growth = { name: 'znode export, most memory', baseline: `export of ${fewer} znodes`, limit: 1.1 };
         const measure = async () => [
           await peakOf(folder, 'export', '/fewer', file),
           await peakOf(folder, 'export', TREE, file),

@@ -1,6 +1,6 @@
-"""A tree with many requests under way, as a good script does it: asynchronous.py HOSTS CREDENTIAL OPERATION ARGUMENT...
+"""A tree with many requests in flight, as a good script does it: asynchronous.py HOSTS CREDENTIAL OPERATION ARGUMENT...
 
-The same work and the same files as sequential.py, level by level: the requests of one level go out with 500 under way.
+The same work and the same files as sequential.py, level by level: the requests of one level go out with 500 in flight.
 """
 import sys
 from collections import deque

@@ -1,4 +1,4 @@
-"""Reads a znode 20,000 times, 64 at once, and prints the processor time of a read in microseconds: read_cost.py HOSTS PATH."""
+"""Reads a znode 20,000 times, 64 at once, and prints the CPU time of a read in microseconds: read_cost.py HOSTS PATH."""
 import sys
 import time
 from collections import deque
