@@ -32,7 +32,7 @@ const GROUPS = {
   ],
   apt: ['images that are built here', "apt with Debian's archive", 'apt-get indextargets | grep -q "^Origin: Debian"'],
   gcc: [
-    'registry, balancers, delivery, the README',
+    'registry, balancers, delivery',
     'gcc for Linux with a static C library',
     'test "$(uname)" = Linux && test -e "$(gcc -print-file-name=libc.a)"',
   ],
@@ -47,7 +47,7 @@ const GROUPS = {
   ],
   sshd: ['engines behind ssh', 'ssh and sshd', 'command -v ssh && test -x /usr/sbin/sshd'],
   openssl: ['TLS', 'OpenSSL, not the LibreSSL of macOS', 'openssl version | grep -q ^OpenSSL'],
-  script: ['terminals', 'script of util-linux', 'script --version'],
+  script: ['terminals, the README and the tutorial', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
   zsh: ['completion and quoting', 'zsh', 'command -v zsh'],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],

@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# npm run record: records docs/demo.svg, the terminal session in the README, from a real run. It needs a container
+# engine, the ports 2181 to 2183, and termtosvg (apt-get install termtosvg).
+set -euo pipefail
+
+root=$(cd "$(dirname "$0")/../.." && pwd)
+export ZKD_CLUSTER=demo
+
+zkd() {
+  node "$root/bin/run.js" "$@"
+}
+
+# Types the command $2 as a person would, and runs it. Fails unless it exits with the code $1.
+show() {
+  local expected=$1 command=$2 actual=0 index
+  printf '\e[32m$\e[0m '
+  for ((index = 0; index < ${#command}; index++)); do
+    sleep 0.04
+    printf '%s' "${command:index:1}"
+  done
+  sleep 0.4
+  echo
+  eval "$command" || actual=$?
+  [ "$actual" -eq "$expected" ]
+  sleep 2.5
+}
+
+# Runs inside the recorded terminal. Creates the file $1 if every command has succeeded.
+play() {
+  show 0 'zkd cluster up'
+  clear
+  show 0 'zkd znode create /app/color blue --parents'
+  show 0 'zkd cluster fault kill leader'
+  show 0 'zkd znode get /app/color'
+  show 10 'zkd cluster status'
+  show 0 'zkd cluster heal'
+  touch "$1"
+}
+
+record() {
+  if ! command -v termtosvg >/dev/null; then
+    echo 'termtosvg is not installed.' >&2
+    exit 1
+  fi
+  local filter="label=zkd.cluster=$ZKD_CLUSTER" existing
+  existing=$(docker ps --all --quiet --filter "$filter" && docker volume ls --quiet --filter "$filter")
+  if [ -n "$existing" ]; then
+    echo "An ensemble named $ZKD_CLUSTER exists. The recording needs that name, and would remove the ensemble." >&2
+    exit 1
+  fi
+  folder=$(mktemp -d)
+  trap 'zkd cluster down --volumes --force --quiet; rm -r "$folder"' EXIT
+  env -u CI -u NO_COLOR TERM=xterm termtosvg "$folder/demo.svg" --command "bash '$0' play '$folder/complete'" \
+    --screen-geometry 104x24 --template window_frame --min-frame-duration 60 --loop-delay 3000
+  if [ ! -e "$folder/complete" ]; then
+    echo 'A command has failed, so docs/demo.svg was not replaced.' >&2
+    exit 1
+  fi
+  mv "$folder/demo.svg" "$root/docs/demo.svg"
+}
+
+"${@:-record}"
