@@ -92,11 +92,11 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
 function exitCodesPage(): Page {
   return [
     {
-      text: 'The exit code tells the kind of failure. With --json, the name is in "error.code", and the number in "error.exitCode".',
+      text: 'The exit code shows the kind of failure. With --json, the name is in "error.code", and the number in "error.exitCode".',
     },
     { title: 'EXIT CODES', rows: exitCodeRows() },
     {
-      text: 'A command that runs your command, such as "lock run", exits with the code of your command. If the code is its own, the last line on stderr starts with "zkd: ". --own-exit-base N adds N to the codes of zkd.',
+      text: 'A command that runs your command, such as "lock run", exits with the code of your command. If zkd itself fails, the last line on stderr starts with "zkd:". --own-exit-base N adds N to the codes of zkd.',
     },
   ];
 }
