@@ -40,11 +40,17 @@ const anchorsOf = (page: string): string[] =>
       .replaceAll(' ', '-'),
   );
 
+it('the index of the manual links to every page', () => {
+  const linked = found(read('docs/README.md'), /\]\(([^)]+)\)/g).map((link) => `docs/${link}`);
+  const topLevel = pages.filter((page) => dirname(page) === 'docs' && page !== 'docs/README.md');
+  expect(topLevel.filter((page) => !linked.includes(page))).toEqual([]);
+});
+
 describe.each(pages)('%s', (page) => {
   const text = read(page);
 
   it('uses only commands and flags that exist', () => {
-    const lines = found(text, /(?:^ *(?:\$ )?|`|\$\(|sudo |npx | -- )zkd ([^`#|;)\n]*)/gm);
+    const lines = found(text, /(?:^ *(?:\$ )?|`|\$\(|sudo |npx --no | -- )zkd ([^`#|;)\n]*)/gm);
     expect(lines.map((line) => line.trim()).flatMap(unknownIn)).toEqual([]);
   });
 
@@ -57,6 +63,10 @@ describe.each(pages)('%s', (page) => {
     expect(found(withoutCode(text), /\]\((?!https?:)([^)]+)\)/g).filter(isBroken)).toEqual([]);
     const files = found(text, /`((?:src|test|docs|\.config|bin\/(?:lib|images))\/[\w./-]+)`/g);
     expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
+  });
+
+  it('has no comment after a command, which zsh would pass on as arguments', () => {
+    expect(found(text, /^((?:\$ )?(?:zkd|npm|docker|eval|export|curl) [^#'"\n]* # .*)/gm)).toEqual([]);
   });
 
   it('has wrapped lines of prose', () => {
