@@ -37,7 +37,7 @@ export const writeTreeFlags = {
     options: MODES,
     env: 'ZKD_MODE',
     default: 'create',
-    summary: '"create" keeps existing znodes, "overwrite" updates them, and "mirror" also removes extra ones.',
+    summary: 'Keep existing znodes (create), update them (overwrite), or also remove extra ones (mirror).',
   })(),
   prune: boolean({ summary: 'Allow --mode mirror to remove znodes.' }),
   ...dryRunFlag,

@@ -74,6 +74,6 @@ function formatChange(before: Buffer, after: Buffer): string {
 }
 
 export function renderKeyEvent({ type, key, time, version, dataLength }: KeyEvent, style: Style): string {
-  const details = version === null ? '' : `  ${formatCount(dataLength, 'byte')}, version ${version}`;
+  const details = dataLength === null ? '' : `  ${formatCount(dataLength, 'byte')}, version ${version}`;
   return `${style.faint(time)} ${changeLabel(type, 8, style)} ${key}${style.faint(details)}`;
 }

@@ -267,7 +267,7 @@ describe('containers run', () => {
     [['web:1', '--'], 'A command is missing after "--"'],
     [['web:1', 'more'], 'more'],
     [['Not An Image'], 'Image "Not An Image" is not valid'],
-    [[], 'image'],
+    [[], 'IMAGE'],
     [['--connect', 'a:1', '--cluster', 'zk', 'web:1'], '--connect cannot be used with --cluster'],
   ])('rejects %j before it calls the engine', async (argv, message) => {
     const callsBefore = world.engine.calls.length;
