@@ -76,8 +76,8 @@ export async function commitSources(folder: string): Promise<string> {
 }
 
 /**
- * Serves an npm registry on loopback until the test ends. It has only a stranger's package with the name zkd. Returns the
- * variables that make npm use it, and the requests so far.
+ * Serves an npm registry on loopback until the test ends. It has only a stranger's package with the name zkd. Returns
+ * the variables that make npm use it, and the requests so far.
  */
 export async function openStrangersRegistry(): Promise<{ env: Record<string, string>; requests: string[] }> {
   const requests: string[] = [];
