@@ -19,7 +19,7 @@ export default class ConfigApply extends ConfigurationCommand<ChangeDocument> {
   ];
   static override changes = true;
   static override summary = 'Write the keys of a configuration file to ZooKeeper.';
-  static override description = `Shows the differences, prompts for confirmation, and writes all changes or none. Keys that are not in the file stay, unless you pass --prune.
+  static override description = `Shows the differences, prompts for confirmation, and writes all changes or none. Only the applications in the file change. Their other keys stay, unless you pass --prune.
 The top level of the file names the applications. For a file that has the keys of one application, such as Spring's application.yml or a .env file, pass --app.`;
   static override examples = [
     { description: 'Preview the changes', command: '<%= config.bin %> config apply config.yaml --dry-run' },
@@ -31,7 +31,7 @@ The top level of the file names the applications. For a file that has the keys o
   static override args = fileArgument;
   static override flags = {
     ...appFlag,
-    prune: boolean({ summary: 'Remove keys that are not in the file; implies --yes.' }),
+    prune: boolean({ summary: 'Remove keys that are not in the file, without a prompt.' }),
     ...dryRunFlag,
     ...yesFlag,
     ...fileFormatFlag,

@@ -13,7 +13,7 @@ interface QuotaGetResult {
 export default class ZnodeQuotaGet extends SessionCommand<QuotaGetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
   static override summary = 'Show quotas with their limits and usage.';
-  static override description = `Shows the quotas on PATH, above it and below it. Exits with 3 if PATH has none. The usage includes the znode that has the quota.`;
+  static override description = `Shows the quotas on PATH, above it and below it, and exits with 3 if it finds none. The usage includes the znode that has the quota.`;
   static override examples = [
     { description: 'List all quotas', command: '<%= config.bin %> znode quota get' },
     { description: 'Show the quota of one tree', command: '<%= config.bin %> znode quota get /app' },
