@@ -1,6 +1,9 @@
 /** Describes the owner of a session in a few words. */
 import type { Owner } from '../../sessions/index.js';
 
+/** This cause is the same for all sessions, so a table would repeat it in every row. */
+const NO_ENGINE = 'no container engine was queried';
+
 /**
  * Returns the name of the owner's container, with the degree of certainty unless the match is exact. Without a
  * container, returns the address and whatever else is known.
@@ -10,6 +13,7 @@ export function describeOwner({ container, certainty, address, declared, cause }
   const name = container ? `${container.name}${service}` : describeDeclaration(declared) || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';
   if (certainty === 'exact') return cause === null ? `${name}${state}` : `${name}${state}, ${cause}`;
+  if (certainty === 'unknown' && cause === NO_ENGINE) return name;
   if (certainty === 'unknown') return [name, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
   return `${name}${state} (${certainty})`;
 }

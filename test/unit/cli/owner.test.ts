@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { describeOwner } from '../../../src/cli/render/owner.js';
+import { identifyConnection, type Clients } from '../../../src/sessions/index.js';
+
+const CONNECTION = { address: '10.0.0.9:4000', establishedAtMs: null };
+
+const describeWith = (clients: Clients | undefined): string =>
+  describeOwner({ address: CONNECTION.address, member: 1, declared: null, ...identifyConnection(CONNECTION, clients) });
+
+it('an owner is only its address if no engine was queried', () => {
+  expect(describeWith(undefined)).toBe('10.0.0.9:4000');
+});
+
+it('an owner includes the reason why the engine does not know it', () => {
+  expect(describeWith({ containers: [], gateways: [] })).toBe(
+    '10.0.0.9:4000, no container of this engine has the address 10.0.0.9',
+  );
+});
