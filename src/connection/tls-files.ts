@@ -19,6 +19,8 @@ export interface TlsFiles {
   readonly passphrases: readonly string[];
   /** The prefix of the flags that named these files, for messages. */
   readonly prefix: 'tls' | 'to-tls';
+  /** The variable that can provide a passphrase, for messages. Undefined if there is none, as for a remote. */
+  readonly passphraseVariable?: string | undefined;
 }
 
 interface Content {
@@ -140,8 +142,8 @@ function javaKeyStoreError(file: string): ZkdError {
   );
 }
 
-function lockedFileError(file: string, kind: string, { passphrases, prefix }: TlsFiles): ZkdError {
+function lockedFileError(file: string, kind: string, { passphrases, prefix, passphraseVariable }: TlsFiles): ZkdError {
   const problem = passphrases.length > 0 ? 'and the passphrase does not open it' : 'which needs a passphrase';
-  const variable = `ZKD_${prefix.toUpperCase().replace('-', '_')}_PASSPHRASE`;
-  return fileError(file, `is ${kind}, ${problem}`, `--${prefix}-passphrase-file FILE, or the variable ${variable}`);
+  const alternative = passphraseVariable === undefined ? '' : `, or set ${passphraseVariable}`;
+  return fileError(file, `is ${kind}, ${problem}`, `Pass --${prefix}-passphrase-file FILE${alternative}`);
 }

@@ -31,9 +31,11 @@ export const SASL_PROBLEMS: Readonly<
 export function withManagedFipsAdvice(error: unknown, cluster: string): unknown {
   if (!(error instanceof ZkdError)) return error;
   const disable = advice`${FIPS_MODE}. To accept them: ${cmd`zkd cluster up ${cluster} --set fips-mode=false`}`;
+  const loadJaas = '--java-options=-Djava.security.auth.login.config=/conf/jaas.conf';
+  const configure = cmd`zkd cluster up ${cluster} --image IMAGE ${loadJaas} --set fips-mode=false`;
   const managed = new Map<Suggestion, Suggestion>([
     [DISABLE_FIPS_MODE, disable],
-    [CONFIGURE_SASL, advice`${USE_JAAS}${disable}`],
+    [CONFIGURE_SASL, advice`Build an image with a DigestLoginModule in /conf/jaas.conf, and run: ${configure}`],
   ]);
   if (!error.suggestions.some((suggestion) => managed.has(suggestion))) return error;
   return error.suggesting(error.suggestions.map((suggestion) => managed.get(suggestion) ?? suggestion));

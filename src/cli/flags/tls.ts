@@ -56,10 +56,13 @@ export const hasTls = (flags: TlsFlagValues, prefix: Prefix): boolean =>
 
 const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
 
-/** Reads the files that the TLS flags name. Returns undefined for a connection without TLS. */
+/**
+ * Reads the files that the TLS flags name. Returns undefined for a connection without TLS. Without `env`, no variable
+ * can provide a passphrase.
+ */
 export async function readTls(
   flags: TlsFlagValues & RemoteFlagValues,
-  env: NodeJS.ProcessEnv,
+  env: NodeJS.ProcessEnv | undefined,
   prefix: Prefix,
 ): Promise<TlsOptions | undefined> {
   if (!hasTls(flags, prefix)) return undefined;
@@ -71,13 +74,14 @@ export async function readTls(
   }
   if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);
   const remote = prefix === 'tls' ? flags.remote : flags['to-remote'];
-  const variable = remote ? undefined : env[variableOf(`${prefix}-passphrase`)];
+  const passphraseVariable = remote || !env ? undefined : variableOf(`${prefix}-passphrase`);
+  const variable = passphraseVariable && env?.[passphraseVariable];
   const bytes =
     file === undefined
       ? Buffer.from(variable ?? '')
       : await readFileAtMost(file, { label: 'The passphrase', maxKilobytes: 64 });
   const passphrases = decodeLines(bytes, `File ${JSON.stringify(file)}`).filter(Boolean);
   const { readTlsFiles } = await loadTlsFiles();
-  const options = await readTlsFiles({ ca, cert, key, passphrases, prefix });
+  const options = await readTlsFiles({ ca, cert, key, passphrases, prefix, passphraseVariable });
   return { ...options, serverName };
 }

@@ -67,7 +67,7 @@ async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings
   if (/^\s*["']?\.\.?\//.test(flags['via-command'] ?? ''))
     throw new ZkdError('usage', 'The program of --via-command depends on the working directory: use its absolute path');
   if (flags['auth-file'] !== undefined) await readCredentials(flags['auth-file']);
-  await readTls(flags, {}, 'tls');
+  await readTls(flags, undefined, 'tls');
   return access;
 }
 

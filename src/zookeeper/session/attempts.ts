@@ -139,6 +139,11 @@ function suggestFixes(problems: readonly string[], hasTunnel: boolean): Suggesti
   if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
   if (problems.includes('tls-only')) return ["Pass --tls-ca FILE with the CA that signed the servers' certificates"];
   if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];
+  if (problems.includes('tls-failed'))
+    return [
+      "Check that --tls-ca has the servers' CA, and that they accept the certificate in --tls-cert",
+      'If their certificates have a different host name, pass it with --tls-server-name',
+    ];
   if (hasTunnel)
     return ['Check --connect or ZKD_CONNECT: it needs the addresses that work at the far end of the tunnel'];
   return ['Check --connect or ZKD_CONNECT', cmd`zkd cluster ls`];

@@ -1,5 +1,7 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -45,6 +47,17 @@ describe('remote add', () => {
     expect((await run('remote:add', 'prod', { env })).exitCode).toBe(2);
     expect((await run('remote:add', 'prod --connect zk1', { env })).stderr).toContain('ignores ZKD_AUTH_FILE');
     expect(await listed()).toMatchObject([{ connect: 'zk1:2181', authFile: null, tlsCa: null }]);
+  });
+
+  it('does not suggest the variable for a passphrase, which a remote ignores', async () => {
+    const { run } = await createRemoteWorld();
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'secret' });
+    await writeFile('ca.pem', rootCertificates[0] ?? '');
+    await writeFile('me.key', key);
+    const flags = '--connect zk1 --tls-ca ca.pem --tls-cert ca.pem --tls-key me.key';
+    expect((await run('remote:add', `prod ${flags}`)).stderr).toMatch(/Try: +Pass --tls-passphrase-file FILE\n$/);
+    expect((await run('znode:ls', `/ ${flags}`)).stderr).toContain('or set ZKD_TLS_PASSPHRASE');
   });
 
   it('suggests a command that relies on the stored settings', async () => {

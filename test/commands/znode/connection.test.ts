@@ -132,6 +132,14 @@ describe('the ensemble', () => {
     expect(external.stderr).toContain('set fips-mode=false in zoo.cfg');
   });
 
+  it('that has no SASL configuration gets the advice to use an image with a JAAS file if zkd manages it', async () => {
+    await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
+    const { explanation, suggestion } = SASL_PROBLEMS['no-challenge'];
+    const openError = new ZkdError('denied', explanation, { suggestions: [suggestion] });
+    const { stderr } = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
+    expect(stderr).toMatch(/zkd cluster up dev --image IMAGE --java-options=\S+jaas\.conf'? --set fips-mode=false/);
+  });
+
   it('causes exit code 6 if it cannot be reached', async () => {
     znodes.unreachable = 'No server answers: zoo:1 refused';
     expect(await runJson('znode:ls', ['--connect', 'zoo:1'], world)).toMatchObject({

@@ -9,6 +9,7 @@ it.each([
   ['silent', '--to-connect or ZKD_TO_CONNECT'],
   ['no-tls', '--to-plain'],
   ['tls-only', '--to-tls-ca'],
+  ['tls-failed', '--to-tls-server-name'],
 ] as const)('a second ensemble with the problem %s gets the suggestion %s', (problem, flag) => {
   const diagnosis = { problem, description: 'cannot be reached', serves: 'no' } as const;
   const error = unreachableError({ servers: [SERVER] }, new Map([[SERVER, diagnosis]]));
