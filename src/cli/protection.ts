@@ -1,6 +1,6 @@
 /** Confirms the changes of one command on a protected remote, for which the user has to type the remote's name. */
 import { ZkdError } from '../errors.js';
-import { requireConsent } from '../runtime/consent.js';
+import { requireConsent, USE_YES } from '../runtime/consent.js';
 
 /** Shows a question, and returns whether the user has typed the remote's name. */
 type PromptName = (question: string) => Promise<boolean>;
@@ -18,8 +18,8 @@ export class Protection {
   }
 
   static noTerminalError(name: string): ZkdError {
-    return new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation: use --yes`, {
-      suggestions: ['--yes'],
+    return new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation`, {
+      suggestions: [USE_YES],
       details: { remote: name },
     });
   }

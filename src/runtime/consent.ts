@@ -1,6 +1,9 @@
 /** Gets the user's confirmation for a change. */
 import { ZkdError } from '../errors.js';
 
+/** The suggestion of an error that reports a missing confirmation. */
+export const USE_YES = 'Run the same command with --yes';
+
 export interface Consent {
   /** Whether `--yes` was passed. */
   readonly yes: boolean;
@@ -25,7 +28,7 @@ export async function requireConsent(
   if (!confirm) {
     const problem = 'Confirmation is required, but zkd cannot prompt without a terminal, or with --json or --quiet';
     const message = `${problem}. Use --yes to answer this question: ${text}`;
-    throw noTerminalError ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
+    throw noTerminalError ?? new ZkdError('usage', message, { suggestions: [USE_YES] });
   }
   if (await confirm(text)) return;
   throw (

@@ -1,6 +1,6 @@
 /** Builds the questions that ask the user to confirm the consequences of a change to an ensemble. */
 import { ZkdError } from '../../errors.js';
-import type { Question } from '../../runtime/consent.js';
+import { USE_YES, type Question } from '../../runtime/consent.js';
 import { findDifferences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { UpContext } from '../gather/up-context.js';
@@ -8,8 +8,6 @@ import { formatConsequence, isSameConsequence, type Consequence } from '../plan/
 import type { Resize } from '../plan/resize-stage.js';
 
 type ConfirmedConsequences = UpContext['confirmed'];
-
-const CONFIRM_SUGGESTIONS = ['Run the same command with --yes'];
 
 /** The end of every question. The text before it states the consequences. */
 export const QUESTION_SUFFIX = '. Continue?';
@@ -55,7 +53,7 @@ export function buildMemberQuestions(
     {
       text: `${meaning}${QUESTION_SUFFIX}`,
       noTerminalError: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
-        suggestions: CONFIRM_SUGGESTIONS,
+        suggestions: [USE_YES],
         details: { cluster: name, questions },
       }),
       declinedError: new ZkdError('refused', declinedMessage, { details: { cluster: name, override: '--yes' } }),
@@ -87,7 +85,7 @@ export function buildResizeQuestions(
     {
       text: `${meaning}${QUESTION_SUFFIX}`,
       noTerminalError: new ZkdError('refused', `${meaning}. Confirm it with --yes`, {
-        suggestions: CONFIRM_SUGGESTIONS,
+        suggestions: [USE_YES],
         details,
       }),
       declinedError: new ZkdError('refused', declinedMessage, { details }),

@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
+import { USE_YES } from '../../runtime/consent.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
 import { requirePerl } from '../faults/partition.js';
@@ -60,7 +61,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   const impact = `A drill makes members of ensemble "${name}" unavailable, and its clients may lose their sessions`;
   const question = {
     text: `${impact}. Continue?`,
-    noTerminalError: new ZkdError('usage', `${impact}: pass --yes to confirm`, { suggestions: ['--yes'] }),
+    noTerminalError: new ZkdError('usage', `${impact}: pass --yes to confirm`, { suggestions: [USE_YES] }),
     declinedError: new ZkdError('refused', 'The drill was not confirmed'),
   };
   return {
@@ -106,7 +107,7 @@ async function runScenarios(request: DrillRequest, context: DrillContext, defer:
       const result = await step(context, scenario.name, run, {
         title: `run scenario ${scenario.name}`,
         isSuccess: ({ status }) => status !== 'failed',
-        note: ({ status }) => status.replace('-', ' '),
+        note: ({ status }) => (status === 'failed' ? undefined : status.replace('-', ' ')),
       });
       results.push(result);
       await request.onProgress?.(results);

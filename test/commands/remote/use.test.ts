@@ -156,6 +156,13 @@ describe('a remote', () => {
 describe('a protected remote', () => {
   const protectedWorld = () => worldWith('prod --connect zk1 --protect', 'staging --connect zk2');
 
+  it('names --yes once if it cannot prompt', async () => {
+    const { run } = await protectedWorld();
+    expect((await run('znode:set', '/app/config x --cluster prod')).stderr).toBe(
+      'Error: Remote "prod" is protected, so changing it requires confirmation\nTry:   Run the same command with --yes\n',
+    );
+  });
+
   it('can be read and previewed without a confirmation', async () => {
     const { run } = await protectedWorld();
     expect((await run('znode:get', '/app/config --cluster prod')).exitCode).toBe(0);

@@ -130,7 +130,7 @@ describe('a restore', () => {
     const failure = await failureOf(world.restore({ file }));
     expect(failure).toMatchObject({
       code: 'conflict',
-      suggestions: expect.arrayContaining(['--replace']) as string[],
+      suggestions: expect.arrayContaining(['To replace its data, run the same command with --replace']) as string[],
     });
     expect(await world.inventory()).toEqual(before);
   });

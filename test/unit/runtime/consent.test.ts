@@ -8,7 +8,7 @@ describe('a confirmation without a terminal', () => {
     await expect(requireConsent({ yes: false }, question)).rejects.toMatchObject({
       code: 'usage',
       message: expect.stringMatching(/\. Use --yes to answer this question: Remove "\/app"\?$/) as string,
-      suggestions: ['--yes'],
+      suggestions: ['Run the same command with --yes'],
     });
   });
 
