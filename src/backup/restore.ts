@@ -233,7 +233,10 @@ async function writeIntoMembers(
 
 function alreadyExistsError(name: string): ZkdError {
   return new ZkdError('conflict', `Ensemble "${name}" already exists`, {
-    suggestions: [`To create a second ensemble, pass another NAME, such as ${name}-restored`, 'To replace its data, run the same command with --replace'],
+    suggestions: [
+      `To create a second ensemble, pass another NAME, such as ${name}-restored`,
+      'To replace its data, run the same command with --replace',
+    ],
     details: { cluster: name },
   });
 }
