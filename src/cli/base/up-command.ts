@@ -13,7 +13,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import { rebuildFlag } from '../flags/member.js';
 import { ClusterCommand } from './cluster-command.js';
-import { clusterArgument } from '../flags/cluster.js';
+import { clusterArgumentWith } from '../flags/cluster.js';
 import { advanced } from '../flags/help-group.js';
 import { mergeExplicitSettings, settingFlags } from '../flags/settings.js';
 import { pullFlag } from '../flags/pull.js';
@@ -49,7 +49,7 @@ const renderPlan = (name: string, steps: readonly string[]): string[] =>
   steps.length > 0 ? [`${name}: planned changes`, ...steps] : [`${name}: nothing to do`];
 
 export abstract class UpCommand extends ClusterCommand<UpResult> {
-  static override args = clusterArgument;
+  static override args = clusterArgumentWith(`[default: ZKD_CLUSTER, or ${DEFAULT_CLUSTER}]`);
   static override flags = {
     ...settingFlags(),
     file: string({

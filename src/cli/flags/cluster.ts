@@ -11,7 +11,18 @@ export const clusterFlag = {
   }),
 };
 
-export const clusterArgument = {
+/** Returns the NAME argument. `note` tells the reader of the help what applies if the argument is omitted. */
+export const clusterArgumentWith = (note: string) => ({
   // Without `ignoreStdin`, oclif would read the name from stdin.
-  name: stringArg({ description: 'Name of the ensemble.', ignoreStdin: true }),
-};
+  name: stringArg({ description: `Name of the ensemble. ${note}`, ignoreStdin: true }),
+});
+
+export const clusterArgument = clusterArgumentWith('[default: ZKD_CLUSTER, or the only ensemble]');
+
+/** For commands that stop or remove members, and therefore do not guess their target in a script. */
+export const explicitClusterArgument = clusterArgumentWith(
+  '[default: ZKD_CLUSTER, or the only ensemble; without a terminal, zk]',
+);
+
+/** For commands that never guess their target. */
+export const requiredClusterArgument = clusterArgumentWith('Required unless ZKD_CLUSTER is set.');

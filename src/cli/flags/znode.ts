@@ -20,6 +20,12 @@ export const znodePath = customArg({ parse: async (input) => parseNodePath(input
 export const pathArgument = {
   path: znodePath({ description: 'Path of the znode.', required: true, ignoreStdin: true }),
 };
+export const lockPathArgument = {
+  path: znodePath({ description: 'Path of the lock, such as /locks/backup.', required: true, ignoreStdin: true }),
+};
+export const electionPathArgument = {
+  path: znodePath({ description: 'Path of the election, such as /leaders/api.', required: true, ignoreStdin: true }),
+};
 export const optionalPathArgument = {
   path: znodePath({ description: 'Path of the lock or election. [default: all of them]', ignoreStdin: true }),
 };

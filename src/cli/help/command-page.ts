@@ -20,6 +20,8 @@ const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
 const TARGET_FLAGS = ['cluster', 'connect', 'to-cluster', 'to-connect'];
 
 const namesOf = (flags: readonly FlagHelp[]): string => flags.map(({ name }) => `--${name}`).join(', ');
+/** Returns the names for use in a sentence, with "and" before the last one. */
+const listOf = (flags: readonly FlagHelp[]): string => namesOf(flags).replace(/, (?=\S+$)/, ' and ');
 
 const isAdvanced = ({ group }: FlagHelp): boolean => group === ADVANCED_GROUP;
 const isGlobal = ({ group }: FlagHelp): boolean => group === 'GLOBAL';
@@ -47,7 +49,7 @@ function learnMore({ sharedFlags, guide }: CommandHelp, { manual }: Catalogue, s
   const targetFlags = TARGET_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
   const lines = [];
   if (!showsAll) lines.push('Add --help-all to see all flags, variables and exit codes.');
-  if (!showsAll && targetFlags.length > 0) lines.push(`"zkd help connection" explains ${namesOf(targetFlags)}.`);
+  if (!showsAll && targetFlags.length > 0) lines.push(`"zkd help connection" explains ${listOf(targetFlags)}.`);
   if (guide !== undefined) lines.push(`Guide: ${join(manual, guide)}`);
   return { title: 'LEARN MORE', lines };
 }

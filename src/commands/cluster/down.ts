@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { explicitClusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -20,7 +20,7 @@ If other containers still use the network, nothing is removed unless you pass --
     { description: 'Remove the ensemble, and keep its data', command: '<%= config.bin %> cluster down zk' },
     { description: 'Remove the ensemble and its data', command: '<%= config.bin %> cluster down ci --volumes' },
   ];
-  static override args = clusterArgument;
+  static override args = explicitClusterArgument;
   static override flags = {
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     force: boolean({

@@ -1,7 +1,7 @@
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { checkReportFile, withJunitReport } from '../../cli/drill-report.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { requiredClusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { repeatedValues } from '../../cli/flags/repeated.js';
@@ -40,7 +40,7 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
       command: '<%= config.bin %> cluster drill zk --scenario pause-follower --hold 2s --yes -- make test',
     },
   ];
-  static override args = clusterArgument;
+  static override args = requiredClusterArgument;
   static override flags = {
     scenario: string({
       env: 'ZKD_SCENARIO',

@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { requiredClusterArgument } from '../../cli/flags/cluster.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { heal, type HealResult } from '../../cluster/index.js';
@@ -9,8 +9,7 @@ export default class ClusterHeal extends ClusterCommand<HealResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'End all faults of an ensemble, and wait until it is ready.';
-  static override description = `Ends a network partition, resumes paused members, and starts killed or stopped ones. A member that has not found the leader after 8 seconds is restarted.
-You must name the ensemble with NAME, --cluster or ZKD_CLUSTER.`;
+  static override description = `Ends a network partition, resumes paused members, and starts killed or stopped ones. A member that has not found the leader after 8 seconds is restarted.`;
   static override examples = [
     { description: 'Undo "cluster fault"', command: '<%= config.bin %> cluster heal zk' },
     {
@@ -18,7 +17,7 @@ You must name the ensemble with NAME, --cluster or ZKD_CLUSTER.`;
       command: '<%= config.bin %> cluster heal zk --timeout 5m',
     },
   ];
-  static override args = clusterArgument;
+  static override args = requiredClusterArgument;
   static override flags = { ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
   async run(): Promise<HealResult> {

@@ -1,6 +1,6 @@
 import { rescue } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { explicitClusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
@@ -23,7 +23,7 @@ The command refuses while enough members for a quorum have their data. In that c
     },
     { description: 'Continue with the most recent data', command: '<%= config.bin %> cluster rescue zk --yes' },
   ];
-  static override args = clusterArgument;
+  static override args = explicitClusterArgument;
   static override flags = {
     ...dryRunFlag,
     ...yesFlag,

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { explicitClusterArgument } from '../../cli/flags/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
@@ -26,7 +26,7 @@ An ensemble with only one or two voting members is unavailable meanwhile.`;
       command: '<%= config.bin %> cluster restart zk --member 2 --timeout 2m',
     },
   ];
-  static override args = clusterArgument;
+  static override args = explicitClusterArgument;
   static override flags = {
     ...membersFlag,
     force: boolean({ summary: 'Restart even if this loses the quorum, and do not wait for the other members first.' }),

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { explicitClusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
@@ -23,7 +23,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
       command: '<%= config.bin %> cluster rm zk --member 2 --force',
     },
   ];
-  static override args = clusterArgument;
+  static override args = explicitClusterArgument;
   static override flags = {
     ...membersFlag,
     force: boolean({ summary: 'Also remove running containers.' }),

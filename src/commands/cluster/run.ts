@@ -1,5 +1,6 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
+import { clusterArgumentWith } from '../../cli/flags/cluster.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
@@ -14,7 +15,9 @@ const COMMON_FLAGS = ['size', 'logs', 'image', 'file', 'client-port', 'bind', 'e
 function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: Flags): Flags {
   const common = Object.fromEntries(COMMON_FLAGS.map((name) => [name, { ...flags[name], helpGroup: undefined }]));
   const others = Object.fromEntries(Object.entries(flags).filter(([name]) => !COMMON_FLAGS.includes(name)));
-  return { ...common, ...advanced(others) } as Flags;
+  // Unlike `cluster up`, this command never converts an existing ensemble.
+  const secure = { ...common['secure'], summary: 'Require mutual TLS from members and clients.' };
+  return { ...common, secure, ...advanced(others) } as unknown as Flags;
 }
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
@@ -37,7 +40,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
       command: '<%= config.bin %> cluster run ci --ephemeral --client-port auto',
     },
   ];
-  static override args = UpCommand.args;
+  static override args = clusterArgumentWith('[default: a unique name with a COMMAND, else as for "cluster up"]');
   static override flags = withCommonFirst({
     ...UpCommand.flags,
     'replace-host': replaceHost,

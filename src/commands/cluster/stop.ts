@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { explicitClusterArgument } from '../../cli/flags/cluster.js';
 import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { membersFlag } from '../../cli/flags/member.js';
@@ -24,7 +24,7 @@ With --member, the command refuses to stop members that the quorum needs, unless
       command: '<%= config.bin %> cluster stop zk --member 2 --force',
     },
   ];
-  static override args = clusterArgument;
+  static override args = explicitClusterArgument;
   static override flags = {
     ...membersFlag,
     force: boolean({ summary: 'Stop the members even if this loses the quorum, or data that exists only in memory.' }),

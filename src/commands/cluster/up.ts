@@ -26,9 +26,9 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
     },
     {
       description: 'Change the settings of a running ensemble',
-      command: '<%= config.bin %> cluster up --heap 512m --set snapCount=50000',
+      command: '<%= config.bin %> cluster up zk --heap 512m --set snapCount=50000',
     },
-    { description: 'Grow it to five members', command: '<%= config.bin %> cluster up --size 5' },
+    { description: 'Grow it to five members', command: '<%= config.bin %> cluster up zk --size 5' },
   ];
   // The parser of oclif does not see inherited arguments.
   static override args = UpCommand.args;

@@ -1,7 +1,7 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { electionPathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -44,7 +44,7 @@ This works only for a leader that was started with "zkd leader run".`;
       command: '<%= config.bin %> leader resign /leaders/cron --wait 2m',
     },
   ];
-  static override args = pathArgument;
+  static override args = electionPathArgument;
   static override flags = {
     wait: durationFlag({
       env: 'ZKD_WAIT',

@@ -3,7 +3,7 @@ import { childFlags } from '../../cli/flags/child.js';
 import { engineChoice } from '../../cli/flags/engine.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { graceFlags, holdFlags, waitMsOf } from '../../cli/flags/hold.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { electionPathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -41,7 +41,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
         "<%= config.bin %> leader run /leaders/api --on-elected './announce up' --on-lost './announce down' -- ./api",
     },
   ];
-  static override args = pathArgument;
+  static override args = electionPathArgument;
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };
   static override flags = {
     container: string({

@@ -1,4 +1,4 @@
-import { pathArgument } from '../../cli/flags/znode.js';
+import { electionPathArgument } from '../../cli/flags/znode.js';
 import { WatchHolderCommand } from '../../cli/base/watch-holder-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -14,7 +14,7 @@ If the leader changes quickly, or while zkd is disconnected, only the result is 
       command: '<%= config.bin %> leader watch /controller --json',
     },
   ];
-  static override args = pathArgument;
+  static override args = electionPathArgument;
 
   async run(): Promise<Record<string, never>> {
     const { args, flags } = await this.parse(LeaderWatch);

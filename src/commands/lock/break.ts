@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { lockPathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type Contender, type MinimumHold } from '../../recipes/index.js';
@@ -42,7 +42,7 @@ With --force, a holder that is still alive may keep working, so two processes ca
       command: '<%= config.bin %> lock break /locks/migrate --force',
     },
   ];
-  static override args = pathArgument;
+  static override args = lockPathArgument;
   static override flags = {
     force: boolean({ summary: 'Release the lock even if its holder may be alive, or if --at-least still holds it.' }),
     ...dryRunFlag,

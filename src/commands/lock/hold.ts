@@ -1,6 +1,6 @@
 import { custom } from '@oclif/core/flags';
 import { contenderOf, graceFlags, holdFlags, lockFlags } from '../../cli/flags/hold.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { lockPathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -36,7 +36,7 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
       command: '<%= config.bin %> lock hold /locks/deploy --no-wait --json',
     },
   ];
-  static override args = pathArgument;
+  static override args = lockPathArgument;
   static override flags = {
     ...holdFlags,
     pid: custom<number>({

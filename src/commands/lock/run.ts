@@ -1,6 +1,6 @@
 import { childFlags } from '../../cli/flags/child.js';
 import { graceFlags, contenderOf, holdFlags, lockFlags } from '../../cli/flags/hold.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { lockPathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -42,7 +42,7 @@ If the lock may be lost, for example in a network partition, zkd stops the comma
       command: '<%= config.bin %> lock run /jobs/report --no-wait --at-least 1m -- ./report.sh',
     },
   ];
-  static override args = pathArgument;
+  static override args = lockPathArgument;
   static override baseFlags = { ...HoldCommand.baseFlags, ...childFlags };
   static override flags = {
     ...holdFlags,

@@ -1,4 +1,4 @@
-import { pathArgument } from '../../cli/flags/znode.js';
+import { lockPathArgument } from '../../cli/flags/znode.js';
 import { WatchHolderCommand } from '../../cli/base/watch-holder-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -14,7 +14,7 @@ If the lock changes hands quickly, or while zkd is disconnected, only the result
       command: '<%= config.bin %> lock watch /locks/migrate --json',
     },
   ];
-  static override args = pathArgument;
+  static override args = lockPathArgument;
 
   async run(): Promise<Record<string, never>> {
     const { args, flags } = await this.parse(LockWatch);
