@@ -4,7 +4,6 @@ import { renderJunit } from '../../../src/cli/render/drill.js';
 import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
 import { listClusters } from '../../../src/cluster/index.js';
 import { describeCurrentProcess, type ProcessOwner } from '../../../src/cluster/observe/process-owner.js';
-import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
@@ -61,9 +60,12 @@ it.each([
 it('drill reports a failed scenario without repeating "failed"', async () => {
   const world = createWorld();
   await world.up();
-  world.engine.failNext('pauseContainer', new ZkdError('failure', 'Cannot pause'));
-  const { stderr } = await runCommand('cluster:drill', ['zk', '--yes', '--scenario', 'pause-leader'], world);
-  expect(stderr).toMatch(/^Failed while running scenario pause-leader \([^)]+\)$/m);
+  const { stderr } = await runCommand(
+    'cluster:drill',
+    ['zk', '--yes', '--scenario', 'kill-leader', '--wait-ready', '--', 'false'],
+    world,
+  );
+  expect(stderr).toMatch(/^Failed while running scenario kill-leader \([^)]+\)$/m);
 });
 
 const NO_PROCESS = 2 ** 30;
