@@ -4,12 +4,15 @@ import type { InferredArgs, InferredFlags } from '@oclif/core/interfaces';
 import {
   bringUp,
   DEFAULT_CLUSTER,
+  listUsers,
   readSpecFile,
   explicitName,
   type UpRequest,
   type UpResult,
 } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import { rebuildFlag } from '../flags/member.js';
 import { ClusterCommand } from './cluster-command.js';
@@ -47,6 +50,23 @@ function keepArguments(suggestion: Suggestion): Suggestion {
 
 const renderPlan = (name: string, steps: readonly string[]): string[] =>
   steps.length > 0 ? [`${name}: planned changes`, ...steps] : [`${name}: nothing to do`];
+
+/** Suggests adding a user if the ensemble was made secure and has none. Otherwise suggests checking its status. */
+async function nextStepOf(
+  { name, explicitSettings }: UpRequest,
+  { changed }: UpResult,
+  engine: Engine,
+): Promise<Suggestion> {
+  const status = cmd`zkd cluster status ${name}`;
+  if (!explicitSettings.secure || !changed) return status;
+  try {
+    const users = await listUsers(engine, name);
+    return users.length > 0 ? status : cmd`zkd cluster user add NAME --out DIR --cluster ${name}`;
+  } catch (error) {
+    logIgnoredError('The users only decide which command is suggested', error);
+    return status;
+  }
+}
 
 export abstract class UpCommand extends ClusterCommand<UpResult> {
   static override args = clusterArgumentWith(`[default: ZKD_CLUSTER, or ${DEFAULT_CLUSTER}]`);
@@ -102,8 +122,10 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.buildRequest(parsed, DEFAULT_CLUSTER);
     const showPlan = (steps: readonly string[]): void => this.printInfo(renderPlan(request.name, steps).join('\n'));
-    const result = await bringUp(request, { ...(await this.upContext(parsed.flags)), showPlan });
+    const context = await this.upContext(parsed.flags);
+    const result = await bringUp(request, { ...context, showPlan });
     this.printResult(request, result);
+    if (result.cluster) this.suggestNext(await nextStepOf(request, result, context.engine));
     return result;
   }
 
@@ -154,13 +176,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     return name;
   }
 
-  protected printResult({ name, explicitSettings }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
+  protected printResult({ name }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
     if (!cluster) return this.print(renderPlan(name, plan));
     this.print(renderUp({ cluster, changed, outages }, this.style.stdout));
-    this.suggestNext(
-      explicitSettings.secure && changed
-        ? cmd`zkd cluster user add NAME --out DIR --cluster ${name}`
-        : cmd`zkd cluster status ${name}`,
-    );
   }
 }

@@ -43,8 +43,8 @@ If other containers still use the network, nothing is removed unless you pass --
     }
     const hasKeptVolumes = result.kept.length > 0;
     if (result.changed) {
-      if (hasKeptVolumes) this.suggestNext(cmd`zkd cluster up ${name}`);
       this.print(`${name}: down`);
+      if (hasKeptVolumes) this.suggestNext(cmd`zkd cluster up ${name}`);
     } else if (hasKeptVolumes) {
       this.printInfo(`Nothing to do: ensemble "${name}" is already down, and its data volumes are kept`);
     } else {

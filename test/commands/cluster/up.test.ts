@@ -1,5 +1,8 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { describeCurrentProcess } from '../../../src/cluster/observe/process-owner.js';
 import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -14,6 +17,17 @@ beforeEach(() => {
 });
 
 describe('cluster up', () => {
+  it('--secure suggests adding a user only if there is none', async () => {
+    const out = await mkdtemp(join(tmpdir(), 'zkd-users-'));
+    onTestFinished(() => rm(out, { recursive: true }));
+    const up = async (...flags: string[]) =>
+      (await runCommand('cluster:up', ['--secure', '--yes', ...flags], world)).stderr;
+    await world.up();
+    expect(await up('--allow-plain')).toContain('next: zkd cluster user add NAME');
+    expect((await runCommand('cluster:user:add', ['shop', '--out', out], world)).exitCode).toBe(0);
+    expect(await up()).toMatch(/next: zkd cluster status zk\n$/);
+  });
+
   it('prints the result on stdout and all other messages on stderr', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:up', [], world);
     expect(exitCode).toBe(0);
