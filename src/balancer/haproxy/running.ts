@@ -10,6 +10,10 @@ export interface RunningSlot extends Server {
   readonly name: string;
   /** Whether the slot is out of maintenance, so that it gets requests while its health check succeeds. */
   readonly isUsed: boolean;
+  /**
+   * Whether the server passes its health check. While a slot is being filled, HAProxy briefly reports it as running
+   * without a check. That does not count, and is recognised by its weight of 0.
+   */
   readonly isUp: boolean;
 }
 
@@ -69,7 +73,7 @@ export function parseSlots(text: string): RunningSlot[] | undefined {
       port: Number(row[COLUMN.port]),
       weight: Number(row[COLUMN.weight]),
       isUsed: (Number(row[COLUMN.admin]) & MAINTENANCE_BITS) === 0,
-      isUp: row[COLUMN.state] === RUNNING_STATE,
+      isUp: row[COLUMN.state] === RUNNING_STATE && Number(row[COLUMN.weight]) > 0,
     }));
   slots.sort((a, b) => Number(a.name.slice(1)) - Number(b.name.slice(1)));
   const isComplete = slots.length > 0 && slots.every(({ name }, index) => name === slotName(index));

@@ -153,6 +153,10 @@ describe("HAProxy's output", () => {
     ).toBe(false);
   });
 
+  it('does not show a server as up while it is being put into its slot', () => {
+    expect(parseSlots(`${HEAD}${ROW('s1', '10.1.2.3', 2, 4, 0, 81)}\n`)).toMatchObject([{ isUsed: true, isUp: false }]);
+  });
+
   it("yields no slots if it does not contain zkd's backend", () => {
     expect(parseSlots("Can't find backend.\n\n")).toBeUndefined();
     expect(parseSlots('')).toBeUndefined();
