@@ -42,6 +42,8 @@ it('an ensemble keeps its keys and users through a resize and a down, and expose
 });
 
 it('a lost host that comes back receives no data, and accepts no writes', async () => {
+  // The containers of zkd's jobs disappear with their services.
+  await see('echo "containers: [$(docker ps --all --format {{.Names}})]"', 'containers: []', 'host3');
   // The earlier tests leave emptied volumes on the host, whose names would match those that are mounted below.
   await succeed('docker volume ls --quiet | xargs --no-run-if-empty docker volume rm', 'host3');
   await succeed(`${CREATE} --secure && zkd znode create /kept hello`);

@@ -66,7 +66,8 @@ export class Jobs {
       Name: `${name}-${randomBytes(4).toString('hex')}`,
       Labels: { [JOB_LABEL]: name },
       TaskTemplate: { ...template, RestartPolicy: { Condition: 'none' }, ForceUpdate: 0 },
-      Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
+      // Docker 20.10 leaves the container of a ReplicatedJob on its host when the service is removed.
+      Mode: { Replicated: { Replicas: 1 } },
     };
     const ID = await this.#api.createService(body);
     try {
