@@ -47,6 +47,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
       command: '<%= config.bin %> doctor --connect 127.0.0.1:2181 --deep',
     },
     { description: 'Find the cause of a failure in a saved log', command: '<%= config.bin %> doctor --log zk-0.log' },
+    { description: 'Print metrics for Prometheus', command: '<%= config.bin %> doctor --output prometheus' },
   ];
   static override flags = {
     deep: boolean({ summary: 'Also read and check all znodes.' }),
