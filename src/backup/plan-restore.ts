@@ -8,6 +8,7 @@ import {
   SETTING_KEYS,
   SETTINGS,
   mergeSettings,
+  valueOfSetting,
   type ExplicitSettings,
   type MembersPlan,
   type RestoreTarget,
@@ -22,7 +23,7 @@ import { VerificationServer } from './verification-server.js';
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
 import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
-import { DataRequirements, findMissingSettings, valueOfSetting } from './required-settings.js';
+import { DataRequirements, findMissingSettings } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';

@@ -1,5 +1,5 @@
 /** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
-import type { ExplicitSettings } from '../cluster/index.js';
+import { valueOfSetting, type ExplicitSettings } from '../cluster/index.js';
 import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';
 import type { DataVisitor } from './load-data.js';
@@ -26,11 +26,6 @@ export interface RequiredSetting {
   readonly value: string;
   /** What requires the setting. It completes the sentence "The data contains ...". */
   readonly reason: string;
-}
-
-export function valueOfSetting({ set, javaOptions }: ExplicitSettings, key: string): string | undefined {
-  const setsKey = (option: string): boolean => option.replace('-Dzookeeper.', '-D').startsWith(`-D${key}=`);
-  return set?.[key] ?? (javaOptions ?? '').split(/\s+/).findLast(setsKey)?.split('=')[1];
 }
 
 export function findMissingSettings(

@@ -5,13 +5,12 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { NON_HEAP_MEMORY_BYTES, ZOOKEEPER_UID, type Settings } from '../cluster/index.js';
+import { NON_HEAP_MEMORY_BYTES, temporaryServerOptions, ZOOKEEPER_UID, type Settings } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
-import { MAX_RECORD_BYTES } from './formats/transaction-log.js';
 import { MAX_LIFETIME_MS, removeAbandonedContainers, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../runtime/bytes.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -27,7 +26,6 @@ const ZOO_CFG = `dataDir=${DATA_ROOT}/data
 dataLogDir=${DATA_ROOT}/datalog
 clientPort=${PORT}
 tickTime=2000
-extendedTypesEnabled=true
 admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 `;
@@ -40,13 +38,11 @@ const probeCommand = (word: string): string[] => [
   `exec 3<>/dev/tcp/127.0.0.1/${PORT} && printf ${word} >&3 && cat <&3`,
 ];
 
-/** The options set the highest buffer limit, because the server is created before the largest transaction is known. */
-const JAVA_OPTIONS = `-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Djute.maxbuffer=${MAX_RECORD_BYTES}`;
-
 export interface VerificationServerSpec {
   readonly cluster: string;
   /** Id of the image that the ensemble runs. */
   readonly image: string;
+  /** The settings with which the data was written. */
   readonly settings: Settings;
   readonly signal: AbortSignal;
 }
@@ -82,7 +78,7 @@ export class VerificationServer {
       image,
       user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
       command: ['timeout', String(MAX_LIFETIME_MS / 1000), 'zkServer.sh', 'start-foreground'],
-      env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: JAVA_OPTIONS, JMXDISABLE: 'true' },
+      env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: temporaryServerOptions(settings), JMXDISABLE: 'true' },
       labels: temporaryLabels(cluster),
       network: 'none',
       tmpfs: { '/logs': 'mode=1777,size=64m' },

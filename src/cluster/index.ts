@@ -46,6 +46,7 @@ export { restartMembers, type RestartResult } from './actions/restart.js';
 export { readLastEpoch } from './observe/files/last-epoch.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, explicitName } from './observe/select.js';
+export { temporaryServerOptions, valueOfSetting } from './model/file-settings.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
 export {
   DEFAULT_SETTINGS,

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Prints the epochs and the open sessions of a stopped member, see `start-epoch.ts`. Arguments: heap in MB, seconds to
-# wait. A temporary server loads the data, because only ZooKeeper reads every kind of snapshot on every host.
+# wait, Java options. A temporary server loads the data, because only ZooKeeper reads every kind of snapshot on every
+# host.
 set -e
 shopt -s nullglob
 home=$(mktemp -d)
@@ -15,12 +16,10 @@ dataLogDir=$home/datalog
 clientPortAddress=127.0.0.1
 clientPort=2181
 tickTime=36000000
-extendedTypesEnabled=true
 admin.enableServer=false
 4lw.commands.whitelist=srvr,dump
 END
-flags='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djute.maxbuffer=268435456'
-ZK_SERVER_HEAP=$1 SERVER_JVMFLAGS=$flags JMXDISABLE=true ZOO_LOG_DIR=$home \
+ZK_SERVER_HEAP=$1 SERVER_JVMFLAGS=$3 JMXDISABLE=true ZOO_LOG_DIR=$home \
   zkServer.sh start-foreground "$home/zoo.cfg" >"$home/output" 2>&1 &
 server=$!
 trap 'kill -9 $server 2>/dev/null' EXIT

@@ -5,6 +5,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { epochOf } from '../../zookeeper/index.js';
+import { temporaryServerOptions } from '../model/file-settings.js';
 import type { FilesCommand } from '../placement/placement.js';
 import { placementOf } from '../placement/placement-of.js';
 import READ_SESSIONS from './read-sessions.sh';
@@ -43,9 +44,11 @@ export async function startEpoch(
 
 async function readState(engine: Engine, target: ScriptTarget): Promise<MemberState> {
   const action = 'read the sessions';
-  const heapMib = Math.floor(target.record.settings.heapBytes / MIB);
+  const { settings } = target.record;
+  const heapMib = Math.floor(settings.heapBytes / MIB);
   const limits = [heapMib, Math.ceil(target.timeoutMs / 1000)].map(String);
-  const output = await runScript(engine, target, action, [READ_SESSIONS, 'read-sessions', ...limits]);
+  const script = [READ_SESSIONS, 'read-sessions', ...limits, temporaryServerOptions(settings)];
+  const output = await runScript(engine, target, action, script);
   const valuesOf = (key: string): bigint[] =>
     Array.from(output.matchAll(new RegExp(`^${key}: (0x[0-9a-f]+|\\d+)$`, 'gm')), ([, value = '']) => BigInt(value));
   const [zxid] = valuesOf('Zxid');

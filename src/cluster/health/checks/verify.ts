@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../engine/index.js';
 import { formatServer, type Address, type RoundTrip } from '../../../zookeeper/index.js';
+import { isSwitchedOn } from '../../model/file-settings.js';
 import { desiredMember } from '../../model/members.js';
 import { withDigests } from './common-digest.js';
 import { gatherEvidence, mayBeAtConnectionLimit } from './evidence.js';
@@ -51,9 +52,7 @@ export async function verifyMembers(
   options: VerifyOptions,
 ): Promise<EnsembleView> {
   const { record } = observed;
-  const comparesDigests = !Object.entries(record?.settings.set ?? {}).some(
-    ([key, value]) => key.endsWith('digest.enabled') && value !== 'true',
-  );
+  const comparesDigests = isSwitchedOn(record?.settings ?? {}, 'digest.enabled') ?? true;
   const resolveAddress = async ({ health }: MemberView) =>
     record && addressOf(engine, observed, desiredMember(record, health));
   const verified = await verifyServers(members, resolveAddress, { ...options, comparesDigests });
