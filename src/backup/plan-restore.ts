@@ -1,9 +1,7 @@
 /** Reads and checks everything that a restore needs, before anything is changed. */
 import { createHash } from 'node:crypto';
 import {
-  compareVersions,
   DEFAULT_SETTINGS,
-  imageVersion,
   planRestoredMembers,
   SETTING_KEYS,
   SETTINGS,
@@ -14,11 +12,11 @@ import {
   type RestoreTarget,
   type Settings,
 } from '../cluster/index.js';
-import type { Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapChunks } from './archive.js';
+import { checkRestoredImage } from './downgrade.js';
 import { VerificationServer } from './verification-server.js';
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
@@ -99,8 +97,8 @@ async function planWithNewestSnapshot(
   const { name, before, dryRun } = request;
   const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
   const image = chosen.image ?? target.image;
-  await rejectOlderImage(context.engine, image, ensemble);
   const state = await loadData(source, request, () => new DataRequirements(), context);
+  await checkRestoredImage(image, { data: state.source, backup: ensemble }, request, context);
   if (!source.completeUntil && source.files.datalog.size === 0)
     context.observer.warn(
       'Without transaction logs, changes made after the snapshot started are missing or incomplete',
@@ -239,27 +237,4 @@ function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string
   // Backups of earlier releases have no aliases.
   const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
   return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
-}
-
-/**
- * Rejects if the image has an older minor release than the one that wrote the data, because it may not be able to read
- * the data. Does nothing if either version is unknown.
- */
-export async function rejectOlderImage(
-  engine: Engine,
-  image: string | undefined,
-  { zookeeper }: EnsembleFacts,
-): Promise<void> {
-  const version = image === undefined ? null : imageVersion(await engine.findImage(image));
-  const minorVersionOf = (full: string): string => full.split('.').slice(0, 2).join('.');
-  if (version === null || zookeeper === null) return;
-  if (compareVersions(minorVersionOf(version), minorVersionOf(zookeeper)) >= 0) return;
-  throw new ZkdError(
-    'refused',
-    `The backup is from ZooKeeper ${zookeeper}, and the older release ${version} may not be able to read it`,
-    {
-      suggestions: [`--image zookeeper:${minorVersionOf(zookeeper)}`],
-      details: { from: zookeeper, to: version, override: '--image' },
-    },
-  );
 }

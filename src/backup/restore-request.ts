@@ -20,6 +20,8 @@ export interface RestoreRequest {
   readonly replace: boolean;
   /** Whether to accept incomplete data, and to replace the current data even if it cannot be backed up first. */
   readonly acceptDataLoss: boolean;
+  /** Whether the image may have an older minor release than the one that wrote the data. */
+  readonly allowDowngrade?: boolean;
   /** The folder for the backup of the current data. */
   readonly folder: string;
   /** Applies the user's settings on top of those that a new ensemble takes from the backup. */

@@ -14,14 +14,16 @@ import {
   type RestoreTarget,
   type UpContext,
 } from '../cluster/index.js';
+import type { Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { withCleanUp, type Defer } from '../runtime/async/clean-up.js';
 import { epochOf } from '../zookeeper/index.js';
 import { archiveFolder } from './archive.js';
+import { checkRestoredImage } from './downgrade.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
 import { epochAfter, createRestoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
-import { isPullSkipped, planRestore, rejectOlderImage, toUpRequest, type RestorePlan } from './plan-restore.js';
+import { isPullSkipped, planRestore, toUpRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
@@ -180,7 +182,7 @@ async function applyRestore(
   const { engine } = context;
   const { backup, data, state, id, sourceFile } = plan;
   const up = toUpRequest(request, plan);
-  await rejectOlderImage(engine, await prepareRestoreTarget(up, target, context), backup);
+  await checkRestoredImage(await prepareRestoreTarget(up, target, context), plan, request, context);
   await restartAfterKill(request, context);
 
   // If the backup of the current data includes the logs since the restored snapshot, the user can still restore a later
@@ -197,7 +199,10 @@ async function applyRestore(
   const currentEpoch = safetyBackup ? epochOf(BigInt(safetyBackup.zxid)) : await readLastEpoch(engine, name);
   const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch, 0), earlier?.epoch ?? 0);
   const restoreLog = createRestoreLog(epoch, state.sessions, Date.now());
-  const write = (containerIds: readonly string[]) => writeIntoMembers(containerIds, plan, restoreLog, context);
+  const write = async (containerIds: readonly string[]): Promise<void> => {
+    await checkRestoredImage(await findImageOf(engine, containerIds), plan, request, context);
+    await writeIntoMembers(containerIds, plan, restoreLog, context);
+  };
   const before = request.before && formatPoint(request.before);
   const mark = { backup: id, epoch, saved, kept, before, source: hasSource ? sourceFile : undefined };
   const replacement = { ...mark, write, finalCopy: safetyBackup?.finalCopy };
@@ -213,16 +218,17 @@ function epochAfterData({ state, source, backup }: WritePlan): number {
   return epochAfter(Math.max(...knownZxids.map(epochOf)), ageMs);
 }
 
+async function findImageOf(engine: Engine, [firstId]: readonly string[]): Promise<string | undefined> {
+  return firstId === undefined ? undefined : (await engine.findContainer(firstId))?.imageId;
+}
+
 async function writeIntoMembers(
   containerIds: readonly string[],
-  { data, backup }: RestorePlan,
+  { data }: RestorePlan,
   restoreLog: ReturnType<typeof createRestoreLog>,
   context: ActionContext,
 ): Promise<void> {
   const { engine } = context;
-  const [firstId] = containerIds;
-  const container = firstId === undefined ? undefined : await engine.findContainer(firstId);
-  await rejectOlderImage(engine, container?.imageId, backup);
   const writeMember = async (containerId: string): Promise<void> => {
     await engine.writeArchive(containerId, '/data', archiveFolder(data, 'data'));
     await engine.writeArchive(containerId, '/datalog', archiveFolder(data, 'datalog', restoreLog));

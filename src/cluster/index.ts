@@ -46,8 +46,14 @@ export { restartMembers, type RestartResult } from './actions/restart.js';
 export { readLastEpoch } from './observe/files/last-epoch.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, explicitName } from './observe/select.js';
+export {
+  checkDowngrade,
+  compareVersions,
+  imageVersion,
+  isMinorDowngrade,
+  type VersionChange,
+} from './model/image-version.js';
 export { temporaryServerOptions, valueOfSetting } from './model/file-settings.js';
-export { compareVersions, imageVersion } from './model/image-version.js';
 export {
   DEFAULT_SETTINGS,
   formatSetting,

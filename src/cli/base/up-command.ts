@@ -7,6 +7,7 @@ import {
   listUsers,
   readSpecFile,
   explicitName,
+  type UpContext,
   type UpRequest,
   type UpResult,
 } from '../../cluster/index.js';
@@ -27,7 +28,9 @@ import { renderUp } from '../render/cluster.js';
 
 interface UpInput {
   readonly args: InferredArgs<typeof UpCommand.args>;
-  readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags>;
+  readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags> & {
+    readonly 'allow-downgrade'?: boolean;
+  };
 }
 
 /**
@@ -123,10 +126,14 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     const request = await this.buildRequest(parsed, DEFAULT_CLUSTER);
     const showPlan = (steps: readonly string[]): void => this.printInfo(renderPlan(request.name, steps).join('\n'));
     const context = await this.upContext(parsed.flags);
-    const result = await bringUp(request, { ...context, showPlan });
+    const result = await this.applyRequest(request, { ...context, showPlan });
     this.printResult(request, result);
     if (result.cluster) this.suggestNext(await nextStepOf(request, result, context.engine));
     return result;
+  }
+
+  protected applyRequest(request: UpRequest, context: UpContext): Promise<UpResult> {
+    return bringUp(request, context);
   }
 
   protected async buildRequest({ args, flags }: UpInput, defaultName: string): Promise<UpRequest> {
@@ -151,6 +158,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       dryRun: flags['dry-run'],
       yes: flags.yes,
       allowPlain: flags['allow-plain'],
+      allowDowngrade: flags['allow-downgrade'],
       rotateKeys: flags['rotate-keys'],
       rebuild: flags.rebuild,
       replaceHost: flags['replace-host'],

@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
-import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import { checkDowngrade, compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
+import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { activePartition } from '../observe/faults.js';
 import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
@@ -39,37 +39,59 @@ export async function makeMembersPlan(
   const membersRequest = current ? { ...request, explicitSettings: settingsWithoutSize } : request;
   const baseInput = await gatherPlanRequest(membersRequest, observed, context);
   const planInput = { tls, ...baseInput, isGrowing };
-  await warnAboutSettings(planInput, context);
-  if (!needsHealth(planInput, observed)) return planEnsemble(planInput, observed);
-  const rollInput = await gatherRollInput(request, planInput.creation.image.id, observed, context);
-  return planEnsemble({ ...planInput, ...rollInput }, observed);
+  const imageId = planInput.creation.image.id;
+  await warnAboutSettings(planInput, observed, context);
+  const roll = needsHealth(planInput, observed) ? await readHealth(request, observed, context) : undefined;
+  const upgrade = await checkImageChange(request, { imageId, view: roll?.view }, observed, context);
+  return planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
 }
 
-/** Reads the health of the members, and finds what the user has to confirm if the image changes. */
-async function gatherRollInput(
-  { name, timeoutMs }: UpRequest,
-  newImageId: string,
+function readHealth(
+  { timeoutMs }: UpRequest,
   observed: ObservedEnsemble,
   { engine, probe, signal, observer }: UpContext,
-): Promise<Required<Pick<PlanRequest, 'health' | 'upgrade'>>> {
-  const oldImageId = observed.record?.image.id;
-  const readHealth = activePartition(observed) ? predictHealthAfterFault : readClusterHealth;
-  const [{ health, view }, oldImage, newImage] = await Promise.all([
-    readHealth(engine, observed, { timeoutMs, signal, probe, observer }),
-    engine.findImage(oldImageId ?? ''),
-    engine.findImage(newImageId),
-  ]);
-  if (oldImageId === newImageId) return { health, upgrade: [] };
-  const oldVersion = runningVersion(view) ?? imageVersion(oldImage);
-  return { health, upgrade: upgradeQuestions(name, oldVersion, imageVersion(newImage)) };
+): ReturnType<typeof readClusterHealth> {
+  const read = activePartition(observed) ? predictHealthAfterFault : readClusterHealth;
+  return read(engine, observed, { timeoutMs, signal, probe, observer });
 }
 
-/** Warns about requested zoo.cfg settings that this version of ZooKeeper does not support. */
+/**
+ * Rejects an image that cannot take over the ensemble's data, also if only the volumes are left. Returns what the user
+ * has to confirm before the members are replaced.
+ */
+async function checkImageChange(
+  { name, allowDowngrade = false }: UpRequest,
+  { imageId, view }: { readonly imageId: string; readonly view: EnsembleView | undefined },
+  observed: ObservedEnsemble,
+  { engine, planDowngrade }: UpContext,
+): Promise<string[]> {
+  const { record, restore } = observed;
+  if (!record || record.image.id === imageId) return [];
+  // A restore checks the data that it brings.
+  const keepsData = (!restore || restore.isFilled) && !isNeverStarted(observed);
+  if (!keepsData) return [];
+  const [oldImage, newImage] = await Promise.all([engine.findImage(record.image.id), engine.findImage(imageId)]);
+  const from = (view && runningVersion(view)) ?? imageVersion(oldImage);
+  const to = imageVersion(newImage);
+  if (from !== null && to !== null && compareVersions(to, from) < 0) {
+    checkDowngrade(`The data of ensemble "${name}"`, { from, to }, allowDowngrade);
+    await planDowngrade?.({ from, to });
+  }
+  return upgradeQuestions(from, to);
+}
+
+/**
+ * Warns about requested zoo.cfg settings that this version of ZooKeeper does not support. If the image changes, also
+ * warns about the stored ones.
+ */
 async function warnAboutSettings(
   { explicitSettings, creation }: PlanRequest,
+  { record }: ObservedEnsemble,
   { engine, observer }: UpContext,
 ): Promise<void> {
-  const keys = Object.entries(explicitSettings.set ?? {}).flatMap(([key, value]) => (value === '' ? [] : [key]));
+  const stored = record?.image.id === creation.image.id ? {} : record?.settings.set;
+  const settings = Object.entries({ ...stored, ...explicitSettings.set });
+  const keys = settings.flatMap(([key, value]) => (value === '' ? [] : [key]));
   if (keys.length === 0) return;
   const version = imageVersion(await engine.findImage(creation.image.id || creation.image.used));
   for (const key of keys) {

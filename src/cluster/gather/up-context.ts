@@ -3,6 +3,7 @@ import type { ActionContext } from '../../action-context.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
+import type { VersionChange } from '../model/image-version.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
 import type { Consequence } from '../plan/consequence.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -30,6 +31,8 @@ export interface UpContext extends ActionContext {
    * change.
    */
   readonly plannedImage?: ImageChoice | undefined;
+  /** Called while `up` plans a change to an older release. Rejects if that release cannot read the data. */
+  readonly planDowngrade?: (change: VersionChange) => Promise<void>;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
   readonly beforeChange?: () => Promise<void>;
   /**

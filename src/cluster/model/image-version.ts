@@ -2,7 +2,7 @@
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { IMAGE_VERSION_LABEL } from '../../images/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
 
@@ -36,26 +36,56 @@ export function compareVersions(a: string, b: string): number {
 
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 
-/**
- * Returns what the user has to confirm before the image changes. Throws `refused` for an older ZooKeeper, which may not
- * be able to read data written by the newer one.
- */
-export function upgradeQuestions(name: string, from: string | null, to: string | null): string[] {
+/** Returns what the user has to confirm before the image changes. */
+export function upgradeQuestions(from: string | null, to: string | null): string[] {
   if (from === null || to === null)
     return [`a change from ZooKeeper ${from ?? 'of unknown version'} to ${to ?? 'one of unknown version'}`];
-  if (minorOf(from) === minorOf(to)) {
-    const isExact = partsOf(from).length === partsOf(to).length;
-    if (!isExact) return [`a change from ZooKeeper ${from} to an image of ${to} that may be older`];
-  }
-  if (compareVersions(to, from) < 0) {
-    throw new ZkdError(
-      'refused',
-      `Ensemble "${name}" runs ZooKeeper ${from}, and ${to} is older: it may not be able to read the existing data`,
-      {
-        suggestions: [cmd`zkd cluster up ${name}`],
-        details: { cluster: name, from, to },
-      },
-    );
-  }
-  return minorOf(from) === minorOf(to) ? [] : [`an upgrade from ZooKeeper ${from} to ${to}, which cannot be undone`];
+  const isMinorUpgrade = compareVersions(minorOf(to), minorOf(from)) > 0;
+  return isMinorUpgrade ? [`an upgrade from ZooKeeper ${from} to ${to}`] : [];
+}
+
+/** The release that wrote some data, and the release that is going to read it. */
+export interface VersionChange {
+  readonly from: string;
+  readonly to: string;
+}
+
+export const isMinorDowngrade = ({ from, to }: VersionChange): boolean =>
+  compareVersions(minorOf(to), minorOf(from)) < 0;
+
+/**
+ * The minor releases that share their log records, their digest and their quorum protocol. Their snapshots differ only
+ * in a trailer that 3.9 appends, and that the others do not read.
+ */
+const COMPATIBLE_RELEASES = { oldest: '3.6', newest: '3.9' };
+
+/**
+ * Throws `refused` if data must not go to an older release. An older patch release is accepted. An older minor release
+ * requires `--allow-downgrade`, and formats that are known to be the same. `subject` names the data.
+ */
+export function checkDowngrade(subject: string, change: VersionChange, isAllowed: boolean): void {
+  if (!isMinorDowngrade(change)) return;
+  const { from, to } = change;
+  const finding = `${subject} is from ZooKeeper ${from}, and ${to} is older`;
+  const obstacle = findObstacle(change);
+  if (obstacle !== undefined)
+    throw new ZkdError('refused', `${finding}: ${obstacle}`, {
+      suggestions: [
+        `Use an image of ZooKeeper ${minorOf(from)}`,
+        advice`To copy the znodes to an ensemble of ${minorOf(to)} instead, see: ${cmd`zkd znode export --help`}`,
+      ],
+      details: { from, to, override: '--image' },
+    });
+  if (isAllowed) return;
+  throw new ZkdError('refused', `${finding}. A downgrade to another minor release requires --allow-downgrade`, {
+    suggestions: ['Run the same command with --allow-downgrade'],
+    details: { from, to, override: '--allow-downgrade' },
+  });
+}
+
+function findObstacle({ from, to }: VersionChange): string | undefined {
+  const { oldest, newest } = COMPATIBLE_RELEASES;
+  if (compareVersions(minorOf(from), newest) > 0) return `zkd does not know the file formats of ${minorOf(from)}`;
+  if (compareVersions(to, oldest) < 0) return `${oldest} changed the transaction log and the protocol between servers`;
+  return undefined;
 }

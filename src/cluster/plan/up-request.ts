@@ -26,6 +26,8 @@ export interface UpRequest {
   readonly rebuild?: readonly number[] | undefined;
   /** Whether a secure ensemble keeps accepting plain clients. */
   readonly allowPlain?: boolean | undefined;
+  /** Whether the image may have an older minor release than the one that wrote the data. */
+  readonly allowDowngrade?: boolean | undefined;
   /** Replaces the CA and the super user's password of a secure ensemble. */
   readonly rotateKeys?: boolean | undefined;
   /** Changes the users of a secure ensemble. It is called again if another zkd process has changed them since. */

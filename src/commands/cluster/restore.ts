@@ -68,6 +68,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     ...yesFlag,
     ...advanced({
       ...restoreSettingFlags,
+      'allow-downgrade': boolean({ summary: 'Accept an image with an older minor release than that of the data.' }),
       ...pullFlag,
       ...waitFlag,
       ...timeoutFlag({ default: '5m' }),
@@ -96,6 +97,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
         yes: flags.yes,
         replace: flags.replace,
         acceptDataLoss: flags['accept-data-loss'],
+        allowDowngrade: flags['allow-downgrade'],
         folder: process.cwd(),
         settings: (fromBackup) => mergeExplicitSettings(flags, fromBackup),
         pull: flags.pull,

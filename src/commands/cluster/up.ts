@@ -1,7 +1,25 @@
+import { boolean } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
+import { advanced } from '../../cli/flags/help-group.js';
 import { upSettingFlags } from '../../cli/flags/settings.js';
-import type { UpResult } from '../../cluster/index.js';
+import {
+  bringUp,
+  isMinorDowngrade,
+  type UpContext,
+  type UpRequest,
+  type UpResult,
+  type VersionChange,
+} from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { Lazy } from '../../runtime/async/lazy.js';
+
+interface ClusterUpResult extends UpResult {
+  /** The backup that was made before a downgrade. */
+  readonly saved?: string;
+}
+
+/** Loads the code that reads ZooKeeper's files. Only a downgrade needs it. */
+const loadBackupModule = () => import('../../backup/index.js');
 
 export default class ClusterUp extends UpCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -32,10 +50,45 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
   ];
   // The parser of oclif does not see inherited arguments.
   static override args = UpCommand.args;
-  static override flags = { ...UpCommand.flags, ...upSettingFlags() };
+  static override flags = {
+    ...UpCommand.flags,
+    ...upSettingFlags(),
+    ...advanced({
+      'allow-downgrade': boolean({
+        summary: 'Accept an image with an older minor release. A backup is written to the current folder first.',
+      }),
+    }),
+  };
   protected readonly mode = 'up';
 
-  async run(): Promise<UpResult> {
+  async run(): Promise<ClusterUpResult> {
     return this.bringUp(await this.parse(ClusterUp));
+  }
+
+  /** Checks the data before a downgrade, and backs it up if the minor release changes. */
+  protected override async applyRequest(request: UpRequest, context: UpContext): Promise<ClusterUpResult> {
+    const folder = process.cwd();
+    const backup = new Lazy<string | undefined>();
+    const downgrade: { needsBackup?: boolean; saved?: string | undefined } = {};
+    const planDowngrade = async (change: VersionChange): Promise<void> => {
+      const { checkEnsembleLogs } = await loadBackupModule();
+      await checkEnsembleLogs(request, change.to, context);
+      downgrade.needsBackup = isMinorDowngrade(change);
+    };
+    const beforeChange = async (): Promise<void> => {
+      if (!downgrade.needsBackup) return;
+      const { backUpBeforeDowngrade } = await loadBackupModule();
+      downgrade.saved = await backup.get(() => backUpBeforeDowngrade({ ...request, folder }, context));
+    };
+    const result = await bringUp(request, { ...context, planDowngrade, beforeChange });
+    const { needsBackup, saved } = downgrade;
+    if (!needsBackup) return result;
+    const plan = [`back up ensemble "${request.name}" into ${folder}`, ...result.plan];
+    return { ...result, plan, ...(saved !== undefined && { saved }) };
+  }
+
+  protected override printResult(request: UpRequest, result: ClusterUpResult): void {
+    super.printResult(request, result);
+    if (result.saved !== undefined) this.print([`backup before the downgrade: ${result.saved}`]);
   }
 }

@@ -222,7 +222,7 @@ describe('a restore', () => {
     expect(failure.message).toContain(`the previous data is in ${saved}`);
   });
 
-  it('rejects an image with an older ZooKeeper than that of the backup', async () => {
+  it('requires --allow-downgrade for an image with an older minor release than that of the backup', async () => {
     const world = await createBackupWorld();
     world.engine.addImage('zookeeper:3.8', {
       labels: { 'zkd.zookeeper.version': '3.8.4' },
@@ -230,8 +230,13 @@ describe('a restore', () => {
     });
     const before = await world.inventory();
     const settings = () => ({ image: 'zookeeper:3.8' });
-    expect(await failureOf(world.restore({ file, name: 'old', settings }))).toMatchObject({ code: 'refused' });
+    expect(await failureOf(world.restore({ file, name: 'old', settings }))).toMatchObject({
+      code: 'refused',
+      details: { override: '--allow-downgrade' },
+    });
     expect(await world.inventory()).toEqual(before);
+    await world.restore({ file, name: 'old', settings, allowDowngrade: true });
+    expect(await dataOf(world, 'old')).toEqual(Array(3).fill(RESTORED));
   });
 
   it('accepts a backup from an older ZooKeeper, and rejects one from a newer one', async () => {
@@ -244,7 +249,9 @@ describe('a restore', () => {
       await writeFile(other, gzipSync(text));
       return other;
     };
-    expect(await failureOf(world.restore({ file: await madeBy('4.0.0'), name: 'newer' }))).toMatchObject({
+    expect(
+      await failureOf(world.restore({ file: await madeBy('4.0.0'), name: 'newer', allowDowngrade: true })),
+    ).toMatchObject({
       code: 'refused',
       details: { from: '4.0.0', to: '3.9.3' },
     });

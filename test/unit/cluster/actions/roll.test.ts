@@ -314,7 +314,7 @@ describe('consent', () => {
 describe('an image', () => {
   const withImages = async (): Promise<World> => {
     const world = createWorld();
-    for (const version of ['3.8.4', '3.9.9', '3.10.0'])
+    for (const version of ['3.5.10', '3.8.4', '3.9.1', '3.9.9', '3.10.0'])
       world.engine.addImage(`zoo:${version}`, {
         labels: { 'zkd.zookeeper.version': version },
         volumes: ['/data', '/datalog', '/logs'],
@@ -323,12 +323,34 @@ describe('an image', () => {
     return world;
   };
 
-  it('of an older ZooKeeper is rejected', async () => {
+  it('of an older patch release needs neither a flag nor consent', async () => {
     const world = await withImages();
-    expect(await failureOf(world.up({ explicitSettings: { image: 'zoo:3.8.4' }, yes: true }))).toMatchObject({
+    expect((await world.up({ explicitSettings: { image: 'zoo:3.9.1' } })).cluster?.image).toBe('zoo:3.9.1');
+  });
+
+  it.each(['running', 'removed'])('of an older minor release needs a flag if the members are %s', async (state) => {
+    const world = await withImages();
+    if (state === 'removed')
+      for (const id of [1, 2, 3]) await world.engine.removeContainer(`zkd-zk-${id}`, { force: true });
+    const change = { explicitSettings: { image: 'zoo:3.8.4' } };
+    expect(await failureOf(world.up({ ...change, yes: true }))).toMatchObject({
       code: 'refused',
-      details: { from: '3.9.3', to: '3.8.4' },
+      details: { from: '3.9.3', to: '3.8.4', override: '--allow-downgrade' },
     });
+    expect((await world.up({ ...change, allowDowngrade: true })).cluster?.image).toBe('zoo:3.8.4');
+  });
+
+  it('with other file formats is rejected despite --allow-downgrade', async () => {
+    const world = await withImages();
+    const failure = await failureOf(world.up({ explicitSettings: { image: 'zoo:3.5.10' }, allowDowngrade: true }));
+    expect(failure.message).toContain('3.5.10 is older: 3.6 changed the transaction log');
+  });
+
+  it('that does not know a stored setting causes a warning', async () => {
+    const world = await withImages();
+    await world.up({ explicitSettings: { set: { 'admin.snapshot.enabled': 'false' } } });
+    await world.up({ explicitSettings: { image: 'zoo:3.8.4' }, allowDowngrade: true });
+    expect(world.progressLines.join('\n')).toContain('"admin.snapshot.enabled" has no effect in ZooKeeper 3.8.4');
   });
 
   it('needs consent only if it has another minor version', async () => {
@@ -366,15 +388,12 @@ describe('an official image, which has its release only in PATH', () => {
     });
   });
 
-  it('needs consent if only the tag has the release, because it may be older', async () => {
+  it('counts as a patch release if only its tag has the same minor release', async () => {
     const world = createWorld();
     await world.up();
     world.engine.addImage('mirror/zookeeper:3.9', { ...official('3.9.9'), env: { ZOO_CONF_DIR: '/conf' } });
-    const change = { explicitSettings: { image: 'mirror/zookeeper:3.9' } };
-    expect((await failureOf(world.up(change))).message).toContain(
-      'from ZooKeeper 3.9.3 to an image of 3.9 that may be',
-    );
-    expect((await world.up({ ...change, yes: true })).cluster?.image).toBe('mirror/zookeeper:3.9');
+    const { cluster } = await world.up({ explicitSettings: { image: 'mirror/zookeeper:3.9' } });
+    expect(cluster?.image).toBe('mirror/zookeeper:3.9');
   });
 });
 
