@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
 import { openFakeSession } from '../fakes/fake-session.js';
-import { CHANGED_RESULTS, KNOWN_DIFFERENCES, type Result } from '../released/config-differences.js';
+import { CORRECTIONS, KNOWN_DIFFERENCES, type Result } from '../released/config-differences.js';
 import { CALLS, prepareCall, readStoredKeys, type Call, type StoredKeys } from '../released/config-inputs.js';
 import { LATEST_RELEASE, RELEASES } from '../released/releases.js';
 import { readSample } from '../released/samples.js';
@@ -34,7 +34,7 @@ async function apply(call: Call, stored: StoredKeys = {}): Promise<Result> {
 const latest = readResults(LATEST_RELEASE);
 
 it.each(CALLS)('config apply has the result of the latest release for $title', async (call) => {
-  expect(await apply(call)).toEqual(CHANGED_RESULTS[call.title] ?? latest[call.title]);
+  expect(await apply(call)).toEqual(latest[call.title]);
 });
 
 /** The calls with several results, each with a release that accepted it and the keys that this release stored. */
@@ -42,7 +42,7 @@ const DISPUTED = RELEASES.flatMap((release) => {
   const results = readResults(release);
   return CALLS.flatMap((call) => {
     const { title } = call;
-    const isDisputed = KNOWN_DIFFERENCES.some((each) => each.title === title) || CHANGED_RESULTS[title]?.exitCode === 4;
+    const isDisputed = KNOWN_DIFFERENCES.some((each) => each.title === title);
     const result = results[title];
     return isDisputed && result?.exitCode === 0 ? [{ release, title, call, keys: result.keys }] : [];
   });
@@ -61,7 +61,8 @@ it.each(RELEASES)(
     // Accepting a call that used to be a usage error breaks no script.
     const accepted = Object.keys(results).filter((title) => results[title]?.exitCode === 0);
     const different = accepted.filter((title) => !isDeepStrictEqual(results[title], latest[title]));
-    const known = KNOWN_DIFFERENCES.filter(({ releases }) => releases.includes(release)).map(({ title }) => title);
+    const expected = [...KNOWN_DIFFERENCES, ...CORRECTIONS];
+    const known = expected.filter(({ releases }) => releases.includes(release)).map(({ title }) => title);
     expect(different.sort()).toEqual(known.sort());
   },
 );

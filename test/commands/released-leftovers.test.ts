@@ -1,4 +1,4 @@
-/** Labels and files of v3 that the current zkd can use without a real server. Samples: test/released. */
+/** Labels and files of the releases that the current zkd can use without a real server. Samples: test/released. */
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,7 @@ import { DRILL_LABEL } from '../../src/cluster/model/names.js';
 import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
+import { RELEASES } from '../released/releases.js';
 import {
   ownerReplacements,
   readSample,
@@ -21,73 +22,111 @@ import {
 } from '../released/samples.js';
 import { runCommand, runJson } from '../support/run-command.js';
 import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
+import { createRemoteWorld } from '../support/worlds/remote-world.js';
 
 useFakeHostPorts();
 
-describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
-  /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
-  async function runAnother(words: Record<string, string>): Promise<string[]> {
+// The releases before v3 had none of these.
+describe.each(RELEASES.slice(2))('what %s has left:', (release) => {
+  describe('the ensemble of a "cluster run -- COMMAND"', () => {
+    /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
+    async function runAnother(words: Record<string, string>): Promise<string[]> {
+      const world = createWorld();
+      const all = { ...(await ownerReplacements(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
+      await recreateEnsemble(world.engine, readSample(`${release}/abandoned-run.json`, all));
+      expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
+      return (await listClusters(world.engine)).map(({ name }) => name);
+    }
+
+    it('is removed by the next run once its owner has exited', async () => {
+      expect(await runAnother({})).toEqual([]);
+    });
+
+    it('is kept while its owner runs', async () => {
+      // The releases store the start time from /proc, and null where there is none.
+      const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
+      const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
+      const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
+      expect(await runAnother({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
+    });
+  });
+
+  it('the owner of a killed drill counts as exited', async () => {
+    const { engine } = createWorld();
+    const { labels } = JSON.parse(readSample(`${release}/drill.json`, await ownerReplacements(engine))) as Labelled;
+    expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);
+  });
+
+  it('cluster status reports a partition that it has started', async () => {
     const world = createWorld();
-    const all = { ...(await ownerReplacements(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
-    await recreateEnsemble(world.engine, readSample('v3/abandoned-run.json', all));
-    expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
-    return (await listClusters(world.engine)).map(({ name }) => name);
-  }
-
-  it('is removed by the next run once its owner has exited', async () => {
-    expect(await runAnother({})).toEqual([]);
+    await world.up({ name: 'oldthree' });
+    const { name, labels } = JSON.parse(readSample(`${release}/partition.json`)) as Labelled;
+    const id = await world.engine.createContainer({ name, labels, image: TEST_IMAGE, network: 'none' });
+    await world.engine.startContainer(id);
+    const { stdout, stderr } = await runCommand('cluster:status', ['oldthree'], world);
+    expect(stdout + stderr).toContain('zkd cluster heal oldthree');
   });
 
-  it('is kept while its owner runs', async () => {
-    // v3 stores the start time from /proc, and null where there is none.
-    const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
-    const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
-    const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
-    expect(await runAnother({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
+  it('containers run keeps a container that it has created with the same flags', async () => {
+    const world = { ...createWorld(), znodes: new FakeZooKeeper() };
+    await world.up({ name: 'oldone', explicitSettings: { size: 1, clientPort: 28_121 } });
+    const { args, container } = JSON.parse(readSample(`${release}/run.json`)) as {
+      args: string[];
+      container: SampleContainer;
+    };
+    world.engine.addImage(container.image);
+    await recreateContainer(world.engine, JSON.stringify(container));
+    expect(await runJson('containers:run', args, world)).toMatchObject({
+      exitCode: 0,
+      document: { containers: [{ name: 'oldone-app', action: 'kept' }] },
+    });
   });
-});
 
-it('the owner of a killed drill of v3 counts as exited', async () => {
-  const { engine } = createWorld();
-  const { labels } = JSON.parse(readSample('v3/drill.json', await ownerReplacements(engine))) as Labelled;
-  expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);
-});
-
-it('cluster status reports a partition that v3 has started', async () => {
-  const world = createWorld();
-  await world.up({ name: 'oldthree' });
-  const { name, labels } = JSON.parse(readSample('v3/partition.json')) as Labelled;
-  const id = await world.engine.createContainer({ name, labels, image: TEST_IMAGE, network: 'none' });
-  await world.engine.startContainer(id);
-  const { stdout, stderr } = await runCommand('cluster:status', ['oldthree'], world);
-  expect(stdout + stderr).toContain('zkd cluster heal oldthree');
-});
-
-it('containers run keeps a container that v3 has created with the same flags', async () => {
-  const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-  await world.up({ name: 'oldone', explicitSettings: { size: 1, clientPort: 28_121 } });
-  const { args, container } = JSON.parse(readSample('v3/run.json')) as { args: string[]; container: SampleContainer };
-  world.engine.addImage(container.image);
-  await recreateContainer(world.engine, JSON.stringify(container));
-  expect(await runJson('containers:run', args, world)).toMatchObject({
-    exitCode: 0,
-    document: { containers: [{ name: 'oldone-app', action: 'kept' }] },
+  it('cluster trace reads its log export, and a new export replaces it', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    await recreateFolder(folder, readSample(`${release}/logs.json.gz`));
+    const world = createWorld();
+    const { exitCode, stdout } = await runCommand('cluster:trace', ['--from-dir', folder, '--json'], world);
+    expect(exitCode).toBe(0);
+    const events = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as unknown);
+    expect(events).toContainEqual(expect.objectContaining({ member: 3, kind: 'fault' }));
+    expect(events).toContainEqual(expect.objectContaining({ kind: 'broadcast' }));
+    await world.up();
+    expect(await runCommand('cluster:logs', ['zk', '--export', folder], world)).toMatchObject({ exitCode: 0 });
   });
 });
 
-it('cluster trace reads a log export of v3, and a new export replaces it', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await recreateFolder(folder, readSample('v3/logs.json.gz'));
-  const world = createWorld();
-  const { exitCode, stdout } = await runCommand('cluster:trace', ['--from-dir', folder, '--json'], world);
-  expect(exitCode).toBe(0);
-  const events = stdout
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as unknown);
-  expect(events).toContainEqual(expect.objectContaining({ member: 3, kind: 'fault' }));
-  expect(events).toContainEqual(expect.objectContaining({ kind: 'broadcast' }));
-  await world.up();
-  expect(await runCommand('cluster:logs', ['zk', '--export', folder], world)).toMatchObject({ exitCode: 0 });
+describe('the remotes file of v4', () => {
+  it('keeps every setting when a remote is added', async () => {
+    const { store, run, listed } = await createRemoteWorld();
+    await store(readSample('v4/remotes.json'));
+    expect(await run('remote:add', 'new --connect zk.example')).toMatchObject({ exitCode: 0 });
+    expect(await listed()).toMatchObject([
+      {
+        name: 'jump',
+        connect: 'zk1.example:2281,zk2.example:2281/app',
+        protected: false,
+        via: 'ssh://ops@bastion.example',
+        tlsCa: '/folder-of-the-remotes/cert.pem',
+        tlsCert: '/folder-of-the-remotes/cert.pem',
+        tlsKey: '/folder-of-the-remotes/key.pem',
+        tlsPassphraseFile: '/folder-of-the-remotes/passphrase',
+        tlsServerName: 'zk.example',
+      },
+      { name: 'new' },
+      { name: 'pod', viaCommand: 'nc %h %p' },
+      { name: 'prod', protected: true, authFile: '/folder-of-the-remotes/auth' },
+    ]);
+  });
+
+  it('selects a remote, and keeps it protected', async () => {
+    const { store, run, folder } = await createRemoteWorld();
+    await store(readSample('v4/remotes.json', { '/folder-of-the-remotes': folder }));
+    expect(await run('znode:get', '/app/config --cluster prod')).toMatchObject({ exitCode: 0, stdout: 'blue' });
+    expect(await run('znode:set', '/app/config red --cluster prod')).toMatchObject({ exitCode: 2, mutations: [] });
+  });
 });

@@ -81,6 +81,7 @@ function compact({ commands, ...rest }) {
 async function write(name, content) {
   const file = join(here, release, name);
   const options = JSON.parse(readFileSync(join(root, '.config/oxfmt.json'), 'utf8'));
+  mkdirSync(join(here, release), { recursive: true });
   writeFileSync(file, (await format(file, JSON.stringify(content), options)).code, { flag: 'wx' });
 }
 

@@ -1,7 +1,7 @@
 // Creates the samples of a released commit: builds it, has it store something of every kind, and records what it
 // stored. Usage, as root: node test/released/capture.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. Needs the images of `bin/setup`.
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import {
@@ -9,14 +9,17 @@ import {
   captureCertificate,
   captureExport,
   captureFiles,
+  captureRemotes,
   captureZnodes,
   killApplies,
+  killMove,
   startContainers,
 } from './capture/data.mjs';
-import { captureOne, captureRestore, captureThree } from './capture/ensembles.mjs';
+import { captureAliased, captureOne, captureRestore, captureThree } from './capture/ensembles.mjs';
 import { captureAbandonedRun } from './capture/faults.mjs';
 import {
   ABANDONED,
+  ALIASED,
   BALANCER,
   buildRelease,
   children,
@@ -35,7 +38,7 @@ import {
   work,
 } from './capture/release.mjs';
 import { captureSecure, LONG_LIFETIMES } from './capture/secure.mjs';
-import { captureRun, captureService, captureTerm, SERVICE_CONTAINERS } from './capture/services.mjs';
+import { captureRollout, captureRun, captureService, captureTerm, SERVICE_CONTAINERS } from './capture/services.mjs';
 import { captureSwarm } from './capture/swarm.mjs';
 
 try {
@@ -43,6 +46,9 @@ try {
   await buildRelease(LONG_LIFETIMES);
   replaced.set(await docker('info', '--format', '{{.ID}}'), '00000000-0000-4000-8000-000000000001');
   replaced.set(await docker('image', 'inspect', '--format', '{{.Id}}', IMAGE), `sha256:${'0'.repeat(64)}`);
+  replaced.set(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), 'id-of-the-boot');
+  await captureRemotes();
+  await captureAliased();
   await captureSwarm('swarm.json');
   await captureSwarm('secure-swarm.json', { isSecure: true });
   await captureSecure();
@@ -55,9 +61,11 @@ try {
   await captureBalancer(session);
   await captureCertificate();
   await captureFiles();
+  await killMove(session);
   await killApplies(session);
   await captureZnodes(session, credential);
   await captureService(session);
+  await captureRollout();
   await captureRun();
   await captureTerm();
   await session.close();
@@ -69,6 +77,7 @@ try {
   await execa('docker', ['rm', '--force', '--volumes', BALANCER, ...CONTAINERS, ...SERVICE_CONTAINERS], {
     reject: false,
   });
-  for (const name of [THREE, ONE, RESTORED, SECURE, ABANDONED]) await start(['cluster', 'down', name, '--volumes']);
+  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED])
+    await start(['cluster', 'down', name, '--volumes']);
   rmSync(work, { recursive: true, force: true });
 }

@@ -1,4 +1,4 @@
-/** The calls of `config apply` whose results differ between releases, or between the latest release and today. */
+/** The calls of `config apply` whose results differ between releases. */
 import type { StoredKeys } from './config-inputs.js';
 import type { Release } from './releases.js';
 
@@ -15,8 +15,8 @@ export interface Result {
 }
 
 /**
- * An earlier release accepted these calls, and the latest release has another result. Today the stored keys decide
- * which result applies. This list must not grow.
+ * An earlier release accepted these calls, and the latest release has another result. The stored keys decide which
+ * result applies. This list must not grow.
  */
 export const KNOWN_DIFFERENCES: readonly Difference[] = [
   // The keys went to "shop". In v3 they go to "shop,live".
@@ -32,31 +32,16 @@ export const KNOWN_DIFFERENCES: readonly Difference[] = [
   { title: 'Spring YAML with a profile expression, with --app', releases: ['v2'] },
   { title: 'Spring YAML for a cloud platform, with --app', releases: ['v2'] },
   { title: 'Spring YAML with another profile in --app, with --app', releases: ['v2'] },
-  { title: 'YAML named .env that contains an assignment', releases: ['v1', 'v2'] },
-  { title: 'YAML named .env that contains an assignment, with --app', releases: ['v2'] },
+  // The empty key was dropped. v4 rejects the file.
+  { title: 'properties with an empty parent, with --app', releases: ['v3'] },
 ];
 
-const INVALID: Result = { exitCode: 2, keys: {} };
-
-/** Today's results on an empty ensemble, where they are not those of the latest release. */
-export const CHANGED_RESULTS: Readonly<Record<string, Result>> = {
+/** An earlier release stored wrong keys for these calls. The latest release rejects them, whatever is stored. */
+export const CORRECTIONS: readonly Difference[] = [
   // The comment was a part of the value.
-  'JSON with a comment': INVALID,
-  'JSON with a comment, with --app': INVALID,
+  { title: 'JSON with a comment', releases: ['v1', 'v2', 'v3'] },
+  { title: 'JSON with a comment, with --app', releases: ['v2', 'v3'] },
   // One key overwrote the other.
-  'properties that differ in a slash': INVALID,
-  'properties that differ in a slash, with --app': INVALID,
-  // The empty key was dropped.
-  'properties with an empty parent, with --app': { exitCode: 4, keys: {} },
-  // These were usage errors.
-  'dotenv with a reference, with --app': { exitCode: 0, keys: { 'shop/HOST': 'db', 'shop/URL': 'postgres://db/shop' } },
-  'dotenv with an escaped single quote, with --app': { exitCode: 0, keys: { 'shop/TEXT': "it's" } },
-  'YAML named .env that contains an assignment': {
-    exitCode: 0,
-    keys: { 'a=b/color': 'blue', 'shop/script': 'one two' },
-  },
-  'YAML named .env that contains an assignment, with --app': {
-    exitCode: 0,
-    keys: { 'shop/a=b/color': 'blue', 'shop/shop/script': 'one two' },
-  },
-};
+  { title: 'properties that differ in a slash', releases: ['v3'] },
+  { title: 'properties that differ in a slash, with --app', releases: ['v3'] },
+];

@@ -24,8 +24,10 @@ import {
   listResources,
   docker,
   expectNothingLeft,
+  failureOf,
   IMAGE,
   readFrom,
+  run,
   status,
   succeed,
   up,
@@ -37,7 +39,7 @@ import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 
-/** The plain ensembles of v3 have the format of v2, so only the soak run repeats their tests. */
+/** The records of plain ensembles in v3 and v4 have the format of v2, so only the soak run repeats their tests. */
 const TESTED: readonly Release[] = isSoak ? RELEASES : ['v1', 'v2'];
 const SINCE_V2 = TESTED.slice(1);
 
@@ -54,6 +56,18 @@ async function recreate(
   const words = { ...(await imageReplacements(ensembles.engine)), ...own, [oldName]: name, ...additional };
   await recreateEnsemble(ensembles.engine, readSample(file, words));
   return { name, ports };
+}
+
+/** Recreates the folders of the users, and returns a function that reads a znode as one of them. */
+async function recreateUsers(release: Release, port: number | undefined) {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  ensembles.defer(() => rm(folder, { recursive: true }));
+  const words = { '/folder-of-the-users': folder, 28151: String(port) };
+  await recreateFolder(folder, readSample(`${release}/users.json`, words));
+  return async (user: string, path: string) => {
+    const env = parseEnv(await readFile(join(folder, user, 'zkd.env'), 'utf8')) as Record<string, string>;
+    return zkd(['znode', 'get', path], { env });
+  };
 }
 
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
@@ -150,19 +164,52 @@ it('a Java property that had no effect in v1 restarts nothing, but applies to al
   expect(await up(name)).toMatchObject({ changed: false });
 });
 
-it('a secure ensemble of v3 is adopted, and its users connect until they are removed', async () => {
-  const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-  ensembles.defer(() => rm(folder, { recursive: true }));
-  const words = { '/folder-of-the-users': folder, 28151: String(ports[0]) };
-  await recreateFolder(folder, readSample('v3/users.json', words));
-  const readAs = async (user: string, path: string) => {
-    const env = parseEnv(await readFile(join(folder, user, 'zkd.env'), 'utf8')) as Record<string, string>;
-    return zkd(['znode', 'get', path], { env });
-  };
+it('an ensemble of v4 keeps its alias in the next change', async () => {
+  const { name } = await recreate('v4/alias-ensemble.json', 'oldaliased', [28191]);
+  expect(await up(name)).toMatchObject({ changed: false });
+  const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
+  expect(await readFrom(member, '/kept')).toBe('behind an alias');
+  const query = 'exec 3<>/dev/tcp/zookeeper/2181; echo ruok >&3; cat <&3';
+  expect(await docker('exec', member.container, 'bash', '-c', query)).toBe('imok');
+  await ensembles.removeAll();
+});
+
+/** Only the progress record of the samples has this zxid. */
+const LOST_WRITES = { exitCode: 12, details: { committedZxid: '0xc' } };
+
+it('the progress record of v4 reveals a transaction log that was deleted later', async () => {
+  const { name } = await recreate('v4/alias-ensemble.json', 'oldaliased', [28191], {
+    // The server loads the same files as before, except for its last log.
+    '/datalog/version-2/log.a': '/datalog/deleted',
+  });
+  await zkd(['cluster', 'wait', name]);
+  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
+  await ensembles.removeAll();
+});
+
+it('a loss that v4 has recorded blocks up until the user accepts it', async () => {
+  const { name } = await recreate('v4/lost-writes.json', 'oldaliased', [28191]);
+  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
+  const { cluster } = await up(name, '--accept-data-loss', '--yes');
+  expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('behind an alias');
+  expect(await status(name)).toMatchObject({ healthy: true });
+  await ensembles.removeAll();
+});
+
+/** Each entry has the folder of a release, and a sample of its secure ensemble with the users alice and bob. */
+const SECURE_SAMPLES: readonly (readonly [Release, string])[] = [
+  ['v3', 'secure-ensemble.json'],
+  ['v4', 'rotated-ensemble.json'],
+  ...(isSoak ? [['v4', 'secure-ensemble.json'] as const] : []),
+];
+
+it.each(SECURE_SAMPLES)('%s/%s is adopted, and its users connect until they are removed', async (release, file) => {
+  const { name, ports } = await recreate(`${release}/${file}`, 'oldsecure', [28151]);
+  const readAs = await recreateUsers(release, ports[0]);
 
   expect(await up(name)).toMatchObject({ changed: false, cluster: { security: 'secure' } });
-  expect(await status(name)).toMatchObject({ healthy: true, warnings: [] });
+  const warnings = file === 'rotated-ensemble.json' ? [expect.stringContaining('old CA') as string] : [];
+  expect(await status(name)).toMatchObject({ healthy: true, warnings });
   expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toMatchObject({
     users: [{ name: 'alice' }, { name: 'bob' }],
   });
@@ -180,25 +227,37 @@ it('a secure ensemble of v3 is adopted, and its users connect until they are rem
   await expectNothingLeft(name);
 });
 
-itInSoak('the files of a user of v3 keep working when the keys are rotated', async () => {
-  const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
-  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-  ensembles.defer(() => rm(folder, { recursive: true }));
-  await recreateFolder(
-    folder,
-    readSample('v3/users.json', { '/folder-of-the-users': folder, 28151: String(ports[0]) }),
-  );
-  await up(name);
-  expect((await zkd(['cluster', 'up', name, '--rotate-keys', '--dry-run'])).stderr).toContain("Go's TLS library");
-  await up(name, '--rotate-keys', '--yes');
-  const env = parseEnv(await readFile(join(folder, 'alice/zkd.env'), 'utf8')) as Record<string, string>;
-  expect(await zkd(['znode', 'get', '/closed'], { env })).toMatchObject({ exitCode: 0, stdout: 'for alice' });
+itInSoak('a secure ensemble of v4 that has an alias and no users stays secure in the next change', async () => {
+  const { name } = await recreate('v4/secure-alias-ensemble.json', 'oldsecure', [28151]);
+  expect(await up(name)).toMatchObject({ changed: false });
+  expect(await up(name, '--heap', '72m', '--yes')).toMatchObject({ changed: true, cluster: { security: 'secure' } });
   await ensembles.removeAll();
 });
 
-it('a backup of a secure ensemble of v3 is restored as a secure ensemble without users', async () => {
+itInSoak('the keys that v4 has rotated are rotated again', async () => {
+  const { name } = await recreate('v4/rotated-ensemble.json', 'oldsecure', [28151]);
+  await up(name);
+  await up(name, '--rotate-keys', '--yes');
+  expect(await credentialIn(`zkd-${name}-1`)).not.toBe(SUPER);
+  expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
+  await ensembles.removeAll();
+});
+
+itInSoak('the files of a user of v3 keep working when the keys are rotated', async () => {
+  const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
+  const readAs = await recreateUsers('v3', ports[0]);
+  await up(name);
+  expect((await zkd(['cluster', 'up', name, '--rotate-keys', '--dry-run'])).stderr).toContain("Go's TLS library");
+  await up(name, '--rotate-keys', '--yes');
+  expect(await readAs('alice', '/closed')).toMatchObject({ exitCode: 0, stdout: 'for alice' });
+  await ensembles.removeAll();
+});
+
+const SINCE_V3: readonly Release[] = isSoak ? RELEASES.slice(2) : ['v3'];
+
+it.each(SINCE_V3)('a secure backup of %s is restored as a secure ensemble without users', async (release) => {
   const name = ensembles.name();
-  const backup = samplePath('v3/secure-backup.tar.gz');
+  const backup = samplePath(`${release}/secure-backup.tar.gz`);
   await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
   expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' } });
   expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });

@@ -41,6 +41,12 @@ itInSoak('a secure ensemble of v3 on a swarm is adopted, changed and removed', (
   adoptOnSwarm('v3/secure-swarm.json'),
 );
 
+itInSoak('an ensemble of v4 on a swarm is adopted, changed and removed', () => adoptOnSwarm('v4/swarm.json'));
+
+itInSoak('a secure ensemble of v4 on a swarm is adopted, changed and removed', () =>
+  adoptOnSwarm('v4/secure-swarm.json'),
+);
+
 // Certificates contain the name of the ensemble, which can only be kept on an engine that no other test uses.
 itInSoak('a secure ensemble of v3 gets a new member, and a user keeps the key in the folder of v3', async () => {
   const engine = await openEngine({ dockerHost: hosts.endpoint('host1') });

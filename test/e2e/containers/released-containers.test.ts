@@ -1,9 +1,12 @@
 /**
- * Tests containers that v3 has drained, started to replace, or started for a leader. The samples are in test/released.
+ * Tests containers that a release has drained, replaced, started to replace, or started for a leader. The samples are
+ * in test/released.
  */
-import { beforeAll, expect, it } from 'vitest';
+import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { beforeAll, describe, expect, it } from 'vitest';
 import type { Registration } from '../../../src/registry/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
+import type { Release } from '../../released/releases.js';
 import {
   readSample,
   recreateContainer,
@@ -11,17 +14,11 @@ import {
   type Labelled,
   type SampleContainer,
 } from '../../released/samples.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { zkd } from '../../support/zkd.js';
+import { followZkd, zkd } from '../../support/zkd.js';
 
 const PROXY = 'zkd/haproxy:2.6';
-
-const ensembles = useEnsembles();
-let cluster: Cluster;
-let options: { env: Record<string, string> };
-let service: string;
-
-const removeLater = (name: string): void => ensembles.defer(() => docker('rm', '--force', '--volumes', name));
 
 /** Returns the znodes of several exports, in each of which the paths are relative to the root in its first line. */
 function withAbsolutePaths(exports: string): string[] {
@@ -35,71 +32,138 @@ function withAbsolutePaths(exports: string): string[] {
   return lines;
 }
 
-beforeAll(async () => {
-  ({ cluster } = await ensembles.share());
-  const { engine } = ensembles;
-  options = { env: { ZKD_CLUSTER: cluster.name } };
-  service = `${cluster.name}-worker`;
-  const words: Record<string, string> = {
-    oldone: cluster.name,
-    '00000000-0000-4000-8000-000000000001': (await engine.identify()).id,
-  };
-  for (const sample of JSON.parse(readSample('v3/service-containers.json', words)) as SampleContainer[]) {
-    removeLater(sample.name);
-    const id = await recreateContainer(engine, JSON.stringify(sample));
-    words[`id-of(${sample.name})`] = id;
-    words[`short-id(${sample.name})`] = id.slice(0, 12);
+/** The formats of v4 are those of v3, except for the previous settings of a rollout. */
+const TESTED: readonly Release[] = isSoak ? ['v3', 'v4'] : ['v3'];
+
+describe.each(TESTED)('what %s has left:', (release) => {
+  const ensembles = useEnsembles();
+  let cluster: Cluster;
+  let options: { env: Record<string, string> };
+  let service: string;
+
+  const removeLater = (name: string): void => ensembles.defer(() => docker('rm', '--force', '--volumes', name));
+
+  beforeAll(async () => {
+    ({ cluster } = await ensembles.share());
+    const { engine } = ensembles;
+    options = { env: { ZKD_CLUSTER: cluster.name } };
+    service = `${cluster.name}-worker`;
+    const words: Record<string, string> = {
+      oldone: cluster.name,
+      '00000000-0000-4000-8000-000000000001': (await engine.identify()).id,
+    };
+    for (const sample of JSON.parse(readSample(`${release}/service-containers.json`, words)) as SampleContainer[]) {
+      removeLater(sample.name);
+      const id = await recreateContainer(engine, JSON.stringify(sample));
+      words[`id-of(${sample.name})`] = id;
+      words[`short-id(${sample.name})`] = id.slice(0, 12);
+    }
+    const lines = withAbsolutePaths(readSample(`${release}/service-znodes.jsonl`, words));
+    for (const parent of ['/docker', '/zkd']) await succeed(['znode', 'create', parent], options);
+    const { servers } = parseConnectString(cluster.connect);
+    const credential = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super');
+    const tree = await recreateZnodes({ servers, credential }, lines);
+    ensembles.defer(() => tree.close());
+  });
+
+  /** Returns whether each instance gets requests, by the name of its container. */
+  async function listUsable(): Promise<Record<string, boolean>> {
+    const { containers } = await succeed<{ containers: readonly Registration[] }>(['containers', 'ls'], options);
+    return Object.fromEntries(containers.map(({ container, usable }) => [container?.name ?? '', usable]));
   }
-  const lines = withAbsolutePaths(readSample('v3/service-znodes.jsonl', words));
-  for (const parent of ['/docker', '/zkd']) await succeed(['znode', 'create', parent], options);
-  const { servers } = parseConnectString(cluster.connect);
-  const credential = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super');
-  const tree = await recreateZnodes({ servers, credential }, lines);
-  ensembles.defer(() => tree.close());
+
+  it('a rollout that was killed is finished, and leaves the drained container alone', async () => {
+    const next = await ensembles.engine.findContainer(`${service}-2.next`);
+    expect(await succeed(['containers', 'rollout', service, '--image', PROXY], options)).toMatchObject({
+      plan: [`replace ${service}-2`],
+    });
+    expect(await ensembles.engine.findContainer(`${service}-2`)).toMatchObject({ id: next?.id, state: 'running' });
+  });
+
+  it('a drained instance gets no requests until it is undrained', async () => {
+    const drained = `${service}-1`;
+    expect(await listUsable()).toMatchObject({ [drained]: false });
+    expect(await succeed(['containers', 'undrain', drained], options)).toMatchObject({ changed: true });
+    expect(await listUsable()).toMatchObject({ [drained]: true });
+  });
+
+  it('the next leader stops a container that a term has left running', async () => {
+    const { engine } = ensembles;
+    const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
+    ensembles.defer(() => session.close());
+    await session.create('/leaders', Buffer.alloc(0));
+    await session.create('/leaders/cron', Buffer.alloc(0));
+    const election = await session.exists('/leaders/cron');
+    const abandoned = `${cluster.name}-cron`;
+    const successor = `${cluster.name}-successor`;
+    removeLater(abandoned);
+    removeLater(successor);
+    const id = await docker('run', '--detach', '--init', '--name', abandoned, PROXY, 'sleep', '100000');
+    await docker('create', '--name', successor, PROXY, 'true');
+    const sample = readSample(`${release}/term.json`, { 'id-of(oldone-cron)': id })
+      // The election is identified by the zxid and the time of its creation.
+      .replace(/0x[\da-f]+ \d{4}-[\d-]+T[\d:.]+Z/, `${election?.czxid} ${election?.ctime}`);
+    const term = JSON.parse(sample) as Labelled;
+    ensembles.defer(() => engine.removeVolume(term.name));
+    await engine.createVolume(term.name, term.labels);
+
+    const result = await zkd(['leader', 'run', '/leaders/cron', '--container', successor, '--once'], options);
+    expect(result.exitCode, result.stderr).toBe(0);
+    expect(await engine.findContainer(abandoned)).toMatchObject({ state: 'exited' });
+  });
 });
 
-/** Returns whether each instance gets requests, by the name of its container. */
-async function listUsable(): Promise<Record<string, boolean>> {
-  const { containers } = await succeed<{ containers: readonly Registration[] }>(['containers', 'ls'], options);
-  return Object.fromEntries(containers.map(({ container, usable }) => [container?.name ?? '', usable]));
+interface RolloutSample {
+  readonly container: SampleContainer;
+  readonly networkId: string;
+  readonly imageId: string;
+  /** The content of /.zkd-rollout. */
+  readonly history: string;
 }
 
-it('a rollout that was killed in v3 is finished, and leaves the drained container alone', async () => {
-  const next = await ensembles.engine.findContainer(`${service}-2.next`);
-  expect(await succeed(['containers', 'rollout', service, '--image', PROXY], options)).toMatchObject({
-    plan: [`replace ${service}-2`],
+const keyOf = (networkId: string, service: string): Buffer =>
+  createHash('sha256').update(`${networkId} ${service}`).digest();
+
+function decryptHistory(file: string, key: Buffer): string {
+  const { nonce, tag, data } = JSON.parse(file) as Record<'nonce' | 'tag' | 'data', string>;
+  const decipher = createDecipheriv('aes-256-gcm', key, Buffer.from(nonce, 'base64'));
+  decipher.setAuthTag(Buffer.from(tag, 'base64'));
+  return Buffer.concat([decipher.update(data, 'base64'), decipher.final()]).toString();
+}
+
+/** Returns the file with other content. The key depends on the id of a network, which a test cannot choose. */
+function encryptHistory(file: string, content: string, key: Buffer): string {
+  const nonce = randomBytes(12);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce);
+  const data = Buffer.concat([cipher.update(content), cipher.final()]).toString('base64');
+  const tag = cipher.getAuthTag().toString('base64');
+  return JSON.stringify({ ...(JSON.parse(file) as object), nonce: nonce.toString('base64'), tag, data });
+}
+
+describe('a rollout of v4', () => {
+  const ensembles = useEnsembles();
+
+  it('is undone', async () => {
+    const { cluster } = await ensembles.share();
+    const { engine } = ensembles;
+    const service = `${cluster.name}-rolled`;
+    const sample = JSON.parse(readSample('v4/rollout.json')) as RolloutSample;
+    const [network] = await engine.listNetworks({ name: `zkd-${cluster.name}` });
+    const image = await engine.findImage(PROXY);
+    const adapt = (text: string): string =>
+      text
+        .replaceAll('oldone', cluster.name)
+        .replaceAll(sample.container.labels['zkd.run.ensemble'] ?? '', network?.labels['zkd.ensemble'] ?? '')
+        .replaceAll(sample.imageId, image?.id ?? '');
+    ensembles.defer(() => docker('rm', '--force', '--volumes', `${service}-1`, `${service}-1.next`));
+    const id = await recreateContainer(engine, adapt(JSON.stringify(sample.container)));
+    const history = adapt(decryptHistory(sample.history, keyOf(sample.networkId, 'oldone-rolled')));
+    const content = encryptHistory(sample.history, history, keyOf(network?.id ?? '', service));
+    await engine.writeFiles(id, [{ path: '/.zkd-rollout', content, mode: 0o400, uid: 0, gid: 0 }]);
+
+    const options = { env: { ZKD_CLUSTER: cluster.name } };
+    await followZkd(['containers', 'agent', '--explicit'], options).waitForOutput(service);
+    await succeed(['containers', 'rollout', service, '--undo', '--stop-timeout', '100ms'], options);
+    expect(await docker('exec', `${service}-1`, 'printenv', 'MODE')).toBe('before');
   });
-  expect(await ensembles.engine.findContainer(`${service}-2`)).toMatchObject({ id: next?.id, state: 'running' });
-});
-
-it('an instance that v3 has drained gets no requests until it is undrained', async () => {
-  const drained = `${service}-1`;
-  expect(await listUsable()).toMatchObject({ [drained]: false });
-  expect(await succeed(['containers', 'undrain', drained], options)).toMatchObject({ changed: true });
-  expect(await listUsable()).toMatchObject({ [drained]: true });
-});
-
-it('the next leader stops a container that a term of v3 has left running', async () => {
-  const { engine } = ensembles;
-  const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
-  ensembles.defer(() => session.close());
-  await session.create('/leaders', Buffer.alloc(0));
-  await session.create('/leaders/cron', Buffer.alloc(0));
-  const election = await session.exists('/leaders/cron');
-  const abandoned = `${cluster.name}-cron`;
-  const successor = `${cluster.name}-successor`;
-  removeLater(abandoned);
-  removeLater(successor);
-  const id = await docker('run', '--detach', '--init', '--name', abandoned, PROXY, 'sleep', '100000');
-  await docker('create', '--name', successor, PROXY, 'true');
-  const sample = readSample('v3/term.json', { 'id-of(oldone-cron)': id })
-    // The election is identified by the zxid and the time of its creation.
-    .replace(/0x[\da-f]+ \d{4}-[\d-]+T[\d:.]+Z/, `${election?.czxid} ${election?.ctime}`);
-  const term = JSON.parse(sample) as Labelled;
-  ensembles.defer(() => engine.removeVolume(term.name));
-  await engine.createVolume(term.name, term.labels);
-
-  const result = await zkd(['leader', 'run', '/leaders/cron', '--container', successor, '--once'], options);
-  expect(result.exitCode, result.stderr).toBe(0);
-  expect(await engine.findContainer(abandoned)).toMatchObject({ state: 'exited' });
 });

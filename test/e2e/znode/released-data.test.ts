@@ -30,8 +30,8 @@ import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
 describe.each(RELEASES)('what %s has stored:', (release) => {
-  // The balancers of v3 have the format of v2, so only the soak run starts them.
-  const itWithBalancer = release === 'v3' ? itInSoak : it;
+  // The balancers of v3 and v4 have the format of v2, so only the soak run starts them.
+  const itWithBalancer = release === 'v1' || release === 'v2' ? it : itInSoak;
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let connectOptions: Required<Pick<ZkdOptions, 'env'>>;
@@ -324,5 +324,20 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     await once(socket, 'secureConnect');
     expect(socket.getPeerCertificate().subject.CN).toBe('not-a-secret');
     socket.destroy();
+  });
+
+  // Only v4 has the following.
+  if (release !== 'v4') return;
+
+  it('a move that was killed blocks another move to its target, and is finished', async () => {
+    await session.create('/moving/other', Buffer.alloc(0));
+    const other = await run(['znode', 'mv', '/moving/other', '/moving/to', '--yes'], connectOptions);
+    expect(failureOf(other)).toMatchObject({ exitCode: 4, details: { path: '/moving/to.zkd-move' } });
+
+    const move = ['znode', 'mv', '/moving/from', '/moving/to', '--yes'];
+    expect(await succeed(move, connectOptions)).toMatchObject({ reason: 'unfinished' });
+    expect((await session.children('/moving')).children.toSorted()).toEqual(['other', 'to']);
+    expect((await session.children('/moving/to')).children).toHaveLength(40);
+    expect((await session.get('/moving/to')).data.toString()).toBe('the root');
   });
 });

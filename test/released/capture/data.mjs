@@ -1,5 +1,5 @@
 // Samples of what zkd stores in ZooKeeper, in balancers and beside files.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
@@ -124,6 +124,44 @@ export async function captureFiles() {
   late.kill('SIGKILL');
   await late;
   write('delivered.json', toJson(await describeContainer(container, ['/srv'])));
+}
+
+/** Records a remotes file with every setting. */
+export async function captureRemotes() {
+  const folder = join(files, 'remotes');
+  mkdirSync(folder);
+  const env = { XDG_CONFIG_HOME: folder };
+  const file = (name) => join(folder, name);
+  writeFileSync(file('auth'), `${ALICE}\n`);
+  writeFileSync(file('passphrase'), 'not-a-secret\n');
+  const kind = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-subj', '/CN=not-a-secret'];
+  await execa('openssl', [...kind, '-passout', 'file:passphrase', '-keyout', 'key.pem', '-out', 'cert.pem'], {
+    cwd: folder,
+  });
+  const tls = [
+    ...['--tls-ca', file('cert.pem'), '--tls-cert', file('cert.pem'), '--tls-key', file('key.pem')],
+    ...['--tls-passphrase-file', file('passphrase'), '--tls-server-name', 'zk.example'],
+  ];
+  const add = (name, ...flags) => zkd(['remote', 'add', name, ...flags], { env });
+  await add('prod', '--connect', '127.0.0.1:28121', '--auth-file', file('auth'), '--protect');
+  await add('jump', '--connect', 'zk1.example:2281,zk2.example:2281/app', '--via', 'ssh://ops@bastion.example', ...tls);
+  await add('pod', '--connect', 'zk.example:2181', '--via-command', 'nc %h %p');
+  replaced.set(folder, '/folder-of-the-remotes');
+  write('remotes.json', readFileSync(file('zkd/remotes.json'), 'utf8'));
+}
+
+/** Kills a move that is too large for one transaction, once it has started to copy. */
+export async function killMove(session) {
+  await zkd(['znode', 'create', '/moving/from', 'the root', '--parents'], only);
+  for (let number = 0; number < 40; number += 1)
+    await session.create(`/moving/from/part-${number}`, Buffer.from(`moved${'.'.repeat(30_000)}`));
+  const move = start(['znode', 'mv', '/moving/from', '/moving/to', '--yes'], only.env);
+  let isOver = false;
+  void move.finally(() => (isOver = true));
+  while (!isOver && !(await session.exists('/moving/to')));
+  move.kill('SIGKILL');
+  await move;
+  if (!(await session.exists('/moving/to.zkd-move'))) throw new Error('the move was killed too late: run this again');
 }
 
 /** A change that was only staged, and one that was decided and not written: whoever made them was killed. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describeEnsemble } from './describe.mjs';
 import { captureDrill, captureLogs, capturePartition } from './faults.mjs';
 import {
+  ALIASED,
   docker,
   IMAGE,
   ONE,
@@ -58,6 +59,30 @@ export async function captureRestore() {
   const sample = await describeEnsemble(RESTORED);
   if (!sample.containers[0].isNeverStarted) throw new Error('the restore was killed too late: run this again');
   write('unfinished-restore.json', toJson(sample));
+}
+
+/** Records an ensemble with an alias, and the same ensemble after a loss that the user has not accepted. */
+export async function captureAliased() {
+  const member = `zkd-${ALIASED}-1`;
+  const settings = ['--size', '1', '--client-port', '28191', '--heap', '64m', '--tick-time', '500ms'];
+  await zkd(['cluster', 'up', ALIASED, '--alias', 'zookeeper', '--image', IMAGE, ...settings]);
+  await zkd(['znode', 'create', '/kept', 'behind an alias', '--cluster', ALIASED]);
+  // The restart starts a second transaction log, and `up` records the progress after the write to it.
+  await zkd(['cluster', 'restart', ALIASED, '--force']);
+  await zkd(['znode', 'create', '/last', 'in the last log', '--cluster', ALIASED]);
+  await zkd(['cluster', 'up', ALIASED]);
+  await replaceCredential(member);
+  write('alias-ensemble.json', toJson(await describeEnsemble(ALIASED)));
+
+  await docker('exec', member, 'sh', '-c', 'rm "$(ls -t /datalog/version-2/log.* | head -n 1)"');
+  await docker('restart', member);
+  const hasRecordedLoss = async () => {
+    await start(['cluster', 'status', ALIASED]);
+    return (await docker('exec', member, 'cat', '/conf/zkd-progress')).includes('"loss"');
+  };
+  await until(hasRecordedLoss, 'the loss is recorded');
+  write('lost-writes.json', toJson(await describeEnsemble(ALIASED)));
+  await zkd(['cluster', 'down', ALIASED, '--volumes']);
 }
 
 /** Answers a session that sees everything. */

@@ -30,6 +30,7 @@ export const THREE = 'oldthree';
 export const ONE = 'oldone';
 export const RESTORED = 'oldrestored';
 export const SECURE = 'oldsecure';
+export const ALIASED = 'oldaliased';
 export const ABANDONED = 'oldrun';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);
 export const BALANCER = `${ONE}-lb`;

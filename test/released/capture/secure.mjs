@@ -17,7 +17,9 @@ export const LONG_LIFETIMES = [
 
 export async function captureSecure() {
   const settings = ['--size', '1', '--client-port', '28151', '--heap', '64m', '--tick-time', '500ms'];
-  await zkd(['cluster', 'up', SECURE, '--secure', '--image', IMAGE, ...settings]);
+  await zkd(['cluster', 'up', SECURE, '--secure', '--alias', 'zookeeper', '--image', IMAGE, ...settings]);
+  await replaceCredential(`zkd-${SECURE}-1`);
+  write('secure-alias-ensemble.json', toJson(await describeEnsemble(SECURE)));
   await zkd(['cluster', 'user', 'add', 'alice', 'bob', '--out', 'users', '--cluster', SECURE]);
   const users = join(files, 'users');
   const own = join(users, 'alice/user.pem');
@@ -29,10 +31,12 @@ export async function captureSecure() {
   };
   await zkd(['znode', 'create', '/kept', 'by a secure member'], { env });
   await zkd(['znode', 'create', '/closed', 'for alice', '--acl', 'auth::cdrwa'], { env });
-  await replaceCredential(`zkd-${SECURE}-1`);
   replaced.set(users, '/folder-of-the-users');
   write('secure-ensemble.json', toJson(await describeEnsemble(SECURE)));
   write('users.json', toJson(readFolder(users)));
   await zkd(['cluster', 'backup', join(out, 'secure-backup.tar.gz'), '--cluster', SECURE]);
+  await zkd(['cluster', 'up', SECURE, '--rotate-keys', '--yes']);
+  await replaceCredential(`zkd-${SECURE}-1`);
+  write('rotated-ensemble.json', toJson(await describeEnsemble(SECURE)));
   await zkd(['cluster', 'down', SECURE, '--volumes']);
 }

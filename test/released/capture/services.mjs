@@ -7,7 +7,8 @@ const SERVICE = `${ONE}-worker`;
 const WORKERS = [`${SERVICE}-1`, `${SERVICE}-2`, `${SERVICE}-2.next`];
 const APP = `${ONE}-app`;
 const LED = `${ONE}-cron`;
-export const SERVICE_CONTAINERS = [...WORKERS, APP, LED];
+const ROLLED = `${ONE}-rolled`;
+export const SERVICE_CONTAINERS = [...WORKERS, APP, LED, `${ROLLED}-1`, `${ROLLED}-1.next`];
 
 async function replaceId(container) {
   const id = await docker('inspect', '--format', '{{.Id}}', container);
@@ -40,6 +41,25 @@ export async function captureService(session) {
   for (const path of [`/docker/${SERVICE}`, '/zkd/marks'])
     lines.push(await zkd(['znode', 'export', path, '--ephemerals'], only));
   write('service-znodes.jsonl', `${lines.join('\n')}\n`);
+}
+
+/**
+ * Records a container after a rollout, with the file that has its previous settings. The key of that file is derived
+ * from the id of the network and the name of the service. An agent must be running.
+ */
+export async function captureRollout() {
+  const name = `${ROLLED}-1`;
+  const run = ['containers', 'run', '--service', ROLLED, '--port', '80', '--env', 'MODE=before', '--wait'];
+  await zkd([...run, PROXY, '--', 'sleep', '100000'], only);
+  await zkd(['containers', 'rollout', ROLLED, '--env', 'MODE=after', '--stop-timeout', '1s'], only);
+  await replaceId(name);
+  const sample = {
+    container: await describeContainer(name, []),
+    networkId: await docker('network', 'inspect', '--format', '{{.Id}}', `zkd-${ONE}`),
+    imageId: await docker('image', 'inspect', '--format', '{{.Id}}', PROXY),
+    history: await docker('exec', '--user', '0', name, 'cat', '/.zkd-rollout'),
+  };
+  write('rollout.json', toJson(sample));
 }
 
 /** Records a container of `containers run` with most of its flags, and the arguments that created it. */
