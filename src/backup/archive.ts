@@ -11,16 +11,16 @@ import {
   archivePath,
   FOLDERS,
   isSealed,
+  LogReader,
   logsSince,
   SEAL_BYTES,
   snapshotsIn,
   VERSION_FOLDER,
   zxidIn,
   type Folder,
-} from './formats/data-files.js';
+} from '../zookeeper/files/index.js';
 import { LogChain, type LogFault } from './formats/log-chain.js';
 import type { BackupFile } from './formats/manifest.js';
-import { LogReader } from './formats/transaction-log.js';
 import type { DataSource } from './sources/data-source.js';
 import { MIB } from '../runtime/bytes.js';
 

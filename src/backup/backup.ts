@@ -4,11 +4,10 @@ import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { gzip } from '../runtime/streams/compress.js';
 import type { Bytes } from '../runtime/streams/tar.js';
-import { formatHex } from '../zookeeper/index.js';
+import { isTransaction, formatHex } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
 import { VerificationServer, unloadableError, type LoadedData } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
-import { isChange } from './formats/log-chain.js';
 import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
 import { findMissingSettings } from './required-settings.js';
 import { ContainerShell } from './sources/container-shell.js';
@@ -166,7 +165,7 @@ function formatCopyManifest(
 function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (copy.zxid >= member.zxid) return;
   copy.throwIfDamaged();
-  if (!isChange(member.zxid)) return;
+  if (!isTransaction(member.zxid)) return;
   const reached = formatHex(copy.zxid);
   const known = formatHex(member.zxid);
   throw new ZkdError(

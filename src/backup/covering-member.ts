@@ -2,7 +2,7 @@
 import type { BackupMember } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
-import { snapshotZxids } from './formats/data-files.js';
+import { snapshotZxids } from '../zookeeper/files/index.js';
 import { readLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 import { openMembers } from './sources/open-data.js';

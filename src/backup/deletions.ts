@@ -1,9 +1,8 @@
 /** Groups the deletions in a tree's history into operations, such as one recursive delete. Pure. */
 import { isWithin } from '../znodes/index.js';
 import { OP } from '../zookeeper/jute/index.js';
-import type { LoggedChange } from './formats/changes.js';
-import { counterOf } from './formats/epoch-change.js';
-import type { TransactionHeader } from './formats/transaction-log.js';
+import type { LoggedChange, TransactionHeader } from '../zookeeper/files/index.js';
+import { counterOf } from '../zookeeper/index.js';
 import type { TransactionStamp } from './log-point.js';
 
 /** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */

@@ -10,7 +10,7 @@ import { formatHex } from '../zookeeper/index.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
 import { backUp } from './backup.js';
-import type { Transaction } from './formats/transaction-log.js';
+import type { Transaction } from '../zookeeper/files/index.js';
 import { readLogs } from './read-logs.js';
 import type { RestoreRequest } from './restore-request.js';
 import type { DataSource } from './sources/data-source.js';

@@ -1,10 +1,8 @@
 /** Finds a point in time in the logs, or reports which periods they cover. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
-import { DamageError, catchDamage } from './formats/compressed.js';
-import { snapshotsIn, zxidIn } from './formats/data-files.js';
+import { catchDamage, DamageError, readSnapshot, snapshotsIn, zxidIn } from '../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
-import { readSnapshot } from './formats/snapshot.js';
 import { compareToPoint, formatPoint, formatStamp, type LogPoint, type TransactionStamp } from './log-point.js';
 import { readLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';

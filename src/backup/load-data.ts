@@ -2,12 +2,19 @@
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
 import { findCutoff, notCoveredError, type Cutoff } from './find-cutoff.js';
-import { changesOf, type LoggedChange } from './formats/changes.js';
-import { DamageError, catchDamage, decompress } from './formats/compressed.js';
-import { snapshotsIn, zxidIn } from './formats/data-files.js';
+import {
+  catchDamage,
+  changesOf,
+  DamageError,
+  decompress,
+  readSnapshot,
+  snapshotsIn,
+  zxidIn,
+  type LoggedChange,
+  type Snapshot,
+  type Transaction,
+} from '../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
-import { readSnapshot, type Snapshot } from './formats/snapshot.js';
-import type { Transaction } from './formats/transaction-log.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';

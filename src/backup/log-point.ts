@@ -1,7 +1,7 @@
 /** Parses and compares points in the history of an ensemble. Pure. */
 import { parsePointInTime } from '../runtime/text/quantities.js';
 import { formatHex } from '../zookeeper/index.js';
-import type { TransactionHeader } from './formats/transaction-log.js';
+import type { TransactionHeader } from '../zookeeper/files/index.js';
 import { invalidValue } from '../errors.js';
 
 /** A zxid or a time. `text` is the user's original input. */

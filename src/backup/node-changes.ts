@@ -2,7 +2,7 @@
 import { RECORD_CODEC, type SortRules, type TreeRecord } from '../znodes/index.js';
 import { copyData } from '../zookeeper/index.js';
 import { toAcl } from '../zookeeper/jute/index.js';
-import type { LoggedChange } from './formats/changes.js';
+import type { LoggedChange } from '../zookeeper/files/index.js';
 
 const TYPES = ['created', 'updated', 'deleted'] as const;
 

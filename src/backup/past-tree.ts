@@ -13,7 +13,7 @@ import {
   type TreeRecord,
 } from '../znodes/index.js';
 import { formatHex, parentPath } from '../zookeeper/index.js';
-import { changesOf, type LoggedChange } from './formats/changes.js';
+import { changesOf, type LoggedChange } from '../zookeeper/files/index.js';
 import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
 import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';

@@ -18,7 +18,7 @@ import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapChunks } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
 import { VerificationServer } from './verification-server.js';
-import { archivePath, FOLDERS, snapshotsIn, type Folder } from './formats/data-files.js';
+import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../zookeeper/files/index.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
 import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
 import { DataRequirements, findMissingSettings } from './required-settings.js';

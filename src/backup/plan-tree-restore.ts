@@ -3,7 +3,7 @@ import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { absolutePath, isReserved, planRevert, Scratch, type PastTree, type RevertPlan } from '../znodes/index.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
-import { FOLDERS } from './formats/data-files.js';
+import { FOLDERS } from '../zookeeper/files/index.js';
 import type { LoadRequest } from './load-data.js';
 import { readPastTree } from './past-tree.js';
 import type { SourceContext } from './sources/engine-locations.js';

@@ -1,8 +1,7 @@
 /** Reads the logs of a server or an ensemble as one sequence of transactions. */
 import type { CommittedRange } from './formats/committed-range.js';
-import { snapshotZxids } from './formats/data-files.js';
+import { snapshotZxids, type Transaction } from '../zookeeper/files/index.js';
 import { LogChain, type LogFault } from './formats/log-chain.js';
-import type { Transaction } from './formats/transaction-log.js';
 import type { DataSource } from './sources/data-source.js';
 import { readLogFiles, type LogEvent } from './sources/log-files.js';
 

@@ -1,7 +1,7 @@
 /** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
 import { valueOfSetting, type ExplicitSettings } from '../cluster/index.js';
 import { formatSize } from '../runtime/text/quantities.js';
-import type { LoggedChange } from './formats/changes.js';
+import type { LoggedChange } from '../zookeeper/files/index.js';
 import type { DataVisitor } from './load-data.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';

@@ -6,7 +6,7 @@ import {
   type RescueResult,
   type UpContext,
 } from '../cluster/index.js';
-import { epochAfter, createRestoreLog } from './formats/restore-log.js';
+import { createRestoreLog, epochAfter } from '../zookeeper/files/index.js';
 
 const planEpoch: PlanEpoch = ({ epoch: last, sessions, lastChangeAt }) => {
   const now = Date.now();

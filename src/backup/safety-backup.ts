@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
 import { backUp, backUpMember, type BackupRequest, type BackupWriter } from './backup.js';
-import { archivePath, snapshotsIn } from './formats/data-files.js';
+import { archivePath, snapshotsIn } from '../zookeeper/files/index.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
 import { writeSource } from './save-source.js';

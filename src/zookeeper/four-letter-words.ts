@@ -197,5 +197,11 @@ export function parseServerConfiguration(text: string): ServerConfiguration {
 /** Returns the epoch of a zxid, which is its upper 32 bits. */
 export const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
 
+/** Returns the position of a zxid within its epoch, which is its lower 32 bits. */
+export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
+
+/** Returns whether a zxid belongs to a transaction. The first zxid of an epoch, with the counter 0, does not. */
+export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
+
 /** Formats a zxid or session id as `0x` followed by lower-case hex digits. */
 export const formatHex = (value: bigint): string => `0x${value.toString(16)}`;

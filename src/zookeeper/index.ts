@@ -1,7 +1,9 @@
 /** The interface to ZooKeeper. Other modules import only from this file. */
 export {
   sendFourLetterWord,
+  counterOf,
   epochOf,
+  isTransaction,
   formatHex,
   KEEPER_VERSION,
   parseMonitor,

@@ -2,8 +2,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { adler32 } from '../../src/backup/formats/adler32.js';
-import { formatLog, type NewTransaction } from '../../src/backup/formats/transaction-log.js';
+import { adler32 } from '../../src/zookeeper/files/adler32.js';
+import { formatLog, type NewTransaction } from '../../src/zookeeper/files/transaction-log.js';
 import type { DataSource } from '../../src/backup/index.js';
 import { sourceOf } from '../../src/backup/sources/data-source.js';
 import { OP, PacketWriter } from '../../src/zookeeper/jute/index.js';

@@ -1,5 +1,5 @@
 /** The snapshot of ZOOKEEPER-4846, which a server writes only if an ACL changes at the wrong time. */
-import { adler32 } from '../../src/backup/formats/adler32.js';
+import { adler32 } from '../../src/zookeeper/files/adler32.js';
 import { PacketWriter } from '../../src/zookeeper/jute/index.js';
 
 const OPEN_ACL = -1n;

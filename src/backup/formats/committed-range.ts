@@ -1,5 +1,5 @@
 /** Tracks which zxids an ensemble has committed. Pure. */
-import { counterOf } from './epoch-change.js';
+import { counterOf } from '../../zookeeper/index.js';
 
 export class CommittedRange {
   constructor(

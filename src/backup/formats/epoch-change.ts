@@ -3,9 +3,9 @@
  * their counter starts again. Yet a server that received a snapshot may be missing the end of the old epoch, or may
  * have proposals that were never committed. Pure.
  */
+import { counterOf } from '../../zookeeper/index.js';
 import { OP, PacketReader } from '../../zookeeper/jute/index.js';
-import { CONFIG_NODE } from './data-files.js';
-import { TRANSACTION_HEADER_BYTES, type Transaction } from './transaction-log.js';
+import { CONFIG_NODE, TRANSACTION_HEADER_BYTES, type Transaction } from '../../zookeeper/files/index.js';
 
 /** How certain it is that one transaction directly precedes another in the ensemble's history. */
 export const CONFIDENCE = { none: 0, plausible: 1, sameTree: 2, certain: 3 } as const;
@@ -22,8 +22,6 @@ const SESSION_CHANGE_BYTES = TRANSACTION_HEADER_BYTES + 4 + DIGEST_BYTES;
 
 /** The state before an epoch change. If it comes from a snapshot, only its zxid is known. */
 type Predecessor = Pick<Transaction, 'zxid'> & Partial<Pick<Transaction, 'bytes'>>;
-
-export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
 /**
  * Rates how certain it is that `next`, the first logged transaction of a later epoch, directly follows `last`.

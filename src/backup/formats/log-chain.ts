@@ -1,8 +1,8 @@
 /** Follows the transactions through several logs, and finds the places where transactions are missing. Pure. */
-import { epochOf, formatHex } from '../../zookeeper/index.js';
+import { counterOf, epochOf, formatHex, isTransaction } from '../../zookeeper/index.js';
 import type { CommittedRange } from './committed-range.js';
-import { CONFIDENCE, counterOf, isRestoreStart, rateEpochChange } from './epoch-change.js';
-import type { LogEnd, LogReader, Transaction } from './transaction-log.js';
+import { CONFIDENCE, isRestoreStart, rateEpochChange } from './epoch-change.js';
+import type { LogEnd, LogReader, Transaction } from '../../zookeeper/files/index.js';
 
 export interface LogFault {
   /**
@@ -13,9 +13,6 @@ export interface LogFault {
   readonly kind: 'torn' | 'restore' | 'loss';
   readonly message: string;
 }
-
-/** Returns whether a zxid belongs to a transaction. The first zxid of an epoch, with the counter 0, does not. */
-export const isChange = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
 export class LogChain {
   /** The fault at the end of the previous log. It is dropped if the next log continues with the very next zxid. */
@@ -99,7 +96,7 @@ export class LogChain {
   }
 
   #knownAfter(zxid: bigint): bigint[] {
-    return this.known.filter((other) => other > zxid && isChange(other));
+    return this.known.filter((other) => other > zxid && isTransaction(other));
   }
 }
 

@@ -1,9 +1,8 @@
 /** Combines the files of an ensemble's members into one source, and finds out where each epoch really ended. */
 import { epochOf } from '../../zookeeper/index.js';
 import { CommittedRange } from '../formats/committed-range.js';
-import { logsSince, snapshotZxids, zxidIn } from '../formats/data-files.js';
+import { logsSince, snapshotZxids, zxidIn, type Transaction } from '../../zookeeper/files/index.js';
 import { CONFIDENCE, rateEpochChange, type Confidence } from '../formats/epoch-change.js';
-import type { Transaction } from '../formats/transaction-log.js';
 import type { DataSource } from './data-source.js';
 import { readLogFiles } from './log-files.js';
 

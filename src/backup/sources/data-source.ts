@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { CommittedRange } from '../formats/committed-range.js';
-import { isDataFile, type Folder } from '../formats/data-files.js';
+import { isDataFile, type Folder } from '../../zookeeper/files/index.js';
 import type { ActionContext } from '../../action-context.js';
 
 /** The sizes of files by their names. */

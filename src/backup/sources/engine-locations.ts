@@ -6,7 +6,7 @@ import { ZkdError } from '../../errors.js';
 import type { PullPolicy } from '../../images/index.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
-import { isAnyDataFile } from '../formats/data-files.js';
+import { isAnyDataFile } from '../../zookeeper/files/index.js';
 import { ContainerShell } from './container-shell.js';
 import type { DataLocation, ReadContext } from './data-source.js';
 import { openThroughShell } from './shell-files.js';

@@ -2,7 +2,14 @@
 import { join, posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
-import { FOLDERS, isDataFile, logsSince, snapshotsIn, VERSION_FOLDER, type Folder } from '../formats/data-files.js';
+import {
+  FOLDERS,
+  isDataFile,
+  logsSince,
+  snapshotsIn,
+  VERSION_FOLDER,
+  type Folder,
+} from '../../zookeeper/files/index.js';
 import { sourceOf, type DataLocation, type DataSource, type LocatedFolder } from './data-source.js';
 import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
 import { openFolder } from './local-files.js';

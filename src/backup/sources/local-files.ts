@@ -5,10 +5,14 @@ import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
-import { decompress } from '../formats/compressed.js';
-import { isAnyDataFile, isDataFile, VERSION_FOLDER } from '../formats/data-files.js';
-import { readSnapshot } from '../formats/snapshot.js';
-import { TreeDigest } from '../formats/tree-digest.js';
+import {
+  decompress,
+  isAnyDataFile,
+  isDataFile,
+  readSnapshot,
+  TreeDigest,
+  VERSION_FOLDER,
+} from '../../zookeeper/files/index.js';
 import { takeBytes, type DataLocation, type DataSource } from './data-source.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 

@@ -1,7 +1,6 @@
 /** Presents the transactions that were replayed as log files, which a server can load. */
 import { epochOf } from '../../zookeeper/index.js';
-import { zxidIn } from '../formats/data-files.js';
-import { LOG_HEADER, startOf, type Transaction } from '../formats/transaction-log.js';
+import { LOG_HEADER, startOf, zxidIn, type Transaction } from '../../zookeeper/files/index.js';
 import { takeBytes, type DataSource, type Listing } from './data-source.js';
 
 /** Consecutive records of one file. */

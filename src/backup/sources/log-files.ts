@@ -1,6 +1,5 @@
 /** Reads the log files of one server, without checking for gaps. */
-import { logsSince } from '../formats/data-files.js';
-import { LogReader, type LogEnd, type Transaction } from '../formats/transaction-log.js';
+import { LogReader, logsSince, type LogEnd, type Transaction } from '../../zookeeper/files/index.js';
 import type { DataSource } from './data-source.js';
 
 export type LogEvent =

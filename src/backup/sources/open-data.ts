@@ -1,7 +1,7 @@
 /** Opens the data that a command names. */
 import { findBackupMembers, firstPort, memberIds, formatMemberIds, type BackupMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
-import { logsSince, zxidIn, type Folder } from '../formats/data-files.js';
+import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
 import { combineMembers } from './combine-members.js';
 import { ContainerShell } from './container-shell.js';

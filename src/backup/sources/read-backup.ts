@@ -5,8 +5,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import { readTar, type Bytes } from '../../runtime/streams/tar.js';
-import { decompress } from '../formats/compressed.js';
-import { archivePath, type Folder } from '../formats/data-files.js';
+import { archivePath, decompress, type Folder } from '../../zookeeper/files/index.js';
 import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
 import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
 

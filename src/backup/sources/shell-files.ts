@@ -1,7 +1,7 @@
 /** Reads files from a running container through its shell, one at a time. */
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
-import { VERSION_FOLDER } from '../formats/data-files.js';
+import { VERSION_FOLDER } from '../../zookeeper/files/index.js';
 import type { ContainerShell } from './container-shell.js';
 import { sourceOf, type DataLocation, type DataSource, type Listing } from './data-source.js';
 import { MIB } from '../../runtime/bytes.js';

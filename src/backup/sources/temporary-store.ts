@@ -5,7 +5,7 @@ import { join, posix } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { isAllZeros } from '../formats/transaction-log.js';
+import { isAllZeros } from '../../zookeeper/files/index.js';
 import type { DataLocation } from './data-source.js';
 
 const CHUNK_BYTES = 256 * 1024;

@@ -1,7 +1,7 @@
 /** Reduces the deletes in a tree to the roots of what was deleted, so that a recursive delete is listed once. Pure. */
 import { parentPath } from '../../zookeeper/index.js';
 import { MAX_PAUSE_MS } from '../deletions.js';
-import type { TransactionHeader } from '../formats/transaction-log.js';
+import type { TransactionHeader } from '../../zookeeper/files/index.js';
 
 /** The children of one parent that one session has deleted without a long pause. */
 interface Siblings<Entry> {

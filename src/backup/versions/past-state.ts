@@ -7,7 +7,7 @@
  */
 import { copyData, parentPath, type AclEntry } from '../../zookeeper/index.js';
 import { toAcl } from '../../zookeeper/jute/index.js';
-import type { LoggedChange } from '../formats/changes.js';
+import type { LoggedChange } from '../../zookeeper/files/index.js';
 
 /** The content of a field, which is undefined as long as it is unknown. */
 export interface Field<Content> {

@@ -1,15 +1,19 @@
 /** Reads the latest changes of a znode with the states before and after each, and the trees deleted below it. */
 import { readDeclaration, type DeclaredOwner } from '../../sessions/index.js';
 import { COUNTER_CHILD_NAME, isWithin } from '../../znodes/index.js';
-import { copyData, type AclEntry } from '../../zookeeper/index.js';
+import { counterOf, copyData, type AclEntry } from '../../zookeeper/index.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
-import { changesOf, type LoggedChange } from '../formats/changes.js';
-import { catchDamage, DamageError } from '../formats/compressed.js';
-import { snapshotsIn, zxidIn } from '../formats/data-files.js';
-import { counterOf } from '../formats/epoch-change.js';
+import {
+  catchDamage,
+  changesOf,
+  DamageError,
+  readSnapshot,
+  snapshotsIn,
+  zxidIn,
+  type LoggedChange,
+  type Transaction,
+} from '../../zookeeper/files/index.js';
 import type { LogFault } from '../formats/log-chain.js';
-import { readSnapshot } from '../formats/snapshot.js';
-import type { Transaction } from '../formats/transaction-log.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
 import { readLogs } from '../read-logs.js';
 import type { DataSource } from '../sources/data-source.js';

@@ -1,4 +1,5 @@
 /** Derives facts about a member's data from the names of its snapshots and transaction logs. Pure. */
+import { counterOf } from '../../zookeeper/index.js';
 
 export const SNAPSHOT_FOLDER = '/data/version-2';
 export const LOG_FOLDER = '/datalog/version-2';
@@ -16,14 +17,6 @@ export const filesOfKind = (kind: 'snapshot' | 'log', names: readonly string[]):
   [...new Set(names)]
     .filter((name) => NAME.exec(name)?.[1] === kind)
     .sort((a, b) => Number(zxidOfFile(a) - zxidOfFile(b)));
-
-const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
-
-/**
- * Returns whether a zxid belongs to a transaction. The first zxid of an epoch, which a new leader reports, belongs to
- * no transaction.
- */
-export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
 /** Returns whether transactions are certainly missing between two zxids. A new epoch can start after any zxid. */
 export const isGap = (last: bigint, next: bigint): boolean => next > last + 1n && counterOf(next) !== 1n;

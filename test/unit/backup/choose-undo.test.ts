@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatLog } from '../../../src/backup/formats/transaction-log.js';
+import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import { chooseUndo, History, parseLogPoint } from '../../../src/backup/index.js';
 import { renderUndo } from '../../../src/cli/render/undo.js';
 import { snapshotOf, sourceWith, START_MS, stepsOf, type Step } from '../../support/data-files.js';

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { createRestoreLog } from '../../../src/backup/formats/restore-log.js';
-import { formatLog, LogReader } from '../../../src/backup/formats/transaction-log.js';
+import { createRestoreLog } from '../../../src/zookeeper/files/restore-log.js';
+import { formatLog, LogReader } from '../../../src/zookeeper/files/transaction-log.js';
 import { parseLogPoint, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
 import { DataRequirements } from '../../../src/backup/required-settings.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isSealed, logsSince, snapshotsIn, zxidIn } from '../../../src/backup/formats/data-files.js';
+import { isSealed, logsSince, snapshotsIn, zxidIn } from '../../../src/zookeeper/files/data-files.js';
 
 const NAMES = ['acceptedEpoch', 'snapshot.100000000', 'snapshot.ff', 'snapshot.2000000a1.gz', 'snapshot.x', 'log.1'];
 

@@ -2,12 +2,12 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { compress } from 'snappyjs';
 import { describe, expect, it } from 'vitest';
-import { DamageError, catchDamage } from '../../../src/backup/formats/compressed.js';
+import { DamageError, catchDamage } from '../../../src/zookeeper/files/compressed.js';
 import { parseLogPoint, readPastTree, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
 import { DataRequirements } from '../../../src/backup/required-settings.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
-import { readSnapshot } from '../../../src/backup/formats/snapshot.js';
+import { readSnapshot } from '../../../src/zookeeper/files/snapshot.js';
 import { Scratch } from '../../../src/znodes/index.js';
 import { PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import {

@@ -4,8 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
-import { epochOf, formatHex } from '../../../zookeeper/index.js';
-import { isTransaction } from '../../model/data-names.js';
+import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { isStandalone, quorumOf } from '../../model/members.js';
 import {
   committedZxid,

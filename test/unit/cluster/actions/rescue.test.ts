@@ -2,7 +2,7 @@
  * An ensemble of which most voting members have lost their data. On real servers: test/soak/lost-majority.test.ts.
  */
 import { describe, expect, it } from 'vitest';
-import { LogReader } from '../../../../src/backup/formats/transaction-log.js';
+import { LogReader } from '../../../../src/zookeeper/files/transaction-log.js';
 import { rescue } from '../../../../src/backup/index.js';
 import { readStatus, type RescueRequest, type RescueResult } from '../../../../src/cluster/index.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';

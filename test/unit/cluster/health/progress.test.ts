@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatLog } from '../../../../src/backup/formats/transaction-log.js';
+import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
 import {
   formatProgress,
   isMinorUpdate,

@@ -1,5 +1,5 @@
 /** Creates the transaction log that a restore or a rescue appends to the data. Pure. */
-import { OP } from '../../zookeeper/jute/index.js';
+import { OP } from '../jute/index.js';
 import { CONFIG_NODE } from './data-files.js';
 import { formatLog, type NewTransaction } from './transaction-log.js';
 

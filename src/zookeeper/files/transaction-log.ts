@@ -4,7 +4,7 @@
  * the session (8), the session's counter (4), the zxid (8), the time (8) and the type (4). The rest of a file is zeros.
  * Pure.
  */
-import { PacketReader, PacketWriter } from '../../zookeeper/jute/index.js';
+import { PacketReader, PacketWriter } from '../jute/index.js';
 import { adler32 } from './adler32.js';
 import { MIB } from '../../runtime/bytes.js';
 

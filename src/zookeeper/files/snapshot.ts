@@ -4,12 +4,12 @@
  * two parts ends with its own seal.
  */
 import type { Bytes } from '../../runtime/streams/tar.js';
-import { PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
+import { isTransaction } from '../four-letter-words.js';
+import { PacketReader, type RawAclEntry } from '../jute/index.js';
 import { adler32 } from './adler32.js';
 import type { StoredNode } from './changes.js';
 import { DamageError, decompress } from './compressed.js';
 import { CONFIG_NODE } from './data-files.js';
-import { isChange } from './log-chain.js';
 import { MAX_RECORD_BYTES } from './transaction-log.js';
 import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 
@@ -70,7 +70,7 @@ export async function readSnapshot(
       // A server that has applied no transaction since its start writes zeros.
       if (zxid !== 0n) digest ??= value;
       await input.verifySeal();
-      if (isChange(zxid) && zxid > maxZxid) maxZxid = zxid;
+      if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
     return { maxZxid, sessions, sizeBytes: input.offset, digest };
   } finally {

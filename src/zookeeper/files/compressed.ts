@@ -2,7 +2,7 @@
 import { messageOf } from '../../errors.js';
 import { gunzip } from '../../runtime/streams/compress.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { PacketSplitter } from '../../zookeeper/jute/index.js';
+import { PacketSplitter } from '../jute/index.js';
 import { MIB } from '../../runtime/bytes.js';
 
 const SNAPPY_HEADER_BYTES = 16;

@@ -1,7 +1,7 @@
 /** Decodes the changes that the transactions of ZooKeeper 3.5 to 3.9 make to znodes. Pure. */
 import { messageOf, ZkdError } from '../../errors.js';
-import { formatHex, type NodeKind } from '../../zookeeper/index.js';
-import { OP, PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
+import { formatHex, type NodeKind } from '../index.js';
+import { OP, PacketReader, type RawAclEntry } from '../jute/index.js';
 import type { Transaction } from './transaction-log.js';
 
 /** A znode as it is stored in a server's files. `data` is a view into a larger buffer, and keeps it in memory. */

@@ -1,0 +1,35 @@
+/**
+ * Reads and writes the snapshots and transaction logs of a server. It is not exported from `../index.ts`, because every
+ * command loads that file.
+ */
+export { changesOf, type LoggedChange } from './changes.js';
+export { catchDamage, DamageError, decompress } from './compressed.js';
+export {
+  archivePath,
+  CONFIG_NODE,
+  FOLDERS,
+  isAnyDataFile,
+  isDataFile,
+  isSealed,
+  logsSince,
+  SEAL_BYTES,
+  snapshotsIn,
+  snapshotZxids,
+  VERSION_FOLDER,
+  zxidIn,
+  type Folder,
+} from './data-files.js';
+export { createRestoreLog, epochAfter } from './restore-log.js';
+export { readSnapshot, type Snapshot } from './snapshot.js';
+export {
+  isAllZeros,
+  LOG_HEADER,
+  LogReader,
+  MAX_RECORD_BYTES,
+  startOf,
+  TRANSACTION_HEADER_BYTES,
+  type LogEnd,
+  type Transaction,
+  type TransactionHeader,
+} from './transaction-log.js';
+export { TreeDigest } from './tree-digest.js';
