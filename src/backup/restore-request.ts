@@ -10,10 +10,14 @@ export interface RestoreRequest {
   /** If set, the state just before this point is restored. */
   readonly before?: LogPoint | undefined;
   readonly dryRun: boolean;
-  /** Confirms that a new ensemble on a swarm opens its ports. */
+  /** Confirms all questions in advance. */
   readonly yes: boolean;
   /** The name of the ensemble. It defaults to the name in the backup. */
   readonly name: string | undefined;
+  /** Whether only `ZKD_CLUSTER` has set the name. */
+  readonly isNameFromVariable?: boolean;
+  /** The command's flags besides `--from-*` and `--replace`. `status` shows them if the restore is interrupted. */
+  readonly flags?: readonly string[];
   /** Throws if the ensemble must not have this name, which may be the one in the backup. */
   readonly checkName?: (name: string) => void;
   /** Whether to replace the data of an existing ensemble. */
@@ -31,6 +35,8 @@ export interface RestoreRequest {
   readonly timeoutMs: number;
   readonly keepOnFailure: boolean;
 }
+
+export type NamedRequest = RestoreRequest & { readonly name: string };
 
 export interface RestoreResult extends UpResult {
   readonly backup: BackupManifest;

@@ -1,16 +1,12 @@
 /** Creates an ensemble from a backup, or replaces the data of one. */
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import {
-  UP_WITH_STORED_SETTINGS,
-  bringUp,
   DEFAULT_CLUSTER,
   findRestoreTarget,
   prepareRestoreTarget,
   readLastEpoch,
   restartAfterKill,
   restoreEnsemble,
-  type RestoreMark,
   type RestoreTarget,
   type UpContext,
 } from '../cluster/index.js';
@@ -21,14 +17,23 @@ import { epochOf } from '../zookeeper/index.js';
 import { archiveFolder } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
 import { createRestoreLog, epochAfter, FOLDERS, zxidIn } from '../zookeeper/files/index.js';
-import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
+import { formatPoint } from './log-point.js';
 import { isPullSkipped, planRestore, toUpRequest, type RestorePlan } from './plan-restore.js';
-import type { RestoreRequest, RestoreResult } from './restore-request.js';
+import type { NamedRequest, RestoreRequest, RestoreResult } from './restore-request.js';
+import {
+  argumentsOf,
+  finishRestore,
+  originOfFirstRun,
+  outcomeOf,
+  resolveOrigin,
+  restoreIdOf,
+} from './resume-restore.js';
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
+import { requireConsent } from '../runtime/consent.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { step, warnOnce } from '../runtime/step-observer.js';
 import type { ActionContext } from '../action-context.js';
@@ -65,7 +70,7 @@ async function prepareRestore(request: RestoreRequest, context: UpContext, defer
   const name = request.name ?? file?.backup?.cluster ?? defaultName;
   request.checkName?.(name);
   const target = await findRestoreTarget(engine, name);
-  const id = restoreIdOf(file?.backup ?? from, request.before);
+  const id = restoreIdOf(file?.backup ?? resolveOrigin(from), request.before);
   const earlier = target.earlier?.backup === id ? target.earlier : undefined;
   if (target.exists && !request.replace && !earlier?.isFilled) throw alreadyExistsError(name);
 
@@ -77,7 +82,8 @@ async function prepareRestore(request: RestoreRequest, context: UpContext, defer
   const plan = await planRestore(namedRequest, opened, target, sourceContext);
   const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
   if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
-  return { request: namedRequest, plan: { ...plan, id, sourceFile, source: opened.source }, target, earlier };
+  const args = argumentsOf({ ...request, name });
+  return { request: namedRequest, plan: { ...plan, id, args, sourceFile, source: opened.source }, target, earlier };
 }
 
 async function executeRestore(
@@ -86,23 +92,36 @@ async function executeRestore(
 ): Promise<RestoreResult> {
   const { name, dryRun, yes } = request;
   const { backup } = plan;
-  if (earlier?.isFilled) {
-    const upRequest = { ...UP_WITH_STORED_SETTINGS, ...toUpRequest(request, plan), explicitSettings: {}, dryRun };
-    const result = await bringUp(upRequest, context);
-    return { ...result, backup, saved: earlier.saved ?? null };
-  }
+  if (target.exists && request.replace) await confirmOtherEnsemble(request, backup.cluster, context);
+  const finished = earlier?.isFilled && (await finishRestore(request, plan, earlier, context));
+  if (finished) return finished;
   const steps = describeSteps(request, plan, target);
   const change: ChangePlan<RestoreResult> = {
     questions: plan.members.questions,
     async preview() {
-      // Members that an interrupted restore has stopped cannot be checked, and only a real run restarts them.
-      if (target.exists && !target.earlier?.stopped)
+      // Members that an interrupted restore has left stopped cannot be checked, and only a real run starts them.
+      if (target.exists && !target.earlier?.stopped && !earlier?.isFilled)
         await checkCurrentDataBackup(name, saveOptions(request, target), context);
       return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
     },
     apply: () => applyRestore(request, plan, target, context),
   };
   return executeChange(change, { dryRun, yes, confirm: context.confirm });
+}
+
+/**
+ * Asks before the data of another ensemble replaces that of one which only `ZKD_CLUSTER` names, because the variable
+ * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose.
+ */
+async function confirmOtherEnsemble(
+  { name, isNameFromVariable, dryRun, yes }: NamedRequest,
+  source: string,
+  { confirm, observer }: UpContext,
+): Promise<void> {
+  if (!isNameFromVariable || source === name) return;
+  const finding = `ZKD_CLUSTER selects ensemble "${name}", so its data will be replaced with that of ensemble "${source}"`;
+  if (confirm && !yes && !dryRun) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
+  else observer.warn(`${finding}. To choose the target explicitly, pass its name as an argument`);
 }
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */
@@ -115,36 +134,11 @@ function rejectPull(error: unknown, request: RestoreRequest): never {
   });
 }
 
-type NamedRequest = RestoreRequest & { readonly name: string };
-
-/** Returns an id for the restored data, so that running the same command again can finish the work. */
-const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
-  createHash('sha256')
-    .update(JSON.stringify(data))
-    .update(before?.text ?? '')
-    .digest('hex')
-    .slice(0, 16);
-
 const isOwnData = (from: DataOrigin, name: string): boolean => 'cluster' in from && from.cluster === name;
-
-/**
- * Returns the source and the point in time that the first run of this restore chose. The request cannot be evaluated
- * again: a duration such as `10m` would now mean a later time, and the ensemble's own files may be gone.
- */
-function originOfFirstRun(
-  { before, saved, source }: RestoreMark,
-  isOwn: boolean,
-): Partial<Pick<RestoreRequest, 'from' | 'before'>> {
-  if (source !== undefined) return { from: { file: source }, before: undefined };
-  return {
-    ...(before !== undefined && { before: parseLogPoint(before) }),
-    // Earlier versions of zkd did not save the source.
-    ...(isOwn && saved && { from: { file: saved } }),
-  };
-}
 
 interface WritePlan extends RestorePlan {
   readonly id: string;
+  readonly args: readonly string[];
   readonly source: DataSource;
   /** The file in which the restored data is saved. Only set if the data comes from the ensemble itself. */
   readonly sourceFile: string | undefined;
@@ -153,7 +147,8 @@ interface WritePlan extends RestorePlan {
 const saveOptions = ({ folder, acceptDataLoss }: NamedRequest, { earlier }: RestoreTarget): SaveOptions => ({
   folder,
   acceptDataLoss,
-  isUnfinished: earlier !== undefined && !earlier.stopped,
+  // Members that were started with restored data may have accepted writes since.
+  isUnfinished: earlier !== undefined && !earlier.stopped && !earlier.isFilled,
 });
 
 function describeSteps({ name, folder }: NamedRequest, plan: RestorePlan, { exists }: RestoreTarget): string[] {
@@ -204,7 +199,13 @@ async function applyRestore(
   };
   const before = request.before && formatPoint(request.before);
   const mark = { backup: id, epoch, saved, kept, before, source: hasSource ? sourceFile : undefined };
-  const replacement = { ...mark, write, finalCopy: safetyBackup?.finalCopy };
+  const replacement = {
+    ...mark,
+    outcome: outcomeOf(request, plan),
+    args: plan.args,
+    write,
+    finalCopy: safetyBackup?.finalCopy,
+  };
   const result = await restoreEnsemble(up, target, replacement, context);
   return { ...result, backup, saved };
 }

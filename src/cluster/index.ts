@@ -88,6 +88,7 @@ export { listUsers, type User, type UserChange } from './actions/users.js';
 export { isInRecord, isRemoval, type UserState } from './observe/security/user-states.js';
 export { parseUserName } from './model/security.js';
 export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
+export { Redactor } from './model/redact.js';
 export type { RestoreMark } from './model/record.js';
 export { hasTimedOut } from './health/member-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';

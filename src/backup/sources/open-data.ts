@@ -1,6 +1,7 @@
 /** Opens the data that a command names. */
 import { findBackupMembers, firstPort, memberIds, formatMemberIds, type BackupMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
 import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
 import { combineMembers } from './combine-members.js';
@@ -9,12 +10,16 @@ import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
 import { findData, type NamedLocation } from './find-data.js';
 import { openSnapshotFile } from './local-files.js';
+import { copyIfPipe } from './piped-file.js';
 import { backupSource, readBackup } from './read-backup.js';
 import { openMemberFiles } from './shell-files.js';
 
-/** Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. */
+/**
+ * Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. If
+ * `stdin` is set, it has the content of the file.
+ */
 export type DataOrigin =
-  | { readonly file: string }
+  | { readonly file: string; readonly stdin?: Bytes }
   | { readonly places: readonly NamedLocation[] }
   | { readonly cluster: string };
 
@@ -41,10 +46,11 @@ export async function openData(
     const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
     return { source: snapshot || (await findData(from.places, requiredFolders, context)) };
   }
-  const snapshot = await openSnapshotFile(from.file);
+  const copy = await copyIfPipe(from.file, from.stdin, context);
+  const snapshot = !copy && (await openSnapshotFile(from.file));
   if (snapshot) return { source: snapshot };
-  const backup = await readBackup(from.file);
-  return { source: backupSource(from.file, backup), ensemble: backup, backup };
+  const backup = await readBackup(from.file, copy);
+  return { source: backupSource(from.file, backup, copy), ensemble: backup, backup };
 }
 
 export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): EnsembleFacts => ({

@@ -8,18 +8,19 @@ import { readTar, type Bytes } from '../../runtime/streams/tar.js';
 import { archivePath, decompress, type Folder } from '../../zookeeper/files/index.js';
 import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
 import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
+import type { FileCopy } from './piped-file.js';
 
 /** Matches the files of a backup, also if they were repacked inside another folder. */
 const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
 
 /**
  * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
- * not a backup, or is damaged or incomplete.
+ * not a backup, or is damaged or incomplete. If there is a `copy`, it is read in place of the file.
  */
-export async function readBackup(file: string): Promise<BackupManifest> {
+export async function readBackup(file: string, copy?: FileCopy): Promise<BackupManifest> {
   const checksums = new Map<string, string>();
   let manifest: BackupManifest | undefined;
-  for await (const { name, read } of withReadErrors(file, readEntries(file))) {
+  for await (const { name, read } of withReadErrors(file, readEntries(file, copy))) {
     if (checksums.has(name)) throw unreadableError(file, `it contains ${name} twice`);
     const hash = createHash('sha256');
     const text: Uint8Array[] = [];
@@ -37,9 +38,9 @@ export async function readBackup(file: string): Promise<BackupManifest> {
   throw unreadableError(file, `${damaged.path} ${reason}`);
 }
 
-export function backupSource(file: string, { files, createdAt, zxid }: BackupManifest): DataSource {
+export function backupSource(file: string, { files, createdAt, zxid }: BackupManifest, copy?: FileCopy): DataSource {
   async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const entry of readEntries(file)) {
+    for await (const entry of readEntries(file, copy)) {
       if (entry.name !== path) continue;
       yield* entry.read();
       return;
@@ -59,13 +60,16 @@ export function backupSource(file: string, { files, createdAt, zxid }: BackupMan
   return { ...sourceOf({ data: locateFolder('data'), datalog: locateFolder('datalog') }), completeUntil };
 }
 
-async function* readEntries(file: string): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
-  if (existsSync(join(file, MANIFEST_NAME))) {
+async function* readEntries(
+  file: string,
+  copy: FileCopy | undefined,
+): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
+  if (!copy && existsSync(join(file, MANIFEST_NAME))) {
     for (const name of await readdir(file, { recursive: true }))
       if (BACKUP_ENTRY_NAME.exec(name)?.[0] === name) yield { name, read: () => createReadStream(join(file, name)) };
     return;
   }
-  for await (const { name: path, type, content } of readTar(decompress(createReadStream(file)))) {
+  for await (const { name: path, type, content } of readTar(decompress(copy?.() ?? createReadStream(file)))) {
     const name = BACKUP_ENTRY_NAME.exec(path)?.[0];
     if (type === 'file' && name !== undefined) yield { name, read: () => content };
   }

@@ -2,12 +2,11 @@
 import type { Engine } from '../../engine/index.js';
 import { zooCfgSettings } from '../member/zoo-cfg.js';
 import { formatSpecFile } from '../model/format-spec-file.js';
-import { firstPort, membershipOf, formatMemberIds, desiredMembers } from '../model/members.js';
-import type { EnsembleRecord } from '../model/record.js';
+import { firstPort } from '../model/members.js';
 import type { Settings } from '../model/settings.js';
-import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { outdatedMembers } from '../plan/change.js';
-import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { noSuchEnsemble, observe } from '../observe/observe.js';
+import { findUnfinishedChanges, formatUnfinished } from '../health/status/unfinished.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface ClusterSettings {
   readonly name: string;
@@ -33,7 +32,7 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
   const { text, rejected } = await formatSpecFile(document);
   const warnings = [
     ...rejected.map((field) => `"${field}" is commented out, because a file cannot contain its value`),
-    ...describeUnfinishedChanges(record, observed),
+    ...findUnfinishedChanges(observed).map(formatUnfinished),
     ...(record.security?.goal === 'both' ? [PLAIN_CLIENTS_WARNING] : []),
   ];
   return { document, file: text, warnings };
@@ -41,13 +40,3 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
 
 const PLAIN_CLIENTS_WARNING =
   'The ensemble still accepts plain clients. To keep accepting them, use this file with --allow-plain';
-
-function describeUnfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
-  const { joining, leaving } = membershipOf(record);
-  const outdated = outdatedMembers(record, desiredMembers(record), observed).map(({ member }) => member);
-  const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
-  if (ids.length === 0) return [];
-  return [
-    advice`A change to ${formatMemberIds(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
-  ];
-}

@@ -4,7 +4,14 @@
  */
 import { firstPort } from './members.js';
 import type { EnsembleRecord } from './record.js';
-import { formatSetting, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
+import {
+  formatSetting,
+  SETTING_KEYS,
+  SETTINGS,
+  settingsByChangePolicy,
+  type ExplicitSettings,
+  type Settings,
+} from './settings.js';
 
 export interface SettingDifference {
   /** The flag's name. For zoo.cfg settings it is followed by the key, as in `set snapCount`. */
@@ -50,4 +57,25 @@ function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record:
   // without causing a difference.
   if (key === 'image') return explicit.image === record.image.wanted || explicit.image === record.image.used;
   return formatSetting(key, explicit[key] as never) === formatSetting(key, record.settings[key] as never);
+}
+
+/** Returns how the record in the labels of a member's container differs from the desired one, apart from security. */
+export function findMemberDifferences(own: EnsembleRecord, desired: EnsembleRecord, id: number): SettingDifference[] {
+  const imageNote = own.image.used === desired.image.used ? ' (a newer image with the same name)' : '';
+  const image = { setting: 'image', is: own.image.used, wanted: `${desired.image.used}${imageNote}` };
+  const port = { setting: 'port', is: String(own.ports[id]), wanted: String(desired.ports[id]) };
+  const settings = settingsByChangePolicy('replace').map((key) => ({
+    setting: SETTINGS[key].flag,
+    is: formatSetting(key, own.settings[key]),
+    wanted: formatSetting(key, desired.settings[key]),
+  }));
+  const zooCfg = Object.keys({ ...own.settings.set, ...desired.settings.set })
+    .sort()
+    .filter((key) => own.settings.set[key] !== desired.settings.set[key])
+    .map((key) => ({ setting: key, is: own.settings.set[key] ?? 'none', wanted: desired.settings.set[key] ?? 'none' }));
+  return [
+    ...(own.image.id === desired.image.id ? [] : [image]),
+    ...[port, ...settings].filter(({ is, wanted }) => is !== wanted),
+    ...zooCfg,
+  ];
 }

@@ -166,6 +166,10 @@ export interface RestoreMark {
   readonly source?: string | undefined;
   /** The zxid or time at which the restored data ends. Transactions from this point on are not restored. */
   readonly before?: string | undefined;
+  /** The identity of the restored state and of the requested settings. The files behind `backup` may have grown. */
+  readonly outcome?: string | undefined;
+  /** The arguments of `cluster restore` that repeat this restore, without secrets. */
+  readonly args?: readonly string[] | undefined;
   /** See `RestoreTarget.kept`. */
   readonly kept?: ExplicitSettings | undefined;
   /** Set while the old members still have their data, and their last writes may be missing from `saved`. */

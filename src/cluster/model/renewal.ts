@@ -16,12 +16,10 @@ export const suggestRenewal = (cluster: string, user: string, out: string): Advi
 export const describeUnfinishedRenewal = (cluster: string, user: string, out: string): Advice =>
   advice`The renewal of user ${user} is not finished: ${suggestRenewal(cluster, user, out)}`;
 
-/** Returns a warning for each unfinished renewal that no later one has superseded. */
-export function renewalWarnings(cluster: string, users: readonly UserCertificate[]): Advice[] {
+/** Returns the unfinished renewals that no later one has superseded. */
+export function findUnfinishedRenewals(users: readonly UserCertificate[]): { user: string; out: string }[] {
   const newest = users.filter((user) => user === newestCertificateOf(users, user.name));
-  return newest.flatMap(({ name, pendingIn }) =>
-    pendingIn === undefined ? [] : [describeUnfinishedRenewal(cluster, name, pendingIn)],
-  );
+  return newest.flatMap(({ name, pendingIn }) => (pendingIn === undefined ? [] : [{ user: name, out: pendingIn }]));
 }
 
 /** Throws `refused` if the user may still depend on an older certificate. */

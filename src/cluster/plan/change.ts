@@ -7,7 +7,7 @@ import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
-import { zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
+import { findMemberDifferences, zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
 import { isSecretKey } from '../model/custom-settings.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
 import { internalPortOf, membershipOf, type DesiredMember } from '../model/members.js';
@@ -16,7 +16,6 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import {
   checkSettings,
-  formatSetting,
   SETTINGS,
   settingsByChangePolicy,
   mergeSettings,
@@ -99,24 +98,10 @@ export function describeSideEffects(current: EnsembleRecord, desired: EnsembleRe
 /** Describes how a member differs from the record, for example `heap 256m -> 512m`. Empty if it is up to date. */
 export function describeMemberChanges(ownRecord: EnsembleRecord, desired: EnsembleRecord, id: number): string[] {
   if (ownRecord.revision === desired.revision) return [];
-  const settingChanges = settingsByChangePolicy('replace').flatMap((key): string[] => {
-    const from = formatSetting(key, ownRecord.settings[key]);
-    const to = formatSetting(key, desired.settings[key]);
-    return from === to ? [] : [`${SETTINGS[key].flag} ${from} -> ${to}`];
-  });
-  const keys = [...new Set([...Object.keys(ownRecord.settings.set), ...Object.keys(desired.settings.set)])].sort();
-  const zooCfgChanges = keys.flatMap((key): string[] => {
-    const from = ownRecord.settings.set[key];
-    const to = desired.settings.set[key];
-    return from === to ? [] : [`${key} ${from ?? 'none'} -> ${to ?? 'none'}`];
-  });
-  const imageNote = ownRecord.image.used === desired.image.used ? ' (a newer image with the same name)' : '';
-  const image =
-    ownRecord.image.id === desired.image.id
-      ? []
-      : [`image ${ownRecord.image.used} -> ${desired.image.used}${imageNote}`];
-  const port = ownRecord.ports[id] === desired.ports[id] ? [] : [`port ${ownRecord.ports[id]} -> ${desired.ports[id]}`];
-  return [...image, ...port, ...settingChanges, ...zooCfgChanges, ...securityChanges(ownRecord, desired)];
+  const changes = findMemberDifferences(ownRecord, desired, id).map(
+    ({ setting, is, wanted }) => `${setting} ${is} -> ${wanted}`,
+  );
+  return [...changes, ...securityChanges(ownRecord, desired)];
 }
 
 /** Returns whether a member's new settings need a change of the server list, which only a quorum can commit. */

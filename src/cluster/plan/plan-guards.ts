@@ -11,6 +11,7 @@ import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { suggestRestoreAgain } from '../model/restore-command.js';
 import { pluralize } from '../../runtime/text/plural.js';
 
 /** Creates the error for `run` if the ensemble already exists. `run` always creates a new ensemble. */
@@ -25,7 +26,7 @@ export function ensembleExistsError(name: string, observed: ObservedEnsemble): Z
 /** Rejects any start of members while a restore is unfinished, because they may not have the restored data yet. */
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
-  const retry = 'Run the same restore command again to finish the work';
+  const retry = advice`To finish the restore, run it again: ${suggestRestoreAgain(name, restore)}`;
   const removeInstead = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
   const state = restore.stopped
     ? 'its members still have the old data, whose last writes have not been backed up yet'

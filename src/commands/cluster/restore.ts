@@ -1,5 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
+import type { ParserOutput } from '@oclif/core/interfaces';
 import { restore, type DataOrigin, type RestoreResult } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
@@ -14,6 +15,7 @@ import { renderUp } from '../../cli/render/cluster.js';
 import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -22,6 +24,27 @@ import { formatCount } from '../../runtime/text/plural.js';
  * versions read those variables only in `cluster up`.
  */
 const restoreSettingFlags = settingFlags('swarm', 'spread');
+
+/** The flags that describe the restore itself, as opposed to its origin, the engine or the output. */
+const REPEATED_FLAGS = [
+  'before',
+  'accept-data-loss',
+  'allow-downgrade',
+  'pull',
+  'timeout',
+  'yes',
+  ...Object.keys(restoreSettingFlags),
+];
+
+/** Returns the flags on the command line that a repetition of the restore needs. */
+function repeatableFlags(tokens: ParserOutput['raw']): string[] {
+  return tokens.flatMap((token) => {
+    if (token.type !== 'flag' || !REPEATED_FLAGS.includes(token.flag)) return [];
+    const { type } = ClusterRestore.flags[token.flag as keyof typeof ClusterRestore.flags];
+    if (type !== 'boolean') return [`--${token.flag}=${token.input}`];
+    return [token.input.startsWith('--') ? token.input : `--${token.flag}`];
+  });
+}
 
 export default class ClusterRestore extends ClusterCommand<RestoreResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -43,13 +66,19 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
       command: '<%= config.bin %> cluster restore zk.tar.gz dev --size 1',
     },
     {
-      description: 'Replace the data of the ensemble that was backed up',
-      command: '<%= config.bin %> cluster restore zk.tar.gz --replace',
+      description: 'Replace the data of the ensemble zk',
+      command: '<%= config.bin %> cluster restore zk.tar.gz zk --replace',
     },
   ];
   static override args = {
-    file: stringArg({ description: 'Backup file, or a single ZooKeeper snapshot.', ignoreStdin: true }),
-    name: stringArg({ description: 'Name of the ensemble to create or replace.', ignoreStdin: true }),
+    file: stringArg({
+      description: 'Backup file, a single ZooKeeper snapshot, or - for a backup on stdin.',
+      ignoreStdin: true,
+    }),
+    name: stringArg({
+      description: 'Ensemble to create or replace. [default: ZKD_CLUSTER, or the name in the backup]',
+      ignoreStdin: true,
+    }),
   };
   static override flags = {
     replace: boolean({ summary: 'Replace the data of an existing ensemble.' }),
@@ -81,7 +110,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
   };
 
   async run(): Promise<RestoreResult> {
-    const { args, flags } = await this.parse(ClusterRestore);
+    const { args, flags, raw } = await this.parse(ClusterRestore);
     const { from, argument } = this.#chooseOrigin(args, flags);
     const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     if ('cluster' in from) this.rejectRemote(from.cluster);
@@ -91,6 +120,8 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
       {
         from,
         name,
+        isNameFromVariable: name !== undefined && argument === undefined && !this.isExplicit('cluster'),
+        flags: repeatableFlags(raw),
         checkName: (chosen) => this.rejectRemote(chosen),
         before: flags.before,
         dryRun: flags['dry-run'],
@@ -132,8 +163,17 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
         'FILE cannot be used with --from-cluster, --from-dir, --from-volume or --from-container',
       );
     if (from) return { from, argument: file };
+    if (file === '-') return { from: { file, stdin: this.#pipedStdin() }, argument: name };
     if (file !== undefined) return { from: { file }, argument: name };
     throw new ZkdError('usage', 'No backup was specified', { suggestions: [cmd`zkd cluster restore FILE`] });
+  }
+
+  #pipedStdin(): Bytes {
+    const { stdin } = this.context;
+    if (stdin.isTTY !== true) return stdin as Bytes;
+    throw new ZkdError('usage', '"-" reads a backup from stdin, but stdin is a terminal', {
+      suggestions: ['Pipe a backup into this command, or pass its file'],
+    });
   }
 
   #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {

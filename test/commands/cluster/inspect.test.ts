@@ -75,7 +75,7 @@ describe('cluster inspect', () => {
     const world = await worldWith({});
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('snapCount'));
     await expect(world.up({ explicitSettings: { set: { snapCount: '5' } } })).rejects.toThrow();
-    expect((await inspect(world)).stderr).toContain('change to members 2, 3 is not finished');
+    expect((await inspect(world)).stderr).toContain('has not reached members 2, 3');
   });
 
   it('prints a file whose name ZKD_CLUSTER overrides, and up then warns', async () => {

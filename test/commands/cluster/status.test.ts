@@ -46,7 +46,7 @@ describe('cluster status', () => {
         cluster: { members: [{}, { error: 'its container is paused', mode: null }, {}] },
       },
     });
-    expect(Object.keys(unhealthy.document)).toEqual(['cluster', 'healthy', 'causes', 'suggestions']);
+    expect(Object.keys(unhealthy.document)).toEqual(['cluster', 'healthy', 'causes', 'suggestions', 'unfinished']);
   });
 
   it('exits with 3 if the ensemble does not exist', async () => {

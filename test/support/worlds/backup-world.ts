@@ -12,6 +12,7 @@ import {
   type RestoreResult,
 } from '../../../src/backup/index.js';
 import type { RestoreRequest } from '../../../src/backup/restore-request.js';
+import type { UpContext } from '../../../src/cluster/index.js';
 import type { Engine } from '../../../src/engine/index.js';
 import type { FakeContainer } from '../../fakes/fake-engine.js';
 import type { FakeProgram } from '../../fakes/fake-exec.js';
@@ -31,8 +32,13 @@ export interface BackupWorld extends World {
   readonly context: ActionContext;
   /** The temporary server's response to `srvr`. */
   answer: string;
+  /** If set, the zxid that the members and the temporary server report. */
+  zxid?: bigint;
   backUp(file: string, options?: { readonly verify?: boolean; readonly name?: string }): Promise<BackupManifest>;
-  restore(request: Partial<RestoreRequest> & { readonly file?: string }): Promise<RestoreResult>;
+  restore(
+    request: Partial<RestoreRequest> & { readonly file?: string },
+    prompts?: Pick<UpContext, 'confirm'>,
+  ): Promise<RestoreResult>;
   put(container: string, path: string, content: Uint8Array | string): void;
 }
 
@@ -40,11 +46,18 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   const seen: { engine?: Engine } = {};
   const created = createWorld((engine) => (seen.engine = through?.(engine) ?? engine));
   const { engine, zooKeeper, observer } = created;
+  const withZxid = (answer: string): string =>
+    world.zxid === undefined ? answer : answer.replace(/^Zxid: .*/m, `Zxid: 0x${world.zxid.toString(16)}`);
   const context = {
     engine: seen.engine ?? engine,
     // The members' logs never grow, so they report the first epoch even after an election.
     probe: zooKeeper.probeWith(async (...args) =>
-      (await zooKeeper.probe(...args)).replace(/^Zxid: 0x\w+(\w{8})$/m, (_, counter: string) => `Zxid: 0x1${counter}`),
+      withZxid(
+        (await zooKeeper.probe(...args)).replace(
+          /^Zxid: 0x\w+(\w{8})$/m,
+          (_, counter: string) => `Zxid: 0x1${counter}`,
+        ),
+      ),
     ),
     observer,
     signal: new AbortController().signal,
@@ -55,7 +68,9 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
     // The members use the default fake.
     if (!container.name.includes('-backup-')) return onExec?.(container, options) ?? {};
     return {
-      stdout: Buffer.from(command.join(' ').includes('srvr') ? world.answer : 'zk_digest_mismatches_count\t0\n'),
+      stdout: Buffer.from(
+        command.join(' ').includes('srvr') ? withZxid(world.answer) : 'zk_digest_mismatches_count\t0\n',
+      ),
     };
   };
   engine.onAttach = (container) => (program) => runShell(container, program);
@@ -65,7 +80,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
     answer: `Zookeeper version: 3.9.3-x\nZxid: 0x${ZXID.toString(16)}\nMode: standalone\nNode count: 12\n`,
     backUp: (file, { verify = true, name = 'zk' } = {}) =>
       backUp({ name, verify }, (bytes) => writeBackupFile(file, bytes), context),
-    restore: ({ file = '', ...request }) =>
+    restore: ({ file = '', ...request }, prompts) =>
       restore(
         {
           from: { file },
@@ -82,7 +97,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
           keepOnFailure: false,
           ...request,
         },
-        context,
+        { ...context, ...prompts },
       ),
     put(container, path, content) {
       engine.container(container).files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 });

@@ -101,13 +101,13 @@ describe('a restore', () => {
 
   it('uses the settings of the backup, except those about where the original ensemble ran', async () => {
     const world = await createBackupWorld();
-    const given: unknown[] = [];
+    const given: object[] = [];
     await world.restore({
       file,
       name: 'copy',
       settings: (settings) => (given.push(settings), { ...settings, size: 1 }),
     });
-    expect(given.slice(-2, -1)).toEqual([
+    expect(given.filter((settings) => Object.keys(settings).length > 0)).toEqual([
       expect.objectContaining({ size: 3, observers: 0, heapBytes: 256 * 1024 ** 2, clientPort: 'auto', set: {} }),
     ]);
     for (const key of ['bind', 'network', 'subnet', 'image']) expect(given.at(-2)).not.toHaveProperty(key);
@@ -213,7 +213,10 @@ describe('a restore', () => {
       return writeArchive(...args);
     };
     const failure = await failureOf(world.restore({ file, replace: true }));
-    const { causes } = await readStatus(engine, 'zk', world.context.probe);
+    const { causes, unfinished, suggestions } = await readStatus(engine, 'zk', world.context.probe);
+    const command = `zkd cluster restore ${file} zk --replace`;
+    expect(unfinished?.map((change) => [change.kind, String(change.command)])).toEqual([['restore', command]]);
+    expect(suggestions.map(String)).toEqual([command]);
     expect(causes.map(({ cause }) => cause)).toEqual(
       Array(3).fill(expect.stringContaining('a restore from a backup is not finished')),
     );

@@ -3,6 +3,7 @@ import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { quorumOf } from '../../model/members.js';
 import { containerName } from '../../model/names.js';
+import { suggestRestoreAgain } from '../../model/restore-command.js';
 import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
 import type { Remedy } from './remedy.js';
 import { suggestChoice } from './dispute-choice.js';
@@ -22,7 +23,7 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   const { name } = observed;
   if (activePartition(observed)) return [cmd`zkd cluster heal ${name}`];
   if (readiness.ready) return [];
-  if (observed.restore && !observed.restore.isFilled) return ['Run the same "zkd cluster restore" again'];
+  if (observed.restore && !observed.restore.isFilled) return [suggestRestoreAgain(name, observed.restore)];
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const votersLeft = voters - (isNeverStarted(observed) ? 0 : findLostVoters(view).length);
   if (votersLeft === 0) return suggestLastResort(view);

@@ -2,12 +2,13 @@
 import type { Engine } from '../../../engine/index.js';
 import { formatMemberIds } from '../../model/members.js';
 import { readRecord } from '../../model/record.js';
-import { renewalWarnings, suggestRenewal } from '../../model/renewal.js';
+import { findUnfinishedRenewals, suggestRenewal } from '../../model/renewal.js';
 import { DAY_MS, isRenewalDue, isTlsOnly, type User } from '../../model/security.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
-import { rotationWarnings } from '../../observe/security/rotation.js';
+import { isRotationUnfinished, oldCaWarnings } from '../../observe/security/rotation.js';
 import { findMembersWithOtherUsers } from '../../observe/security/trust.js';
 import { isRemoval, userStates, type UserState } from '../../observe/security/user-states.js';
+import type { UnfinishedChange } from './unfinished.js';
 import type { EnsembleView } from '../view.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 
@@ -35,30 +36,48 @@ function removalWarning(cluster: string, { name, id, pendingMembers, unknownMemb
   return advice`The removed ${certificate} may still be accepted by ${members}: ${listCommand}`;
 }
 
-/** Returns warnings about the security of the ensemble, each with a suggested fix. */
-export async function securityWarnings(engine: Engine, view: EnsembleView): Promise<Advice[]> {
-  const { name, record } = view.observed;
-  if (!record?.security) return [];
-  const upCommand = cmd`zkd cluster up ${name}`;
-  const secureCommand = cmd`zkd cluster up ${name} --secure`;
-  const otherUsers = await findMembersWithOtherUsers(engine, view.observed, record.security);
-  const outdatedIds = otherUsers.map(({ id }) => id);
-  const removals = userStates(view.observed, record.security, otherUsers).filter(isRemoval);
+export interface SecurityCheck {
+  readonly unfinished: readonly UnfinishedChange[];
+  /** The other findings, each with a suggested fix. */
+  readonly warnings: readonly Advice[];
+}
 
-  const warnings: Advice[] = [];
-  if (securityOf(view) !== 'secure')
-    warnings.push(advice`The ensemble is not secure yet, and still accepts clients without TLS: ${secureCommand}`);
-  if (outdatedIds.length > 0)
-    warnings.push(advice`A change to the users has not reached ${formatMemberIds(outdatedIds)}: ${upCommand}`);
-  warnings.push(...(await rotationWarnings(engine, view.observed)));
+export async function checkSecurity(engine: Engine, view: EnsembleView): Promise<SecurityCheck> {
+  const { observed } = view;
+  const { name, record } = observed;
+  if (!record?.security) return { unfinished: [], warnings: [] };
+  const { security } = record;
+  const upCommand = cmd`zkd cluster up ${name}`;
+  const otherUsers = await findMembersWithOtherUsers(engine, observed, security);
+  const isRotating = security.keys !== undefined && (await isRotationUnfinished(engine, observed));
+
+  const unfinished: UnfinishedChange[] = [];
+  if (securityOf(view) !== 'secure') {
+    const message = 'The ensemble is not secure yet, and still accepts clients without TLS';
+    unfinished.push({ kind: 'conversion', message, command: cmd`zkd cluster up ${name} --secure` });
+  }
+  if (otherUsers.length > 0) {
+    const message = `A change to the users has not reached ${formatMemberIds(otherUsers.map(({ id }) => id))}`;
+    unfinished.push({ kind: 'users', message, command: upCommand });
+  }
+  if (isRotating) {
+    const message = 'The key rotation is not finished, so the old keys still give full access';
+    unfinished.push({ kind: 'rotation', message, command: cmd`zkd cluster up ${name} --rotate-keys` });
+  }
+  for (const { user, out } of findUnfinishedRenewals(security.users)) {
+    const message = `The renewal of user ${user} is not finished`;
+    unfinished.push({ kind: 'renewal', message, command: suggestRenewal(name, user, out) });
+  }
+
+  const warnings = security.keys && !isRotating ? oldCaWarnings(name, security, security.keys.generation) : [];
+  const removals = userStates(observed, security, otherUsers).filter(isRemoval);
   warnings.push(...removals.map((removal) => removalWarning(name, removal)));
   for (const { id, health } of view.members) {
     if (health.expiresAt && isRenewalDue(health.expiresAt))
       warnings.push(advice`The certificate of member ${id} ${describeExpiry(health.expiresAt)}: ${upCommand}`);
   }
-  warnings.push(...renewalWarnings(name, record.security.users));
-  warnings.push(...userExpiryWarnings(name, record.security.users));
-  return warnings;
+  warnings.push(...userExpiryWarnings(name, security.users));
+  return { unfinished, warnings };
 }
 
 /** Returns a warning for each user whose newest certificate has expired or expires soon. */

@@ -3,6 +3,7 @@
  * member.
  */
 import type { Engine } from '../../../engine/index.js';
+import type { ZkdError } from '../../../errors.js';
 import type { ServerProbe } from '../../../zookeeper/index.js';
 import type { Partition } from '../../model/fault.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
@@ -17,7 +18,8 @@ import { listProgressCauses, suggestProgressFixes } from '../problems/progress-p
 import { verifyMembers } from '../checks/verify.js';
 import { evaluateReadiness, type MemberCause, type ReadinessResult } from '../readiness.js';
 import { withComparison } from '../checks/record-comparison.js';
-import { securityWarnings } from './security.js';
+import { checkSecurity } from './security.js';
+import { findUnfinishedChanges, formatUnfinished, type UnfinishedChange } from './unfinished.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CauseKind } from '../problems/problem.js';
@@ -31,20 +33,34 @@ export interface StatusResult<Text = Suggestion> {
   readonly suggestions: readonly Text[];
   /** Problems that are not the fault of a member, and notes on what was not checked. */
   readonly warnings?: readonly Text[];
+  /**
+   * The changes that are still running or were interrupted. Each is also one of the warnings. Set only for an ensemble
+   * that zkd manages.
+   */
+  readonly unfinished?: readonly UnfinishedChange<Text>[];
   /** The injected network fault, if one is active. */
   readonly fault?: Partition;
 }
 
 /** Returns the status with its suggestions and warnings as text. */
 export function withRenderedSuggestions(
-  { warnings, ...status }: StatusResult,
+  { warnings, unfinished, ...status }: StatusResult,
   render: (suggestions: readonly Suggestion[]) => string[],
 ): StatusResult<string> {
-  return { ...status, suggestions: render(status.suggestions), ...(warnings && { warnings: render(warnings) }) };
+  const renderChange = (change: UnfinishedChange): UnfinishedChange<string> => ({
+    ...change,
+    command: render([change.command]).join(),
+  });
+  return {
+    ...status,
+    suggestions: render(status.suggestions),
+    ...(warnings && { warnings: render(warnings) }),
+    ...(unfinished && { unfinished: unfinished.map(renderChange) }),
+  };
 }
 
 /** The note for an unfinished restore, during which no other command can start the members. */
-const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was interrupted, run the same command again';
+const UNFINISHED_RESTORE = 'a restore from a backup is not finished';
 
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
 export const readStatus = async (engine: Engine, name: string, serverProbe: ServerProbe): Promise<StatusResult> =>
@@ -87,7 +103,7 @@ export async function checkStatus(
   after?: StatusCheck['view'],
 ): Promise<StatusCheck> {
   const observed = await observe(engine, name, { details: true, readsVolumes: !after });
-  if (!observed.record) throw noSuchEnsemble(name);
+  if (!observed.record) throw missingEnsembleError(observed);
   const probe = { probe: serverProbe, timeoutMs: PROBE_TIMEOUT_MS, after };
   const queried = await viewMembers(engine, observed, probe);
   const [verified, files] = await Promise.all([
@@ -104,14 +120,16 @@ export async function checkStatus(
   const causes = withRestoreNote(withFault(mergeCauses(fileCauses, readiness.causes), fault), observed);
   const cluster = describeCluster(view, engine.endpoint, causes);
   if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
-  const [nonMembers, tlsWarnings] = await Promise.all([
+  const [nonMembers, tls] = await Promise.all([
     findNonMembers(engine, view, probe, after?.nonMembers),
-    securityWarnings(engine, view),
+    checkSecurity(engine, view),
   ]);
-  const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...tlsWarnings];
+  const jmxWarnings = openJmxWarnings(observed.record, [...observed.members.values()]);
+  const security = [...jmxWarnings, ...tls.unfinished.map(formatUnfinished), ...tls.warnings];
+  const unfinished = findUnfinishedChanges(observed);
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
   const nonMemberWarnings = nonMembers && lockOut ? [advice`${formatNonMemberWarning(nonMembers)} ${lockOut}`] : [];
-  const warnings = [...nonMemberWarnings, ...security];
+  const warnings = [...unfinished.map(formatUnfinished), ...nonMemberWarnings, ...security];
   const progressFixes = fault ? undefined : suggestProgressFixes(name, findings);
   return {
     view: { ...view, files, nonMembers },
@@ -123,10 +141,18 @@ export async function checkStatus(
       healthy: readiness.ready && !fault && fileCauses.length === 0,
       causes,
       suggestions: progressFixes ?? suggestFixes(view, readiness),
+      unfinished: [...unfinished, ...tls.unfinished],
       ...(fault && { fault }),
       ...((observed.record.security || warnings.length > 0) && { warnings }),
     },
   };
+}
+
+/** Returns the error for a name without an ensemble. A restore may have been interrupted before it created one. */
+function missingEnsembleError(observed: ObservedEnsemble): ZkdError {
+  const error = noSuchEnsemble(observed.name);
+  const unfinished = findUnfinishedChanges(observed);
+  return unfinished.length === 0 ? error : error.suggesting(unfinished.map(formatUnfinished));
 }
 
 /**

@@ -54,12 +54,3 @@ export function oldCaWarnings(name: string, security: Security, generation: numb
     advice`The files of ${owners} keep working, but trust the old CA, so anyone with its key can impersonate a member to these clients. Update the files and distribute them again: ${updateCommand}`,
   ];
 }
-
-export async function rotationWarnings(engine: Engine, observed: ObservedEnsemble): Promise<Advice[]> {
-  const { name, record } = observed;
-  if (!record?.security?.keys) return [];
-  if (!(await isRotationUnfinished(engine, observed)))
-    return oldCaWarnings(name, record.security, record.security.keys.generation);
-  const finishCommand = cmd`zkd cluster up ${name} --rotate-keys`;
-  return [advice`The key rotation is not finished, so the old keys still give full access: ${finishCommand}`];
-}
