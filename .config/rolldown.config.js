@@ -19,7 +19,7 @@ const loadedByName = [
   ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
   // The generators and the benchmarks import these.
   'cli/help/index',
-  ...['backup/formats/adler32', 'backup/formats/transaction-log'],
+  ...['zookeeper/files/adler32', 'zookeeper/files/transaction-log'],
   ...['exit-codes', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
 ];
 

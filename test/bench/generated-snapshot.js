@@ -1,6 +1,6 @@
 // Writes snapshots of any size without a server. All znodes are below /app, have 150 bytes, and are open to everybody.
 import { appendFileSync, writeFileSync } from 'node:fs';
-import { adler32 } from '../../dist/backup/formats/adler32.js';
+import { adler32 } from '../../dist/zookeeper/files/adler32.js';
 
 const DATA = Buffer.alloc(150, 'x');
 const FAN_OUT = 100;

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { formatLog } from '../../dist/backup/formats/transaction-log.js';
+import { formatLog } from '../../dist/zookeeper/files/transaction-log.js';
 import { PREFIX } from './leftovers.js';
 import { compare, compareSeveral, peakMegabytes, timeProcess } from './measure.js';
 
