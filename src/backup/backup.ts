@@ -1,5 +1,11 @@
 /** Backs up an ensemble: copies the files of one of its members, and has a temporary server load them. */
-import { findBackupMembers, selectMembersWithCompleteFiles, type BackupMember } from '../cluster/index.js';
+import {
+  findBackupMembers,
+  checkBackupSources,
+  type BackupMember,
+  type BackupSources,
+  type UnacceptedLoss,
+} from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { gzip } from '../runtime/streams/compress.js';
@@ -14,6 +20,7 @@ import { ContainerShell } from './sources/container-shell.js';
 import { withProgress } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
 import { openMemberFiles } from './sources/shell-files.js';
+import { removeAbandonedContainers } from './sources/temporary-containers.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 import type { ActionContext } from '../action-context.js';
 
@@ -51,12 +58,23 @@ export async function backUpMember(
 ): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
   const candidates = request.members ?? (await findBackupMembers(context.engine, request.name, context));
-  const members = await selectMembersWithCompleteFiles(candidates, context);
+  const sources = await checkBackupSources(candidates, context);
+  return backUpSources({ ...request, createdAt }, sources, write, context);
+}
+
+/** Creates a backup like {@link backUpMember} from members that the caller has checked since `createdAt`. */
+export async function backUpSources(
+  request: Omit<BackupRequest, 'members'> & { readonly createdAt: string },
+  { members, unacceptedLoss }: BackupSources,
+  write: BackupWriter,
+  context: ActionContext,
+): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
+  await removeAbandonedContainers(context.engine);
   const [first, ...others] =
     request.since === undefined ? members : [await findCoveringMember(members, request.since, context)];
   for (let member = first; ;) {
     try {
-      return { manifest: await copyMember({ ...request, member, createdAt }, write, context), member };
+      return { manifest: await copyMember({ ...request, member, unacceptedLoss }, write, context), member };
     } catch (error) {
       const next = others.shift();
       if (!next || !request.isRepeatable || context.signal.aborted || !isCausedByMember(error)) throw error;
@@ -68,11 +86,13 @@ export async function backUpMember(
   }
 }
 
-/** Returns what is known about a backup of this member before any file is copied. */
-export function previewManifest(member: BackupMember): BackupManifest {
+/** Returns what is known about a backup of these members before any file is copied. */
+export function previewManifest({ members: [member], unacceptedLoss }: BackupSources): BackupManifest {
   const content = formatManifest({
     createdAt: new Date().toISOString(),
     ...factsOf(member),
+    ensembleId: member.record.ensemble,
+    unacceptedLoss,
     zxid: formatHex(member.zxid),
     lastChangeAt: null,
     znodes: null,
@@ -94,6 +114,7 @@ const isCausedByMember = (error: unknown): boolean =>
 interface CopyRequest extends BackupRequest {
   readonly member: BackupMember;
   readonly createdAt: string;
+  readonly unacceptedLoss: UnacceptedLoss | undefined;
 }
 
 async function copyMember(request: CopyRequest, write: BackupWriter, context: ActionContext): Promise<BackupManifest> {
@@ -145,12 +166,14 @@ function warnAboutMissingSettings(copy: DataCopy, { name, member }: CopyRequest,
 
 function formatCopyManifest(
   copy: DataCopy,
-  { createdAt, member }: CopyRequest,
+  { createdAt, member, unacceptedLoss }: CopyRequest,
   loaded: LoadedData | undefined,
 ): Buffer {
   return formatManifest({
     createdAt,
     ...factsOf(member),
+    ensembleId: member.record.ensemble,
+    unacceptedLoss,
     zxid: formatHex(copy.zxid),
     lastChangeAt: copy.timeMs === undefined ? null : new Date(copy.timeMs).toISOString(),
     znodes: loaded?.znodes ?? null,

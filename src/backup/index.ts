@@ -1,8 +1,8 @@
 /** Reads ZooKeeper's files: backups, restores and history. Commands import only from here. */
 export { backUp } from './backup.js';
-export { backupName, findBackupsToRemove, writeBackupFile } from './backup-file.js';
+export { writeBackupFile } from './backup-file.js';
 export { backUpBeforeDowngrade, checkEnsembleLogs } from './downgrade.js';
-export type { BackupManifest } from './formats/manifest.js';
+export { describeBackupLoss, type BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
 export { chooseUndo, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';

@@ -1,15 +1,25 @@
 /** Plans `cluster backup`: chooses the file, the members to copy, and the older backups to remove. */
-import { mkdir, rm, stat } from 'node:fs/promises';
-import { basename, resolve } from 'node:path';
+import { mkdir, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import type { ActionContext } from '../action-context.js';
-import { findBackupMembers } from '../cluster/index.js';
+import { checkBackupSources, findBackupMembers, type BackupSources } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { ignoreError } from '../runtime/ignore-error.js';
-import { backupName, checkBackupFile, findBackupsToRemove, writeBackupFile } from './backup-file.js';
-import { backUp, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
+import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
+import { backUpSources, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
 import type { BackupManifest } from './formats/manifest.js';
+import {
+  applyRetention,
+  findBackupToSetAside,
+  planRetention,
+  setBackupAside,
+  type KeptBackup,
+  type Retention,
+} from './retention.js';
+
+const NO_RETENTION: Retention = { removed: [], kept: [] };
 
 interface BackupOptions extends Pick<BackupRequest, 'name' | 'verify'> {
   /** The file to write. Null selects stdout, and undefined generates a name from the ensemble and the time. */
@@ -33,38 +43,44 @@ export interface BackupOutcome {
   readonly backup: BackupManifest;
   /** Names of older backups that were removed, or would be. */
   readonly removed: readonly string[];
+  /** Older backups that are exempt from removal, because they may have data that the ensemble has lost. */
+  readonly kept: readonly KeptBackup[];
 }
 
 /** Plans a backup without writing anything. Rejects with `usage` if the folder cannot be created. */
 export async function planBackup(options: BackupOptions, context: BackupContext): Promise<ChangePlan<BackupOutcome>> {
-  const { name, verify, folder } = options;
+  const { name, verify, folder, keep } = options;
   if (folder !== undefined) await checkCreatable(folder).catch((error: unknown) => rejectFolder(folder, error));
   const file = options.file === undefined ? resolve(folder ?? '.', backupName(name, new Date())) : options.file;
-  const removed = await findExpiredBackups(file, options);
-  const members = await findBackupMembers(context.engine, name, context);
+  const createdAt = new Date().toISOString();
+  const sources = await checkBackupSources(await findBackupMembers(context.engine, name, context), context);
+  const expected = previewManifest(sources);
+  const replaced = file === null ? undefined : await findBackupToSetAside(file, expected);
+  const setAside = replaced ? [replaced] : [];
+  const hasLimit = file !== null && keep !== undefined;
   return {
     async preview() {
       if (file !== null && folder === undefined) await checkBackupFile(file);
-      return { file, sizeBytes: 0, backup: previewManifest(members[0]), removed };
+      const { removed, kept } = hasLimit
+        ? await planRetention({ file, backup: expected, keep }, context.signal)
+        : NO_RETENTION;
+      return { file, sizeBytes: 0, backup: expected, removed, kept: [...setAside, ...kept] };
     },
     async apply() {
       if (folder !== undefined) await createFolder(folder);
-      const written = await writeBackup(file, { name, verify, members }, context);
-      for (const expired of removed) await rm(resolve(folder ?? '.', expired), { force: true });
-      return { file, ...written, removed };
+      await sources.recordProgress();
+      if (file !== null && replaced) await setBackupAside(file, replaced.file);
+      const { sizeBytes, backup } = await writeBackup(file, { name, verify, createdAt }, sources, context);
+      const { removed, kept } = hasLimit ? await applyRetention({ file, backup, keep }, context.signal) : NO_RETENTION;
+      return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept] };
     },
   };
 }
 
-/** Returns the names of the backups that exceed `keep` once the new file exists. */
-async function findExpiredBackups(file: string | null, { name, folder, keep }: BackupOptions): Promise<string[]> {
-  if (file === null || folder === undefined || keep === undefined) return [];
-  return findBackupsToRemove(folder, name, keep, basename(file));
-}
-
 async function writeBackup(
   file: string | null,
-  request: BackupRequest,
+  request: BackupRequest & { readonly createdAt: string },
+  sources: BackupSources,
   context: BackupContext,
 ): Promise<Pick<BackupOutcome, 'sizeBytes' | 'backup'>> {
   let sizeBytes = 0;
@@ -80,8 +96,8 @@ async function writeBackup(
     }
   };
   const isRepeatable = await canWriteAgain(file);
-  const backup = await backUp({ ...request, isRepeatable }, write, context);
-  return { sizeBytes, backup };
+  const { manifest } = await backUpSources({ ...request, isRepeatable }, sources, write, context);
+  return { sizeBytes, backup: manifest };
 }
 
 /** Returns false for stdout, a pipe or a device, because data that was written there cannot be replaced. */

@@ -19,14 +19,14 @@ import { DataCopy, tapChunks } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
 import { VerificationServer } from './verification-server.js';
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../zookeeper/files/index.js';
-import type { BackupFile, BackupManifest } from './formats/manifest.js';
+import { describeBackupLoss, type BackupFile, type BackupManifest } from './formats/manifest.js';
 import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
 import { DataRequirements, findMissingSettings } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
 import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
-import { chooseTemporaryImage } from './sources/temporary-containers.js';
+import { chooseTemporaryImage, removeAbandonedContainers } from './sources/temporary-containers.js';
 import { TemporaryStore } from './sources/temporary-store.js';
 import type { ActionContext } from '../action-context.js';
 import { DEFAULT_IMAGE } from '../images/index.js';
@@ -97,6 +97,10 @@ async function planWithNewestSnapshot(
   const { name, before, dryRun } = request;
   const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
   const image = chosen.image ?? target.image;
+  if (backup?.unacceptedLoss)
+    context.observer.warn(
+      `When this backup was made, ensemble "${backup.cluster}" ${describeBackupLoss(backup.unacceptedLoss)}. An older backup may have them`,
+    );
   const state = await loadData(source, request, () => new DataRequirements(), context);
   await checkRestoredImage(image, { data: state.source, backup: ensemble }, request, context);
   if (!source.completeUntil && source.files.datalog.size === 0)
@@ -205,6 +209,7 @@ async function verifyInServer(
     observer.warn('The data is not verified in a temporary server, because a dry run does not pull the image');
     return {};
   }
+  if (!request.dryRun) await removeAbandonedContainers(engine);
   const server = await VerificationServer.create(engine, {
     cluster: request.name,
     image,

@@ -11,7 +11,7 @@ import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
-import { MAX_LIFETIME_MS, removeAbandonedContainers, temporaryLabels } from './sources/temporary-containers.js';
+import { MAX_LIFETIME_MS, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../runtime/bytes.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { formatCount } from '../runtime/text/plural.js';
@@ -70,7 +70,6 @@ export class VerificationServer {
 
   /** Creates the container, which accepts data immediately. The caller must remove it. */
   static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
-    await removeAbandonedContainers(engine);
     const { cluster, image, settings, signal } = spec;
     const heapMib = Math.floor(settings.heapBytes / MIB);
     const id = await engine.createContainer({
@@ -79,7 +78,7 @@ export class VerificationServer {
       user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
       command: ['timeout', String(MAX_LIFETIME_MS / 1000), 'zkServer.sh', 'start-foreground'],
       env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: temporaryServerOptions(settings), JMXDISABLE: 'true' },
-      labels: temporaryLabels(cluster),
+      labels: await temporaryLabels(engine, cluster),
       network: 'none',
       tmpfs: { '/logs': 'mode=1777,size=64m' },
       memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,

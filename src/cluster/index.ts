@@ -1,7 +1,9 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
 export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
-export { selectMembersWithCompleteFiles } from './actions/backup-sources.js';
+export { checkBackupSources, type BackupSources, type UnacceptedLoss } from './actions/backup-sources.js';
+export { EPOCH_JUMP } from './model/progress.js';
+export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
 export type { CauseKind } from './health/problems/problem.js';
 export { takeDown } from './actions/down.js';
 export type { RemovalResult } from './actions/removal-result.js';

@@ -1,5 +1,5 @@
 /** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
-import type { Settings } from '../../cluster/index.js';
+import type { Settings, UnacceptedLoss } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 
@@ -22,6 +22,10 @@ export interface BackupManifest {
   readonly createdAt: string;
   /** Name of the ensemble. */
   readonly cluster: string;
+  /** The id of the ensemble, which changes if it is created again. Unknown in backups of earlier versions. */
+  readonly ensembleId?: string | undefined;
+  /** Set if the ensemble had lost writes, so that an older backup may have data that is missing from this one. */
+  readonly unacceptedLoss?: UnacceptedLoss | undefined;
   /** The version of ZooKeeper that wrote the data; null if unknown. */
   readonly zookeeper: string | null;
   /** The ensemble's settings, which contain no secrets. */
@@ -41,6 +45,10 @@ export interface BackupManifest {
   readonly digest: string | null;
   readonly files: readonly BackupFile[];
 }
+
+/** Describes the loss in a backup. The text continues a sentence that starts with the ensemble. */
+export const describeBackupLoss = ({ committedZxid, recordedAt }: UnacceptedLoss): string =>
+  `had lost writes that it had committed by ${recordedAt} (up to ${committedZxid})`;
 
 export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffer =>
   Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT_VERSION : 1, ...manifest }, null, 2)}\n`);

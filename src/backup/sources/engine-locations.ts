@@ -38,7 +38,7 @@ export async function openVolume(volume: string, root: string, context: SourceCo
     image: await chooseTemporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
     user: '0:0',
     command: ['sleep', String(MAX_LIFETIME_MS / 1000)],
-    labels: temporaryLabels(reader?.name ?? ''),
+    labels: await temporaryLabels(engine, reader?.name ?? ''),
     network: 'none',
     mounts: [{ volume, target: VOLUME_ROOT, readOnly: true }],
   });

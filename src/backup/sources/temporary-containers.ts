@@ -2,7 +2,7 @@
  * Manages the temporary containers of a backup or restore. If zkd is killed, they exit by themselves, and a later
  * command removes them.
  */
-import { TEMPORARY_LABEL } from '../../cluster/index.js';
+import { describeCurrentProcess, isCertainlyDead, isCertainlyRunning, TEMPORARY_LABEL } from '../../cluster/index.js';
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { chooseImage, type PullPolicy } from '../../images/index.js';
 import type { ReadContext } from './data-source.js';
@@ -13,19 +13,33 @@ export const MAX_LIFETIME_MS = 3600_000;
 /** The number of random characters at the end of each container's name. */
 const RANDOM_SUFFIX_LENGTH = 8;
 
-export const temporaryLabels = (cluster: string): Labels => ({ [TEMPORARY_LABEL]: cluster });
+/** The zkd process that uses a temporary container, as JSON. */
+const OWNER_LABEL = 'zkd.used-by';
+
+export async function temporaryLabels(engine: Engine, cluster: string): Promise<Labels> {
+  return { [TEMPORARY_LABEL]: cluster, [OWNER_LABEL]: JSON.stringify(await describeCurrentProcess(engine)) };
+}
 
 /**
- * Removes the containers that killed processes have left behind. A container is removed only after an hour, because
- * another process may still be using it. A container named `ownPrefix` plus a random suffix is removed at any age.
+ * Removes the containers that killed processes have left behind. If zkd cannot check the process of a container, it
+ * removes that container only after an hour, or if its name is `ownPrefix` plus a random suffix.
  */
 export async function removeAbandonedContainers(engine: Engine, ownPrefix?: string): Promise<void> {
   const containers = await engine.listContainers({ [TEMPORARY_LABEL]: true });
-  const isAbandoned = ({ name, createdAt }: ContainerSummary): boolean =>
-    (ownPrefix !== undefined && name.slice(0, -RANDOM_SUFFIX_LENGTH) === ownPrefix) ||
-    Date.now() - Date.parse(createdAt) > MAX_LIFETIME_MS;
+  if (containers.length === 0) return;
+  const self = await describeCurrentProcess(engine);
+  const isAbandoned = async ({ name, createdAt, labels }: ContainerSummary): Promise<boolean> => {
+    const owner = labels[OWNER_LABEL] ?? '';
+    if (isCertainlyRunning(owner, self)) return false;
+    if (await isCertainlyDead(owner, self, engine)) return true;
+    if (ownPrefix !== undefined && name.slice(0, -RANDOM_SUFFIX_LENGTH) === ownPrefix) return true;
+    return Date.now() - Date.parse(createdAt) > MAX_LIFETIME_MS;
+  };
   await Promise.all(
-    containers.filter(isAbandoned).map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })),
+    containers.map(async (container) => {
+      if (await isAbandoned(container))
+        await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
+    }),
   );
 }
 

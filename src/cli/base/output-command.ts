@@ -209,7 +209,11 @@ export abstract class OutputCommand extends Command {
 
   /** Writes a message to stderr, unless `--quiet` is set. */
   protected printInfo(text: string): void {
-    if (this.#quiet) return;
+    if (!this.#quiet) this.printDespiteQuiet(text);
+  }
+
+  /** Writes a message to stderr, even with `--quiet`. */
+  protected printDespiteQuiet(text: string): void {
     const message = wrapMessage(text, widthOf(this.context.stderr));
     if (this.#progress) this.#progress.printLine(message);
     else this.context.stderr.write(`${asMessage(message)}\n`);

@@ -88,8 +88,17 @@ export abstract class TargetCommand extends OutputCommand {
   }
 
   protected printWarning(warning: Suggestion): void {
+    for (const text of this.#renderWarning(warning)) this.printInfo(text);
+  }
+
+  /** Prints a warning even with `--quiet`. It is for a loss of data, which an unattended job must not hide. */
+  protected printUrgentWarning(warning: Suggestion): void {
+    for (const text of this.#renderWarning(warning)) this.printDespiteQuiet(text);
+  }
+
+  #renderWarning(warning: Suggestion): string[] {
     const label = this.style.stderr.warning('Warning:');
-    for (const text of this.renderSuggestions([warning])) this.printInfo(`${label} ${text}`);
+    return this.renderSuggestions([warning]).map((text) => `${label} ${text}`);
   }
 
   /** Suggests the next useful command, ready to paste into a shell. Call this last, after a success. */

@@ -13,7 +13,7 @@ const VERSION = 1;
  * An epoch that has grown by at least this much indicates a restore or a rescue. Both skip at least twice as many
  * epochs, whereas elections skip none.
  */
-const EPOCH_JUMP = 500;
+export const EPOCH_JUMP = 500;
 const ZXID = /^0x[0-9a-f]{1,16}$/;
 
 export interface MemberProgress {

@@ -1,17 +1,20 @@
 import { existsSync } from 'node:fs';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { planBackup, type BackupOutcome } from '../../backup/index.js';
+import { describeBackupLoss, planBackup, type BackupOutcome } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import type { EngineFlagValues } from '../../cli/flags/engine.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
+import { listClusterNames } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 interface BackupResult extends BackupOutcome {
@@ -50,7 +53,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
       env: 'ZKD_KEEP',
       helpValue: 'N',
       parse: async (input) => parseWholeNumber(input, 'Number of backups', 1, 1_000_000),
-      summary: "Keep only the ensemble's newest N backups in --dir.",
+      summary: "Keep only the ensemble's newest N backups in --dir, and the last one before each loss of data.",
     })(),
     verify: boolean({
       env: 'ZKD_VERIFY',
@@ -66,6 +69,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     const startedAt = performance.now();
     const { args, flags } = await this.parse(ClusterBackup);
     this.#checkArguments(args.file, flags);
+    await this.#warnIfEnsembleName(args.file, flags);
     const name = await this.clusterName({ args: {}, flags });
     const file = args.file === '-' ? null : args.file;
     const context = await this.actionContext(flags);
@@ -76,6 +80,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
     const result = { ...outcome, dryRun: this.isDryRun, tookMs };
+    this.#warnAboutLoss(result);
     if (result.dryRun) this.#showPlan(result);
     else this.#showResult(result);
     return result;
@@ -100,13 +105,34 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
       throw new ZkdError('usage', 'A backup cannot be written to a terminal: pass a FILE, or redirect stdout');
   }
 
-  #showPlan({ file, removed }: BackupResult): void {
+  /** Warns about a likely mistake: most other `cluster` commands take the ensemble's name in the place of FILE. */
+  async #warnIfEnsembleName(file: string | undefined, flags: EngineFlagValues): Promise<void> {
+    if (file === undefined || file === '-' || /[./]/.test(file)) return;
+    const names = await listClusterNames(await this.engine(flags)).catch(
+      ignoreError('The backup itself reports a failure of the engine'),
+    );
+    if (!names?.includes(file)) return;
+    const command = cmd`zkd cluster backup --cluster ${file}`;
+    this.printWarning(
+      advice`"${file}" is the name of an ensemble, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
+    );
+  }
+
+  #warnAboutLoss({ backup: { cluster, unacceptedLoss } }: BackupResult): void {
+    if (!unacceptedLoss) return;
+    const finding = `Before this backup, ensemble "${cluster}" ${describeBackupLoss(unacceptedLoss)}`;
+    const status = cmd`zkd cluster status ${cluster}`;
+    this.printUrgentWarning(advice`${finding}. Only an older backup may have them. To recover, see ${status}`);
+  }
+
+  #showPlan({ file, removed, kept }: BackupResult): void {
     if (file === null) return this.printInfo(this.withTarget('Would write a backup to stdout'));
     this.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
     this.print(removed.map((oldFile) => `would remove ${oldFile}`));
+    this.print(kept.map((old) => `would keep ${old.file}: ${old.reason}`));
   }
 
-  #showResult({ file, sizeBytes, backup, removed, tookMs }: BackupResult): void {
+  #showResult({ file, sizeBytes, backup, removed, kept, tookMs }: BackupResult): void {
     const { znodes, zxid, lastChangeAt } = backup;
     const content = znodes === null ? 'not verified' : `verified, ${formatCount(znodes, 'znode')}`;
     const lastChange = `last change ${lastChangeAt ?? 'unknown'} (${zxid})`;
@@ -115,6 +141,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     this.summarize(`${file}: ${facts}`);
     this.print(removed.map((oldFile) => `removed ${oldFile}`));
+    this.print(kept.map((old) => `kept ${old.file}: ${old.reason}`));
     this.suggestNext(cmd`zkd cluster backup inspect ${file}`);
   }
 }

@@ -1,14 +1,16 @@
-import { execSync } from 'node:child_process';
+import { execSync, spawnSync } from 'node:child_process';
 import { buffer } from 'node:stream/consumers';
 import { createHash } from 'node:crypto';
-import { readdir, readFile, stat, truncate, utimes, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { backUp, backupName, readBackup, findBackupsToRemove, writeBackupFile } from '../../../src/backup/index.js';
+import { backUp, readBackup, writeBackupFile } from '../../../src/backup/index.js';
 import { backupSource } from '../../../src/backup/sources/read-backup.js';
+import { createPartSuffix } from '../../../src/backup/part-files.js';
+import { temporaryLabels } from '../../../src/backup/sources/temporary-containers.js';
 import { unpackArchive } from '../../../src/engine/docker/archive.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { interceptEngine } from '../../fakes/intercepted-engine.js';
@@ -187,37 +189,39 @@ describe('a backup file', () => {
     await writeFile(file, gzipSync(text));
     expect(await failureOf(readBackup(file))).toMatchObject({ code: 'refused', details: { reason: 'newer-format' } });
   });
+});
 
-  it('has the time in its name, and the oldest ones of the ensemble are found', async () => {
-    const folder = inFolder('');
-    const names = [1, 2, 3].map((day) => backupName('zk', new Date(Date.UTC(2026, 11, day, 3, 15))));
-    expect(names[0]).toBe('zk-20261201T031500Z.tar.gz');
-    const others = ['zk-two-20261201T031500Z.tar.gz', 'zk-notes.txt'];
-    for (const name of [...names, ...others]) await writeFile(inFolder(name), '');
-    expect(await findBackupsToRemove(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
+describe('what a killed backup has left', () => {
+  /** Returns the id of a process that has exited. */
+  const findUnusedPid = (): number => spawnSync('true').pid;
+
+  it('is removed by the next backup, unless its process is running: a file', async () => {
+    const folder = await mkdtemp(inFolder('parts-'));
+    const ofRunning = await createPartSuffix();
+    const ofKilled = ofRunning.replace(/\d+/, String(findUnusedPid()));
+    const ofOtherMachine = ofKilled.replace(/-\w+/, '-000000000000');
+    const old = [`zk-1${ofRunning}`, `zk-2${ofOtherMachine}`, 'zk-3.0123abcd.part', 'notes.0123abcd.part'];
+    const recent = [`other${ofKilled}`, `zk-4${ofOtherMachine}`, 'zk-5.0123abcd.part'];
+    for (const name of [...old, ...recent]) await writeFile(join(folder, name), '');
+    for (const name of old) await utimes(join(folder, name), 0, 0);
+    await writeBackupFile(join(folder, 'zk-6'), Readable.from([Buffer.from('x')]));
+    expect((await readdir(folder)).sort()).toEqual([old[3], old[0], recent[1], recent[2], 'zk-6']);
   });
 
-  it('is kept if older backups have later times in their names because of a wrong clock', async () => {
-    const named = (year: number): string => `clock-${year}1224T031500Z.tar.gz`;
-    for (const year of [2025, 2026, 2098, 2099]) await writeFile(inFolder(named(year)), '');
-    expect(await findBackupsToRemove(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
-    expect(await findBackupsToRemove(inFolder(''), 'clock', 1, named(2026))).toEqual([
-      named(2025),
-      named(2099),
-      named(2098),
-    ]);
-  });
-
-  it('that a killed process left unfinished is removed by the next backup', async () => {
-    const part = inFolder('zk-20261201T031500Z.tar.gz.0123abcd.part');
-    const other = inFolder('zk-20261202T031500Z.tar.gz.0123abcd.part');
-    for (const path of [part, other]) await writeFile(path, '');
-    await utimes(part, 0, 0);
-    await truncate(other);
-    async function* bytes(): AsyncGenerator<Uint8Array> {
-      yield Buffer.from('x');
-    }
-    await writeBackupFile(inFolder('zk-20261203T031500Z.tar.gz'), bytes());
-    expect((await readdir(inFolder(''))).filter((name) => name.endsWith('.part'))).toEqual([basename(other)]);
+  it('is removed by the next backup, unless its process is running: a temporary server', async () => {
+    const { engine } = world;
+    const labels = await temporaryLabels(engine, 'zk');
+    const self = JSON.parse(labels['zkd.used-by'] ?? '') as object;
+    const killed = { ...self, pid: findUnusedPid() };
+    const owners = { running: self, killed, elsewhere: { ...killed, host: 'other', isEngineHost: false } };
+    for (const [name, owner] of Object.entries(owners))
+      await engine.createContainer({
+        name,
+        image: 'zookeeper:3.9',
+        labels: { ...labels, 'zkd.used-by': JSON.stringify(owner) },
+      });
+    await world.backUp(inFolder('next.tar.gz'), { verify: false });
+    const left = await engine.listContainers({ 'zkd.backup-check': true });
+    expect(left.map(({ name }) => name).sort()).toEqual(['elsewhere', 'running']);
   });
 });

@@ -1,0 +1,190 @@
+/** A backup never removes or replaces the only copy of lost data. */
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { endArchive } from '../../../src/backup/archive.js';
+import { formatManifest, MANIFEST_NAME } from '../../../src/backup/formats/manifest.js';
+import { readBackup, writeBackupFile, type BackupManifest } from '../../../src/backup/index.js';
+import { formatProgress, PROGRESS_FILE } from '../../../src/cluster/model/progress.js';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { isListing } from '../../fakes/intercepted-engine.js';
+import { runCommand, runJson } from '../../support/run-command.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
+import { createBackupWorld, useFolder, type BackupWorld } from '../../support/worlds/backup-world.js';
+
+useFakeHostPorts();
+useQuickTime();
+const inFolder = useFolder();
+
+const LOSS = { committedZxid: '0x100000005', recordedAt: '2001-01-01T00:00:00.000Z' };
+const MEMBERS = ['zkd-zk-1', 'zkd-zk-2', 'zkd-zk-3'];
+
+let world: BackupWorld;
+let folder: string;
+let current: BackupManifest;
+beforeEach(async () => {
+  world = await createBackupWorld();
+  simulateListings(world);
+  // The members report the last zxid of their logs.
+  world.zooKeeper.commit('zk', 6);
+  folder = await mkdtemp(inFolder('nightly-'));
+  current = await world.backUp(inFolder('current.tar.gz'), { verify: false });
+});
+
+/** Lets the members list their files and their progress records. */
+function simulateListings({ engine }: BackupWorld): void {
+  const { onExec } = engine;
+  engine.onExec = (container, options) => {
+    if (!isListing('exec', [container.id, options])) return onExec?.(container, options) ?? {};
+    const progress = container.files.get(PROGRESS_FILE)?.content?.toString() ?? '';
+    return { stdout: Buffer.from(`process a\ntime 1700000000\nfile snapshot.0\nfile log.1\nprogress ${progress}`) };
+  };
+}
+
+const nameOf = (year: number): string => `zk-${year}0101T000000Z.tar.gz`;
+const nightly = (keep = 1): string[] => ['--dir', folder, '--keep', String(keep)];
+
+/** Writes a backup without data, which differs from one of the current ensemble in these fields. */
+async function putBackup(year: number, fields: Partial<BackupManifest> = {}): Promise<void> {
+  const content = formatManifest({ ...current, files: [], ...fields });
+  await writeBackupFile(join(folder, nameOf(year)), endArchive({ name: MANIFEST_NAME, content }));
+}
+
+function recordLoss(): void {
+  const progress = formatProgress({
+    version: 1,
+    ensemble: current.ensembleId ?? '',
+    revision: 100,
+    recordedAt: LOSS.recordedAt,
+    members: { 1: { zxid: LOSS.committedZxid, snapshot: null, logs: [], process: 'a' } },
+    loss: { member: 1, zxid: '0x0' },
+  });
+  for (const member of MEMBERS) world.put(member, PROGRESS_FILE, progress);
+}
+
+async function expectRetention(keep: number, removed: number[], kept: [year: number, reason: string][]): Promise<void> {
+  const expected = {
+    removed: removed.map(nameOf),
+    kept: kept.map(([year, reason]) => ({ file: nameOf(year), reason: expect.stringContaining(reason) as string })),
+  };
+  const before = await readdir(folder);
+  expect((await runJson('cluster:backup', [...nightly(keep), '--dry-run'], world)).document).toMatchObject(expected);
+  expect(await readdir(folder)).toEqual(before);
+  expect((await runJson('cluster:backup', nightly(keep), world)).document).toMatchObject(expected);
+  const after = await readdir(folder);
+  expect(before.filter((name) => name.startsWith('zk-') && !after.includes(name))).toEqual(expected.removed.toSorted());
+}
+
+describe('--keep', () => {
+  it("removes the ensemble's oldest backups, also those of earlier releases and of a wrong clock", async () => {
+    await putBackup(2001, { ensembleId: undefined, zxid: '0x3' });
+    for (const year of [2002, 2003, 2999]) await putBackup(year);
+    await writeFile(join(folder, 'zk-two-20010101T000000Z.tar.gz'), '');
+    await expectRetention(2, [2002, 2001, 2999], []);
+  });
+
+  it.each<[string, Partial<BackupManifest>, Partial<BackupManifest>]>([
+    ['the ensemble was created again', { ensembleId: 'earlier' }, {}],
+    ['the ensemble went back', { zxid: '0x100000009' }, {}],
+    ['the ensemble lost writes', {}, { unacceptedLoss: LOSS }],
+  ])('keeps the last backup before %s', async (reason, before, after) => {
+    for (const year of [2001, 2002]) await putBackup(year, before);
+    for (const year of [2003, 2004]) await putBackup(year, after);
+    await expectRetention(1, [2004, 2003, 2001], [[2002, reason]]);
+  });
+
+  it('keeps the last backup before a jump of the epoch, but not before ordinary elections', async () => {
+    const epochs = { 2001: 1n, 2002: 40n, 2003: 1040n };
+    for (const [year, epoch] of Object.entries(epochs))
+      await putBackup(Number(year), { zxid: `0x${(epoch << 32n).toString(16)}` });
+    await expectRetention(2, [2001], [[2002, 'a restore, a rescue or an accepted loss']]);
+  });
+
+  it('also keeps the last verified backup before a loss', async () => {
+    for (const year of [2001, 2002]) await putBackup(year, { ensembleId: 'earlier', znodes: 12 });
+    for (const year of [2003, 2004]) await putBackup(year, { ensembleId: 'earlier', znodes: null });
+    const kept: [number, string][] = [
+      [2004, 'created again'],
+      [2002, 'created again'],
+    ];
+    await expectRetention(1, [2003, 2001], kept);
+  });
+
+  it('still keeps a backup when the later ones no longer show the loss, until the user removes it', async () => {
+    await putBackup(2001, { zxid: '0x5' });
+    await putBackup(2002, { zxid: '0x2' });
+    await expectRetention(1, [2002], [[2001, 'went back from 0x5 to 0x2']]);
+    const { stdout } = await runCommand('cluster:backup', nightly(), world);
+    expect(stdout).toContain(`kept ${nameOf(2001)}: it is the last backup before the ensemble went back`);
+    await rm(join(folder, nameOf(2001)));
+    await runCommand('cluster:backup', nightly(), world);
+    expect(await readdir(folder)).toHaveLength(1);
+  });
+
+  it('keeps a backup that it cannot read, and compares the others across it', async () => {
+    await putBackup(2001, { ensembleId: 'earlier' });
+    await writeFile(join(folder, nameOf(2002)), 'damaged');
+    await putBackup(2003, { version: 99 });
+    const kept: [number, string][] = [
+      [2001, 'created again'],
+      [2003, 'newer'],
+      [2002, 'damaged'],
+    ];
+    await expectRetention(1, [], kept);
+  });
+});
+
+describe('a backup during a loss that is not accepted', () => {
+  it('warns even with --quiet, and keeps the last backup before the loss', async () => {
+    await putBackup(2001);
+    await putBackup(2002, { unacceptedLoss: LOSS });
+    expect(await runCommand('cluster:backup', [inFolder('quiet.tar.gz'), '--quiet'], world)).toMatchObject({
+      stderr: '',
+    });
+    recordLoss();
+    const { stderr, exitCode } = await runCommand('cluster:backup', [inFolder('new.tar.gz'), '--quiet'], world);
+    expect(exitCode).toBe(0);
+    expect(stderr).toMatch(/^Warning: .*lost writes.*0x100000005/);
+    await expectRetention(1, [2002], [[2001, 'lost writes']]);
+  });
+
+  it('records the loss, which inspect and restore show', async () => {
+    recordLoss();
+    const file = join(folder, 'zk.tar.gz');
+    expect(await world.backUp(file)).toMatchObject({ unacceptedLoss: LOSS });
+    expect((await runCommand('cluster:backup:inspect', [file], world)).stdout).toMatch(/^data loss: .*0x100000005/m);
+    await world.restore({ file, name: 'copy', dryRun: true });
+    expect(world.progressLines.join()).toContain('When this backup was made, ensemble "zk" had lost writes');
+  });
+
+  it('sets the backup that it replaces aside, once', async () => {
+    const file = join(folder, 'zk.tar.gz');
+    await world.backUp(file);
+    const good = await readFile(file);
+    recordLoss();
+    await runCommand('cluster:backup', [file], world);
+    await runCommand('cluster:backup', [file], world);
+    const [copy = '', ...others] = (await readdir(folder)).sort();
+    expect(copy).toMatch(/^zk-before-loss-/);
+    expect(others).toEqual(['zk.tar.gz']);
+    expect(await readFile(join(folder, copy))).toEqual(good);
+    expect(await readBackup(file)).toMatchObject({ unacceptedLoss: LOSS });
+  });
+});
+
+describe('a backup', () => {
+  it('records the progress, so that a later loss of its writes is noticed', async () => {
+    for (const member of MEMBERS) world.engine.container(member).files.delete(PROGRESS_FILE);
+    await runCommand('cluster:backup', nightly(), world);
+    expect(world.engine.container('zkd-zk-1').files.get(PROGRESS_FILE)?.content?.toString()).toContain(
+      '"logs":["log.1"]',
+    );
+  });
+
+  it('warns if FILE is the name of an ensemble', async () => {
+    const warningsOf = async (file: string): Promise<string> =>
+      (await runCommand('cluster:backup', [file, '--dry-run'], world)).stderr;
+    expect(await warningsOf('zk')).toMatch(/"zk" is the name of an ensemble.*zkd cluster backup --cluster zk/);
+    for (const file of ['./zk', 'other']) expect(await warningsOf(file)).not.toContain('Warning');
+  });
+});
