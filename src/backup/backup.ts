@@ -156,7 +156,7 @@ async function copyMember(request: CopyRequest, write: BackupWriter, context: Ac
 }
 
 function warnAboutMissingSettings(copy: DataCopy, { name, member }: CopyRequest, { observer }: ActionContext): void {
-  for (const { key, value, reason } of findMissingSettings(copy, member.record.settings)) {
+  for (const { key, value, reason } of findMissingSettings(copy, member.record.settings, member.version)) {
     const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
     observer.warn(
       advice`The logs contain ${reason}, which may prevent a member from restarting. To fix this, run ${fix}`,

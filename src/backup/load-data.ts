@@ -18,7 +18,7 @@ import type { LogFault } from './formats/log-chain.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';
-import { withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
+import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
 import { step } from '../runtime/step-observer.js';
 
@@ -36,7 +36,10 @@ export interface LoadRequest {
   readonly acceptDataLoss: boolean;
 }
 
-export interface LoadedState<Visitor extends DataVisitor = DataVisitor> {
+export interface LoadedState<Visitor extends DataVisitor = DataVisitor> extends Pick<
+  Snapshot,
+  'treeBytes' | 'hasLegacyTtl'
+> {
   /** The uncompressed snapshot and the parts of the logs that make up the state. */
   readonly source: DataSource;
   /** The zxid of the last change. `timeMs` is the time of that change, or undefined if no log contains it. */
@@ -46,6 +49,8 @@ export interface LoadedState<Visitor extends DataVisitor = DataVisitor> {
   readonly sessions: ReadonlySet<bigint>;
   /** The size of the largest transaction. */
   readonly largestBytes: number;
+  /** Whether the logs were written with digests and `closeSessionTxn.enabled=false`. */
+  readonly hasBareClose: boolean;
   readonly visitor: Visitor;
 }
 
@@ -152,6 +157,7 @@ async function replay<Visitor extends DataVisitor>(
   const faults: LogFault[] = [];
   let last: Transaction | undefined;
   let largestBytes = 0;
+  let hasBareClose = false;
   for await (const { fault, transactions, server } of readLogs(source, start, knownZxids)) {
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
@@ -160,6 +166,7 @@ async function replay<Visitor extends DataVisitor>(
       if (transaction.type === OP.open) sessions.add(transaction.session);
       if (transaction.type === OP.close) sessions.delete(transaction.session);
       largestBytes = Math.max(largestBytes, transaction.largestBytes);
+      hasBareClose ||= transaction.hasBareClose;
       logs.add(transaction, server);
       for (const change of changesOf(transaction)) visitor.visit(change);
       last = transaction;
@@ -167,9 +174,12 @@ async function replay<Visitor extends DataVisitor>(
     if (included.length < transactions.length) break;
   }
   const zxid = last?.zxid ?? start;
+  // A server with digests would mistake the last zxid for the digest, and no server needs that zxid.
+  const usedBytes = snapshot.hasDigestPart ? snapshot.sizeBytes : snapshot.treeBytes;
   const usedSource: DataSource = {
-    files: { data: new Map([[`snapshot.${start.toString(16)}`, snapshot.sizeBytes]]), datalog: logs.listing },
-    read: (folder, name) => (folder === 'data' ? decompress(source.read(folder, snapshot.name)) : logs.read(name)),
+    files: { data: new Map([[`snapshot.${start.toString(16)}`, usedBytes]]), datalog: logs.listing },
+    read: (folder, name) =>
+      folder === 'data' ? takeBytes(decompress(source.read(folder, snapshot.name)), usedBytes) : logs.read(name),
   };
   return {
     source: usedSource,
@@ -177,6 +187,9 @@ async function replay<Visitor extends DataVisitor>(
     timeMs: last?.timeMs,
     sessions,
     largestBytes,
+    hasBareClose,
+    treeBytes: snapshot.treeBytes,
+    hasLegacyTtl: snapshot.hasLegacyTtl,
     visitor,
     faults,
     hasUnloggedChanges: snapshot.maxZxid > zxid,

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import {
   DEFAULT_SETTINGS,
+  imageVersion,
   planRestoredMembers,
   SETTING_KEYS,
   SETTINGS,
@@ -15,12 +16,12 @@ import {
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { step, type StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
-import { DataCopy, tapChunks } from './archive.js';
+import { tapChunks } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
-import { VerificationServer } from './verification-server.js';
+import { adaptToTarget, verifyRestoredData, type RestoredData, type VerifiedData } from './verify-restore.js';
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../zookeeper/files/index.js';
 import { describeBackupLoss, type BackupFile, type BackupManifest } from './formats/manifest.js';
-import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
+import { loadData, type LoadedState } from './load-data.js';
 import { DataRequirements, findMissingSettings } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
@@ -90,11 +91,12 @@ export async function planRestore(
 
 async function planWithNewestSnapshot(
   request: RestoreRequest & { readonly name: string },
-  { source, backup, ensemble = { cluster: request.name, zookeeper: null, settings: DEFAULT_SETTINGS } }: OpenedData,
+  opened: OpenedData,
   target: RestoreTarget,
   context: ActionContext & SourceContext,
 ): Promise<RestorePlan> {
   const { name, before, dryRun } = request;
+  const { source, backup, ensemble = { cluster: name, zookeeper: null, settings: DEFAULT_SETTINGS } } = opened;
   const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
   const image = chosen.image ?? target.image;
   if (backup?.unacceptedLoss)
@@ -109,7 +111,8 @@ async function planWithNewestSnapshot(
     );
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
   const explicit = request.settings({});
-  const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit }, context.observer);
+  const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));
+  const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit, version }, context.observer);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
@@ -119,11 +122,21 @@ async function planWithNewestSnapshot(
   const manifest = isAsBackedUp ? backup : describeState(ensemble, state, files);
   // A new ensemble needs no temporary server: its members verify the backup by loading it, and no data is at risk.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
-  const { hasDisputedDigests } = manifest;
-  const loaded = isTrusted
-    ? {}
-    : await verifyInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
-  return { data, backup: { ...manifest, ...loaded }, state, explicitSettings, members };
+  const restored: RestoredData = {
+    data,
+    state,
+    source: opened.ensemble?.settings,
+    target: mergeSettings(settings, explicitSettings),
+    hasDisputedDigests: manifest.hasDisputedDigests,
+  };
+  const verified = isTrusted ? undefined : await verifyInServer(restored, { ...request, image }, context);
+  return {
+    data: dryRun ? data : await adaptToTarget(restored, verified, context),
+    backup: verified ? { ...manifest, znodes: verified.znodes, digest: verified.digest } : manifest,
+    state,
+    explicitSettings,
+    members,
+  };
 }
 
 /** Returns a manifest for data that does not come from a backup, or differs from the state in the backup. */
@@ -140,16 +153,27 @@ function describeState(ensemble: EnsembleFacts, state: LoadedState, files: reado
   };
 }
 
+interface TargetServers {
+  readonly settings: Settings;
+  /** The settings that the user has passed. */
+  readonly explicit: ExplicitSettings;
+  /** The release of ZooKeeper, or null if it is unknown. */
+  readonly version: string | null;
+}
+
 /** Adds the settings that the data requires. Throws `refused` if the user has explicitly set other values. */
 function withRequiredSettings(
   explicitSettings: ExplicitSettings,
-  { visitor, largestBytes }: LoadedState<DataRequirements>,
-  { settings, explicit }: { readonly settings: Settings; readonly explicit: ExplicitSettings },
+  { visitor, largestBytes, hasLegacyTtl }: LoadedState<DataRequirements>,
+  { settings, explicit, version }: TargetServers,
   observer: StepObserver,
 ): ExplicitSettings {
-  const requirements = { hasTtl: visitor.hasTtl, largestBytes: Math.max(largestBytes, visitor.largestBytes) };
-  const additions = findMissingSettings(requirements, settings).map(({ key, value, reason }) => {
-    if (valueOfSetting(explicit, key) !== undefined)
+  const { hasTtl, largestZnodeBytes } = visitor;
+  const missing = findMissingSettings({ hasTtl, hasLegacyTtl, largestBytes, largestZnodeBytes }, settings, version);
+  const isExplicit = (key: string): boolean => valueOfSetting(explicit, key) !== undefined;
+  const required = missing.filter(({ key, isOptional }) => !(isOptional && isExplicit(key)));
+  const additions = required.map(({ key, value, reason }) => {
+    if (isExplicit(key))
       throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
         suggestions: [`--set ${key}=${value}`],
       });
@@ -190,42 +214,24 @@ async function copyFile(source: DataSource, folder: Folder, name: string, store:
 interface VerificationRequest extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
   readonly name: string;
   readonly image: string | undefined;
-  readonly settings: Settings;
-  readonly hasDisputedDigests: boolean | undefined;
 }
 
 async function verifyInServer(
-  data: DataSource,
+  restored: RestoredData,
   request: VerificationRequest,
   context: ActionContext,
-): Promise<Partial<Pick<BackupManifest, 'znodes' | 'digest'>>> {
-  const { engine, observer, signal } = context;
-  const { hasDisputedDigests } = request;
+): Promise<VerifiedData | undefined> {
+  const { engine, observer } = context;
   const pull = request.dryRun ? 'never' : request.pull;
   const image = await chooseTemporaryImage(engine, { ...request, pull }, context).catch(
     ignoreError('A dry run does not pull the image', { only: (error) => isPullSkipped(error, request) }),
   );
   if (image === undefined) {
     observer.warn('The data is not verified in a temporary server, because a dry run does not pull the image');
-    return {};
+    return undefined;
   }
   if (!request.dryRun) await removeAbandonedContainers(engine);
-  const server = await VerificationServer.create(engine, {
-    cluster: request.name,
-    image,
-    settings: request.settings,
-    signal,
-  });
-  try {
-    const copy = new DataCopy(data);
-    for await (const bytes of copy.parts()) await server.write(bytes);
-    const { znodes, digest, inconsistency } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
-    if (inconsistency && !request.acceptDataLoss) throw incompleteDataError(inconsistency);
-    if (inconsistency) observer.warn(`The data is incomplete: ${inconsistency}`);
-    return { znodes, digest };
-  } finally {
-    await server.remove();
-  }
+  return verifyRestoredData(restored, { ...request, image }, context);
 }
 
 /**

@@ -5,7 +5,14 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { NON_HEAP_MEMORY_BYTES, temporaryServerOptions, ZOOKEEPER_UID, type Settings } from '../cluster/index.js';
+import {
+  CHARSET_PROPERTY,
+  NON_HEAP_MEMORY_BYTES,
+  temporaryServerOptions,
+  valueOfSetting,
+  ZOOKEEPER_UID,
+  type Settings,
+} from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
@@ -57,6 +64,8 @@ export interface LoadedData {
   readonly znodes: number;
   /** How the loaded tree differs from the one that the files describe, if it does. */
   readonly inconsistency: string | undefined;
+  /** Whether the inconsistency is a digest that does not match. */
+  readonly hasWrongDigest: boolean;
   /** A checksum of the whole tree; null for servers before 3.6. */
   readonly digest: string | null;
 }
@@ -65,12 +74,13 @@ export class VerificationServer {
   readonly #engine: Engine;
   readonly #id: string;
   readonly #signal: AbortSignal;
+  readonly #stepName: string;
   readonly #archive = new PassThrough();
   readonly #upload: Promise<void>;
 
   /** Creates the container, which accepts data immediately. The caller must remove it. */
   static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
-    const { cluster, image, settings, signal } = spec;
+    const { cluster, image, settings } = spec;
     const heapMib = Math.floor(settings.heapBytes / MIB);
     const id = await engine.createContainer({
       name: `zkd-${cluster}-backup-${randomBytes(4).toString('hex')}`,
@@ -85,10 +95,12 @@ export class VerificationServer {
       dropAllCapabilities: true,
       noNewPrivileges: true,
     });
-    return new VerificationServer(engine, id, signal);
+    return new VerificationServer(engine, id, spec);
   }
 
-  private constructor(engine: Engine, id: string, signal: AbortSignal) {
+  private constructor(engine: Engine, id: string, { settings, signal }: VerificationServerSpec) {
+    const charset = valueOfSetting(settings, CHARSET_PROPERTY);
+    this.#stepName = `load the data in a temporary server${charset === undefined ? '' : ` with the charset ${charset}`}`;
     this.#engine = engine;
     this.#id = id;
     this.#signal = signal;
@@ -111,9 +123,9 @@ export class VerificationServer {
       await this.#start();
       return this.#inspectData(expected, observer);
     };
-    return step({ observer, signal: this.#signal }, 'load the data in a temporary server', loadData, {
+    return step({ observer, signal: this.#signal }, this.#stepName, loadData, {
       isSuccess: ({ inconsistency }) => inconsistency === undefined,
-      note: ({ znodes }) => formatCount(znodes, 'znode'),
+      note: ({ znodes, inconsistency }) => inconsistency ?? formatCount(znodes, 'znode'),
     });
   }
 
@@ -139,9 +151,11 @@ export class VerificationServer {
       observer.warn(
         'The data cannot be checked against the digests in the transaction logs, because they were written by a leader whose data was different',
       );
+    const hasWrongDigest = hasMismatch && !hasDisputedDigests;
     return {
       znodes: Number(/^Node count: (\d+)/m.exec(status)?.[1] ?? 0),
-      inconsistency: findInconsistency(log, hasMismatch && !hasDisputedDigests),
+      inconsistency: findInconsistency(log, hasWrongDigest),
+      hasWrongDigest,
       digest: log.map((line) => /Snapshot loaded in .* digest is (-?\d+)/.exec(line)?.[1]).find(Boolean) ?? null,
     };
   }

@@ -55,7 +55,7 @@ export {
   isMinorDowngrade,
   type VersionChange,
 } from './model/image-version.js';
-export { temporaryServerOptions, valueOfSetting } from './model/file-settings.js';
+export { CHARSET_PROPERTY, isSwitchedOn, temporaryServerOptions, valueOfSetting } from './model/file-settings.js';
 export {
   DEFAULT_SETTINGS,
   formatSetting,

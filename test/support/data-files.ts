@@ -61,7 +61,7 @@ export function logOf(first: bigint, steps: readonly Step[] | number): Buffer {
 /** Returns a snapshot in the format of ZooKeeper 3.5 with the znode `/app`, which was last changed at `mzxid`. */
 export function snapshotOf(
   text: string,
-  { mzxid = 0n, nextSequence = 0, sessions = [] as readonly bigint[] } = {},
+  { mzxid = 0n, nextSequence = 0, owner = 0n, sessions = [] as readonly bigint[] } = {},
 ): Buffer {
   const writer = new PacketWriter().int(0x5a4b534e).int(2).long(-1n).int(sessions.length);
   for (const session of sessions) writer.long(session).int(30_000);
@@ -78,7 +78,7 @@ export function snapshotOf(
       .int(0)
       .int(nextSequence)
       .int(0)
-      .long(0n)
+      .long(path === '' ? 0n : owner)
       .long(0n);
   const checksum = adler32(writer.string('/').packet(), 4);
   return writer.long(BigInt(checksum)).string('/').packet().subarray(4);

@@ -6,7 +6,7 @@ import type { ExplicitSettings } from './settings.js';
 type ServerProperties = Pick<ExplicitSettings, 'set' | 'javaOptions'>;
 
 /** Java's default charset. ZooKeeper encodes the names of znodes with it when it computes their digests. */
-const CHARSET_PROPERTY = 'file.encoding';
+export const CHARSET_PROPERTY = 'file.encoding';
 /** The limit of a temporary server, which is created before the largest transaction is known. */
 const MAX_BUFFER_BYTES = 256 * MIB;
 const MAX_HEAP_OPTION = /^(-Xmx|-XX:MaxHeapSize=)/;

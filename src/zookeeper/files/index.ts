@@ -33,3 +33,4 @@ export {
   type TransactionHeader,
 } from './transaction-log.js';
 export { TreeDigest } from './tree-digest.js';
+export { stripDigests } from './strip-digests.js';

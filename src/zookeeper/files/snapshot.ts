@@ -19,6 +19,12 @@ export interface Snapshot {
   readonly sessions: ReadonlySet<bigint>;
   /** The uncompressed size. */
   readonly sizeBytes: number;
+  /** The size without the digest and the last zxid. A server with any settings can read a snapshot that ends there. */
+  readonly treeBytes: number;
+  /** Whether the tree is followed by a digest, which may be empty. It is not if the server had digests disabled. */
+  readonly hasDigestPart: boolean;
+  /** Whether a znode has a time to live in the format of ZooKeeper 3.5.3. */
+  readonly hasLegacyTtl: boolean;
   /** The digest that the server's tree had when the snapshot ended, if it is recorded. */
   readonly digest: bigint | undefined;
 }
@@ -28,6 +34,7 @@ const MAGIC = 0x5a4b534e;
 const SEAL_RECORD_BYTES = 13;
 const CONTAINER_OWNER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
+const LEGACY_TTL_MARK = 0x800000n;
 const OPEN_ACL: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id: 'anyone' }];
 
 /**
@@ -48,6 +55,7 @@ export async function readSnapshot(
     const sessions = new Set(sessionTimeouts.keys());
     const acls = await input.readMap((record) => record.aclEntries());
     let maxZxid = 0n;
+    let hasLegacyTtl = false;
     await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
@@ -57,14 +65,18 @@ export async function readSnapshot(
       if (path !== CONFIG_NODE && zxid > maxZxid) maxZxid = zxid;
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
+      hasLegacyTtl ||= kind.kind === 'ttl' && owner >> 40n === LEGACY_TTL_MARK;
       const acl = aclId === -1n ? OPEN_ACL : (acls.get(aclId) ?? []);
       onNode?.({ path: path || '/', data, acl, nextSequence, ...kind });
       return true;
     });
     await input.verifySeal();
+    const treeBytes = input.offset;
+    let hasDigestPart = false;
     let digest: bigint | undefined;
     for (let remaining = await input.fill(64); remaining > 0; remaining = await input.fill(64)) {
       const hasDigest = remaining !== 8 + SEAL_RECORD_BYTES;
+      hasDigestPart ||= hasDigest;
       const zxid = await input.readOne((record) => record.long());
       const [, value] = hasDigest ? await input.readOne((record) => [record.int(), record.long()] as const) : [];
       // A server that has applied no transaction since its start writes zeros.
@@ -72,7 +84,7 @@ export async function readSnapshot(
       await input.verifySeal();
       if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
-    return { maxZxid, sessions, sizeBytes: input.offset, digest };
+    return { maxZxid, sessions, sizeBytes: input.offset, treeBytes, hasDigestPart, hasLegacyTtl, digest };
   } finally {
     await chunks.return();
   }
@@ -104,8 +116,8 @@ function readNode(record: PacketReader): NodeRecord {
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {
   if (owner === 0n) return { kind: 'persistent', ttlMs: null, owner: null };
   if (owner === CONTAINER_OWNER) return { kind: 'container', ttlMs: null, owner: null };
-  // The session ids of a server with the id 255 can start with the same bits as a TTL.
-  return owner >> 40n === TTL_MARK && !sessions.has(owner)
+  // The session ids of a server with the id 128 or 255 can start with the same bits as a TTL.
+  return [TTL_MARK, LEGACY_TTL_MARK].includes(owner >> 40n) && !sessions.has(owner)
     ? { kind: 'ttl', ttlMs: Number(BigInt.asUintN(40, owner)), owner: null }
     : { kind: 'ephemeral', ttlMs: null, owner };
 }

@@ -4,7 +4,7 @@
  * the session (8), the session's counter (4), the zxid (8), the time (8) and the type (4). The rest of a file is zeros.
  * Pure.
  */
-import { PacketReader, PacketWriter } from '../jute/index.js';
+import { OP, PacketReader, PacketWriter } from '../jute/index.js';
 import { adler32 } from './adler32.js';
 import { MIB } from '../../runtime/bytes.js';
 
@@ -24,6 +24,8 @@ export interface Transaction extends TransactionHeader {
    * them even if its snapshot already contains them.
    */
   readonly largestBytes: number;
+  /** Whether the file so far has a transaction for which {@link isBareClose} is true. */
+  readonly hasBareClose: boolean;
   /** The whole transaction, with its header. */
   readonly bytes: Buffer;
   /** A reader that is positioned after the header. It can be read only once. */
@@ -45,6 +47,9 @@ export type LogEnd =
 export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
 const RECORD_HEADER_BYTES = 12;
 export const TRANSACTION_HEADER_BYTES = 32;
+/** The digest of the tree after a transaction: the version number 2, followed by 8 bytes. */
+export const DIGEST_BYTES = 12;
+const DIGEST_VERSION = 2;
 const END_OF_RECORD = 0x42;
 /** An upper limit that is far above the size of any real transaction or znode. */
 export const MAX_RECORD_BYTES = 256 * MIB;
@@ -54,6 +59,15 @@ const WRONG_LENGTH = damaged('a record has an invalid length');
 
 export const isAllZeros = (bytes: Uint8Array): boolean =>
   bytes.length === 0 || (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0);
+
+/**
+ * Returns whether a transaction ends a session, and has a digest in place of the list of its ephemeral znodes. Servers
+ * write and read that form only with `closeSessionTxn.enabled=false`.
+ */
+export const isBareClose = (bytes: Buffer): boolean =>
+  bytes.length === TRANSACTION_HEADER_BYTES + DIGEST_BYTES &&
+  bytes.readInt32BE(TRANSACTION_HEADER_BYTES - 4) === OP.close &&
+  bytes.readInt32BE(TRANSACTION_HEADER_BYTES) === DIGEST_VERSION;
 
 /** Returns where the record of a transaction starts in its file. */
 export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - RECORD_HEADER_BYTES;
@@ -67,6 +81,7 @@ export class LogReader {
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
   #largestBytes = 0;
+  #hasBareClose = false;
   #neededBytes = LOG_HEADER.length;
 
   constructor(readonly file: string) {}
@@ -115,6 +130,7 @@ export class LogReader {
       at += bytes;
       this.usedBytes += bytes;
       this.#largestBytes = Math.max(this.#largestBytes, body.length);
+      this.#hasBareClose ||= isBareClose(content);
       transactions.push({
         session,
         zxid: body.long(),
@@ -123,6 +139,7 @@ export class LogReader {
         file: this.file,
         end: this.usedBytes,
         largestBytes: this.#largestBytes,
+        hasBareClose: this.#hasBareClose,
         bytes: content,
         body,
       });
@@ -200,15 +217,20 @@ export interface NewTransaction extends TransactionHeader {
   readonly writeBody?: (writer: PacketWriter) => unknown;
 }
 
+/** Returns the record of a transaction. */
+export function formatRecord(transaction: Buffer): Buffer {
+  const header = Buffer.alloc(RECORD_HEADER_BYTES);
+  header.writeUInt32BE(adler32(transaction, 0), 4);
+  header.writeUInt32BE(transaction.length, 8);
+  return Buffer.concat([header, transaction, Buffer.of(END_OF_RECORD)]);
+}
+
 /** Returns a log with these transactions, without preallocated zeros. */
 export function formatLog(transactions: readonly NewTransaction[]): Buffer {
-  const records = transactions.flatMap(({ session, zxid, timeMs, type, writeBody }) => {
+  const records = transactions.map(({ session, zxid, timeMs, type, writeBody }) => {
     const writer = new PacketWriter().long(BigInt.asIntN(64, session)).int(0).long(zxid).long(BigInt(timeMs)).int(type);
     writeBody?.(writer);
-    const checksum = Buffer.alloc(8);
-    const packet = writer.packet();
-    checksum.writeUInt32BE(adler32(packet, 4), 4);
-    return [checksum, packet, Buffer.of(END_OF_RECORD)];
+    return formatRecord(writer.packet().subarray(4));
   });
   return Buffer.concat([LOG_HEADER, ...records]);
 }

@@ -162,3 +162,33 @@ itInSoak('a restore imports the data of a server that docker compose has started
   const args = ['cluster', 'restore', ensembles.name(), ...from, '--size', '1', '--image', IMAGE, ...QUICK];
   expect(await childrenIn((await succeed<Restored>(args)).cluster?.connect ?? '')).toContain('of-compose');
 });
+
+/** Imports the files of a server with these Java options, and expects that the ensemble can be backed up silently. */
+async function expectImport(javaOptions: string, ...flags: string[]): Promise<void> {
+  const name = ensembles.name();
+  const source = `${name}-source`;
+  const port = await freePort();
+  const env = [`SERVER_JVMFLAGS=-XX:TieredStopAtLevel=1 ${javaOptions}`, 'ZOO_ADMINSERVER_ENABLED=false'];
+  const options = ['--publish', `127.0.0.1:${port}:2181`, ...env.flatMap((variable) => ['--env', variable])];
+  ensembles.defer(() => docker('rm', '--force', '--volumes', source));
+  await docker('run', '--detach', '--name', source, ...options, IMAGE);
+  await succeed(['cluster', 'wait', '--connect', `127.0.0.1:${port}`, '--timeout', '120s']);
+  await succeed(['znode', 'create', '/zürich', 'x', '--connect', `127.0.0.1:${port}`]);
+  await docker('stop', '--time', '0', source);
+  const args = ['cluster', 'restore', name, '--from-container', source, '--size', '1', '--image', IMAGE];
+  const { cluster } = await succeed<Restored>([...args, ...QUICK, ...flags]);
+  expect(await childrenIn(cluster?.connect ?? '')).toContain('zürich');
+  expect(await docker('logs', `zkd-${name}-1`)).not.toContain('Digests are not matching');
+  const { exitCode, stderr } = await zkd(['cluster', 'backup', join(folder, 'imported.tar.gz'), '--cluster', name]);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).not.toContain('Warning');
+}
+
+it('a server with another charset and other digests is imported', () =>
+  expectImport('-Dfile.encoding=US-ASCII -Dzookeeper.closeSessionTxn.enabled=false'));
+
+itInSoak('a server without digests is imported', () => expectImport('-Dzookeeper.digest.enabled=false'));
+
+itInSoak('an ensemble without digests imports a server with digests', () =>
+  expectImport('', '--set', 'digest.enabled=false'),
+);

@@ -461,7 +461,7 @@ describe('the data of external servers', () => {
     const world = await createBackupWorld();
     const steps = [stepsOf(1n).createTtl('/lease'), stepsOf(1n).set('/app', 'x'.repeat(1_500_000))];
     const from = dirs(await folderWith({ 'snapshot.0': TREE, 'log.1': logOf(1n, steps) }));
-    const tooSmall = () => ({ set: { 'jute.maxbuffer': '1100000' } });
+    const tooSmall = () => ({ set: { 'jute.maxbuffer': '700000' } });
     expect(await failureOf(world.restore({ from, name: 'copy', settings: tooSmall }))).toMatchObject({
       suggestions: ['--set jute.maxbuffer=2097152'],
     });
