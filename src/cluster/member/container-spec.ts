@@ -2,6 +2,7 @@
 import type { ContainerSpec } from '../../engine/index.js';
 import { omitsClientParts } from '../model/alias.js';
 import { javaProperties } from '../model/custom-settings.js';
+import { isSwitchedOn, WITHOUT_LAST_ZXID } from '../model/file-settings.js';
 import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
@@ -43,6 +44,8 @@ function javaOptions({ heapBytes, set, secure, javaOptions: userOptions }: Setti
     '-XX:+ExitOnOutOfMemoryError',
     // Without this option, Netty would reserve 60 MB more.
     ...(secure ? ['-Dio.netty.allocator.maxOrder=7'] : []),
+    // Without digests, ZooKeeper 3.9 would mistake the digest in an older snapshot for the last zxid, and not start.
+    ...(isSwitchedOn({ set, javaOptions: userOptions }, 'digest.enabled') === false ? [WITHOUT_LAST_ZXID] : []),
     ...javaProperties(set),
     ...(userOptions === null ? [] : [userOptions]),
   ].join(' ');

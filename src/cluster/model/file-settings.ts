@@ -7,6 +7,8 @@ type ServerProperties = Pick<ExplicitSettings, 'set' | 'javaOptions'>;
 
 /** Java's default charset. ZooKeeper encodes the names of znodes with it when it computes their digests. */
 export const CHARSET_PROPERTY = 'file.encoding';
+/** Makes ZooKeeper 3.9 neither read nor write the last zxid of a snapshot, which it does not need to start. */
+export const WITHOUT_LAST_ZXID = '-Dzookeeper.serializeLastProcessedZxid.enabled=false';
 /** The limit of a temporary server, which is created before the largest transaction is known. */
 const MAX_BUFFER_BYTES = 256 * MIB;
 const MAX_HEAP_OPTION = /^(-Xmx|-XX:MaxHeapSize=)/;
@@ -62,8 +64,8 @@ export function temporaryServerOptions(source: ServerProperties): string {
     '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:+ExitOnOutOfMemoryError',
     ...splitOptions(source).filter((option) => MAX_HEAP_OPTION.test(option)),
     `-Djute.maxbuffer=${MAX_BUFFER_BYTES}`,
-    // ZooKeeper never uses this last part of a snapshot. A server without digests would mistake a digest for it.
-    '-Dzookeeper.serializeLastProcessedZxid.enabled=false',
+    // A server without digests would mistake a digest for the last zxid.
+    WITHOUT_LAST_ZXID,
     ...switches,
     ...(charset === undefined ? [] : [`-D${CHARSET_PROPERTY}=${charset}`]),
   ].join(' ');

@@ -192,3 +192,12 @@ itInSoak('a server without digests is imported', () => expectImport('-Dzookeeper
 itInSoak('an ensemble without digests imports a server with digests', () =>
   expectImport('', '--set', 'digest.enabled=false'),
 );
+
+itInSoak('an ensemble starts and is backed up after its digests were turned off, and on again', async () => {
+  const name = ensembles.name();
+  for (const isEnabled of [true, false, true]) {
+    const settings = ['--size', '1', '--image', IMAGE, '--set', `digest.enabled=${isEnabled}`];
+    await succeed(['cluster', 'up', name, ...settings, '--yes', ...QUICK]);
+    await succeed(['cluster', 'backup', join(folder, 'digests.tar.gz'), '--cluster', name]);
+  }
+});

@@ -78,6 +78,11 @@ describe('the container of a member', () => {
     expect('cpus' in specOf({})).toBe(false);
   });
 
+  it('can still read its earlier snapshots after digests were disabled', () => {
+    const { env } = specOf({ set: { 'digest.enabled': 'false' } });
+    expect(env?.['SERVER_JVMFLAGS']).toContain('-Dzookeeper.serializeLastProcessedZxid.enabled=false');
+  });
+
   it('is tuned for a fast start only up to a heap of 1g', () => {
     const quick = { SERVER_JVMFLAGS: expect.stringContaining('-XX:+UseSerialGC') as string };
     expect(specOf({ heapBytes: 1024 * MEBIBYTE }).env).toMatchObject(quick);
