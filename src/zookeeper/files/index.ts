@@ -25,7 +25,6 @@ export {
   isAllZeros,
   LOG_HEADER,
   LogReader,
-  MAX_RECORD_BYTES,
   startOf,
   TRANSACTION_HEADER_BYTES,
   type LogEnd,
