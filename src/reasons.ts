@@ -72,7 +72,14 @@ export type ProbeFailure =
   | 'certificate-expired'
   | 'tls-failed';
 
-type EnsembleReason = 'claimed' | 'lost-record' | 'no-session' | 'not-reloaded' | 'out-of-reach' | 'unfinished-restore';
+type EnsembleReason =
+  | 'claimed'
+  | 'lost-record'
+  | 'no-session'
+  | 'not-reloaded'
+  | 'out-of-reach'
+  | 'unfinished-adoption'
+  | 'unfinished-restore';
 type BalancerReason = 'no-answer' | 'refused' | 'failed' | 'unproven';
 type RecipeReason =
   | 'held'

@@ -46,8 +46,11 @@ export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions
 export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
 export { readLastEpoch } from './observe/files/last-epoch.js';
+export { adoptAndBringUp } from './actions/adopt.js';
+export { suggestAdoption } from './model/adoption.js';
+export { listUnlabelledEnsembles } from './observe/files/copied-volumes.js';
 export { noSuchEnsemble } from './observe/observe.js';
-export { findMemberByContainer, selectCluster, explicitName } from './observe/select.js';
+export { findMemberByContainer, selectCluster, explicitName, suggestFirstEnsemble } from './observe/select.js';
 export {
   checkDowngrade,
   compareVersions,

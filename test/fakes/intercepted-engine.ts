@@ -35,5 +35,8 @@ export function interceptEngine(engine: Engine, interceptor: Interceptor): Engin
 }
 
 /** Whether the call only serves to copy a saved record into the members' volumes. */
-export const copiesRecord = ({ args }: { readonly args: readonly unknown[] }): boolean =>
-  /-settings-0"|\/zkd-record"|\.volumes-/.test(JSON.stringify(args));
+export function copiesRecord({ args }: { readonly args: readonly unknown[] }): boolean {
+  const text = JSON.stringify(args);
+  // A new member gets the record together with its configuration.
+  return /-settings-0"|\/zkd-record"|\.volumes-/.test(text) && !text.includes('/conf/zoo.cfg"');
+}

@@ -275,18 +275,19 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
     if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
-    const explained = await this.#explainContainerName(error, { name, flags });
+    const explained = await this.#explainMissingEnsemble(error, { name, flags });
     if (failure.code === 'not-found') return toFailure(explained, name, flags);
     const { findHints } = await import('../hints/usage-error.js');
     return toFailure(explained, name, flags, findHints(error, { name, flags }, this.argv));
   }
 
-  async #explainContainerName(error: Error, command: FailedCommand): Promise<Error> {
+  async #explainMissingEnsemble(error: Error, command: FailedCommand): Promise<Error> {
     if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
     const engine = await this.#engine.peek();
     if (!engine) return error;
     const { explainContainerName } = await import('../hints/member-container.js');
-    return explainContainerName(error, command, engine);
+    const { explainCopiedVolumes } = await import('../hints/copied-volumes.js');
+    return explainCopiedVolumes(await explainContainerName(error, command, engine), engine);
   }
 
   protected async reportFailure(failure: Failure): Promise<void> {

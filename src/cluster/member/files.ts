@@ -10,6 +10,7 @@ import {
 } from '../model/keys.js';
 import type { DesiredMember } from '../model/members.js';
 import { INITIALIZE_FILE, MYID_FILE } from '../model/names.js';
+import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { formatJavaSettings } from './client-settings.js';
 import { CREDENTIAL_FILE, type Secrets } from './secrets.js';
@@ -81,6 +82,14 @@ export async function confFiles(
 
 export const credentialFile = (credential: string): FileEntry => secretFile(CREDENTIAL_FILE, `${credential}\n`);
 
+/** Returns the copy of the record, from which zkd can restore labels that were lost. */
+export const recordFile = (record: EnsembleRecord): FileEntry => ({
+  path: RECORD_FILE,
+  content: formatRecordFile(record),
+  mode: 0o600,
+  ...FILE_OWNER,
+});
+
 export const nextKeysFile = (keys: Keys): FileEntry => secretFile(TLS_FILE.nextKeys, formatKeys(keys));
 
 /** Returns the file entries for zoo.cfg and for the copy of what zkd wrote. */
@@ -114,6 +123,7 @@ export async function memberFiles(
   return [
     directoryEntry('/conf'),
     ...dataFiles(member),
+    recordFile(record),
     credentialFile(credential),
     ...imageFiles,
     ...memberConf,

@@ -110,6 +110,12 @@ export type VolumeKind = (typeof VOLUME_KINDS)[number];
 export const volumeName = (cluster: string, id: number, kind: VolumeKind): string => `zkd-${cluster}-${id}-${kind}`;
 const VOLUME_NAME = new RegExp(`^zkd-(.+)-(\\d+)-(${VOLUME_KINDS.join('|')})$`);
 
+/** Returns the name of the ensemble whose member would have this volume, or undefined if no member can have it. */
+export function clusterOfVolume(name: string): string | undefined {
+  const [, cluster = ''] = VOLUME_NAME.exec(name) ?? [];
+  return CLUSTER_NAME.test(cluster) ? cluster : undefined;
+}
+
 /** Returns the member and the kind of the volume with this name, or undefined if this ensemble cannot have it. */
 export function parseVolumeName(cluster: string, name: string): { id: number; kind: VolumeKind } | undefined {
   const [, owner, id, kind] = VOLUME_NAME.exec(name) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Defines the file in each member's data volume that holds a copy of the ensemble's record after the settings have been
- * changed (docs/adr/0001). The file contains the labels of the settings volume, including their format version. Pure.
+ * Defines the file in each member's data volume that holds a copy of the ensemble's record (docs/adr/0001). The file
+ * contains the labels of the settings volume, including their format version. Pure.
  */
 import type { Labels } from '../../engine/index.js';
 import { LABEL } from './names.js';

@@ -6,6 +6,7 @@ import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
+import { isAdoptionMark } from './adoption.js';
 import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
 import {
@@ -129,7 +130,7 @@ const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA,
 
 /** Returns whether this version of zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
-  KNOWN_SCHEMAS.includes(labels[LABEL.schema] ?? '') || isRestoreMark(labels);
+  KNOWN_SCHEMAS.includes(labels[LABEL.schema] ?? '') || isRestoreMark(labels) || isAdoptionMark(labels);
 
 /**
  * Throws `refused` for labels of another format version, because an older zkd must not change what a newer one created.

@@ -11,6 +11,7 @@ import type {
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ADOPTED_LABEL, adoptionVolumeName, isUnlabelled, unfinishedAdoptionError } from '../model/adoption.js';
 import { ignoredByFirstRelease } from '../model/ignored-settings.js';
 import type { Role } from '../model/members.js';
 import {
@@ -79,6 +80,8 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly leftovers: readonly VolumeSummary[];
   /** Volumes and networks that do not belong to this ensemble, but whose names would conflict with its own. */
   readonly conflicts: { readonly volumes: readonly string[]; readonly networks: readonly string[] };
+  /** Whether one of the conflicting volumes belongs to no ensemble, and so may be a copy of a member's volume. */
+  readonly hasUnlabelledVolumes?: boolean;
   /** The container in which zkd itself runs, if any. Its networks determine how zkd reaches the members. */
   readonly ownContainer: ContainerDetails | undefined;
   /** All hosts of the swarm, if the ensemble is on one. */
@@ -107,6 +110,8 @@ export interface ObserveOptions {
    * volumes.
    */
   readonly readsVolumes?: boolean;
+  /** Whether the caller can finish an adoption. Other callers get `refused` while one is unfinished. */
+  readonly isAdopting?: boolean;
 }
 
 /**
@@ -122,6 +127,8 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
     engine.findOwnContainer(),
   ]);
   checkSchemas(name, containers, [...networks, ...volumes]);
+  const isBeingAdopted = volumes.some((volume) => volume.name === adoptionVolumeName(name));
+  if (isBeingAdopted && !options.isAdopting) throw unfinishedAdoptionError(name);
   const { members, orphans } = await observeMembers(engine, name, containers, options.details ?? false);
   const labelled = recordOf(members, volumes, name);
   const memberContainers = Array.from(members.values(), ({ container }) => container);
@@ -154,6 +161,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
       ...(restore?.isFilled ? restore.volumes : []),
     ],
     conflicts: { volumes: conflictingVolumes, networks: conflictingNetworks },
+    hasUnlabelledVolumes: volumes.some((volume) => conflictingVolumes.includes(volume.name) && isUnlabelled(volume)),
     ownContainer,
     ...(hosts && { hosts }),
   };
@@ -337,6 +345,8 @@ export function isNeverStarted(observed: ObservedEnsemble): boolean {
     return false;
   const oldest = Math.min(...containers.map((member) => Date.parse(createdAtOf(member))));
   // Volumes that are older than all containers were kept from an earlier ensemble, and may contain data. The margin is
-  // needed because engines report whole seconds.
-  return [...observed.volumes.values()].every(({ createdAt }) => Date.parse(createdAt) >= oldest - 2000);
+  // needed because engines report whole seconds. Adopted volumes contain data, however new they are.
+  return [...observed.volumes.values()].every(
+    ({ createdAt, labels }) => Date.parse(createdAt) >= oldest - 2000 && labels[ADOPTED_LABEL] === undefined,
+  );
 }

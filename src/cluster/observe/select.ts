@@ -2,7 +2,9 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { adoptCommand } from '../model/adoption.js';
+import { listUnlabelledEnsembles } from './files/copied-volumes.js';
 import { listClusterNames } from './list.js';
 import { DEFAULT_CLUSTER, LABEL, parseClusterName, parseContainerName, type NamedMember } from '../model/names.js';
 
@@ -58,7 +60,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
   if (only !== undefined && names.length === 1) return only;
   if (only === undefined)
     throw new ZkdError('usage', 'There is no ensemble on this engine', {
-      suggestions: [cmd`zkd cluster up`],
+      suggestions: [await suggestFirstEnsemble(await engine())],
       details: { clusters: [] },
     });
   if (selection.prompt) return selection.prompt(names);
@@ -66,6 +68,12 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
     suggestions: ['--cluster NAME'],
     details: { clusters: names },
   });
+}
+
+/** Suggests how to get an ensemble on an engine that has none. */
+export async function suggestFirstEnsemble(engine: Engine): Promise<Suggestion> {
+  const [copied] = await listUnlabelledEnsembles(engine);
+  return copied === undefined ? cmd`zkd cluster up` : adoptCommand(copied);
 }
 
 /** Finds the member whose container has this name. Users often pass it in place of the name of the ensemble. */

@@ -1,8 +1,7 @@
 /** Writes a changed record into the data volumes of an ensemble on one engine. */
-import type { Engine, FileEntry } from '../../engine/index.js';
-import { FILE_OWNER } from '../member/files.js';
+import type { Engine } from '../../engine/index.js';
+import { recordFile } from '../member/files.js';
 import { LABEL } from '../model/names.js';
-import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { volumesOf } from '../observe/files/stored-record.js';
 import { removeAccessContainers, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
@@ -43,11 +42,11 @@ async function writeToMembers(
   record: EnsembleRecord,
   members: readonly MemberFolders[],
 ): Promise<boolean> {
-  const file: Omit<FileEntry, 'path'> = { content: formatRecordFile(record), mode: 0o600, ...FILE_OWNER };
+  const file = recordFile(record);
   const results = await Promise.all(
     members.map(({ container, root }) =>
       engine
-        .writeFiles(container, [{ ...file, path: `${root}${RECORD_FILE}` }])
+        .writeFiles(container, [{ ...file, path: `${root}${file.path}` }])
         .then(
           () => true,
           ignoreError('The record stays marked as pending, so a later command copies it', { fallback: false }),

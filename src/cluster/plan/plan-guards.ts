@@ -6,6 +6,7 @@ import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type OutdatedMember } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
+import { suggestAdoption } from '../model/adoption.js';
 import { hasAlias } from '../model/alias.js';
 import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
@@ -103,7 +104,11 @@ export function refuseConflicts(
   const taken = volumeNames.filter((volume) => observed.conflicts.volumes.includes(volume));
   if (taken.length > 0) {
     throw new ZkdError('conflict', `Volume "${taken[0]}" exists and does not belong to ensemble "${name}"`, {
-      suggestions: [cmd`docker volume inspect ${taken}`, 'Run the same command with a different ensemble name'],
+      suggestions: [
+        ...(observed.hasUnlabelledVolumes ? [suggestAdoption(name)] : []),
+        cmd`docker volume inspect ${taken}`,
+        'Run the same command with a different ensemble name',
+      ],
       details: { volumes: taken },
     });
   }

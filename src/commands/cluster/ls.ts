@@ -2,9 +2,8 @@ import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/engine.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { clusterList } from '../../cli/render/cluster.js';
-import { listClusters, type ClusterSummary } from '../../cluster/index.js';
+import { listClusters, suggestFirstEnsemble, type ClusterSummary } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly clusters: readonly ClusterSummary[];
@@ -23,16 +22,18 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(ClusterLs);
-    const clusters = await listClusters(await this.engine(flags), (name) => {
+    const engine = await this.engine(flags);
+    const clusters = await listClusters(engine, (name) => {
       this.printWarning(
         `Ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
       );
     });
     await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
+    if (clusters.length > 0) return { clusters };
     this.explainIfEmpty(clusters, {
       explanation:
         'This engine has no ensembles managed by zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
-      next: cmd`zkd cluster up`,
+      next: await suggestFirstEnsemble(engine),
     });
     return { clusters };
   }

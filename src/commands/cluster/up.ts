@@ -3,6 +3,7 @@ import { UpCommand } from '../../cli/base/up-command.js';
 import { advanced } from '../../cli/flags/help-group.js';
 import { upSettingFlags } from '../../cli/flags/settings.js';
 import {
+  adoptAndBringUp,
   bringUp,
   isMinorDowngrade,
   type UpContext,
@@ -54,15 +55,22 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
     ...UpCommand.flags,
     ...upSettingFlags(),
     ...advanced({
+      'adopt-volumes': boolean({
+        summary:
+          'Bring the ensemble back from volumes that were copied from another machine and have lost their labels.',
+      }),
       'allow-downgrade': boolean({
         summary: 'Accept an image with an older minor release. A backup is written to the current folder first.',
       }),
     }),
   };
   protected readonly mode = 'up';
+  #action: typeof bringUp = bringUp;
 
   async run(): Promise<ClusterUpResult> {
-    return this.bringUp(await this.parse(ClusterUp));
+    const parsed = await this.parse(ClusterUp);
+    if (parsed.flags['adopt-volumes']) this.#action = adoptAndBringUp;
+    return this.bringUp(parsed);
   }
 
   /** Checks the data before a downgrade, and backs it up if the minor release changes. */
@@ -80,7 +88,7 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
       const { backUpBeforeDowngrade } = await loadBackupModule();
       downgrade.saved = await backup.get(() => backUpBeforeDowngrade({ ...request, folder }, context));
     };
-    const result = await bringUp(request, { ...context, planDowngrade, beforeChange });
+    const result = await this.#action(request, { ...context, planDowngrade, beforeChange });
     const { needsBackup, saved } = downgrade;
     if (!needsBackup) return result;
     const plan = [`back up ensemble "${request.name}" into ${folder}`, ...result.plan];

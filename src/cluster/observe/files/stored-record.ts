@@ -3,14 +3,14 @@
  * removed the volume that stores changed settings.
  */
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
-import { hasReason, ZkdError } from '../../../errors.js';
+import { hasReason } from '../../../errors.js';
 import { parseKeys, TLS_FILE } from '../../model/keys.js';
 import { memberIds } from '../../model/members.js';
 import { LABEL } from '../../model/names.js';
 import { parseRecordFile, RECORD_FILE, revisionOf } from '../../model/record-file.js';
 import { checkSchema, latestRecord, SETTINGS_VOLUME, type EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, withKeyGeneration } from '../../model/rotation.js';
-import { rootOfMember, withVolumeAccess, type MemberFolders } from './volume-access.js';
+import { requireAccessContainer, rootOfMember, withVolumeAccess, type MemberFolders } from './volume-access.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /** An ensemble as the engine's lists and labels show it. */
@@ -78,7 +78,7 @@ async function readFromVolumes(engine: Engine, { record, volumes }: LabelledEnse
     const stored = await readFromMembers(engine, record, members);
     const newest = stored === record ? await withoutRemovedUsers(engine, record, members) : stored;
     const keyGeneration = await readKeyGeneration(engine, members);
-    await requireContainer(engine, record, members);
+    await requireAccessContainer(engine, record.cluster, members[0]?.container ?? '');
     if (keyGeneration === undefined) return { record: newest };
     if (!newest.security) return { record: newest, recordProblem: 'keys', keyGeneration };
     return { record: withKeyGeneration(newest, keyGeneration) };
@@ -117,23 +117,6 @@ async function readKeyGeneration(engine: Engine, members: readonly MemberFolders
   return generations.length > 0 ? Math.max(...generations) : undefined;
 }
 
-/** Rejects if another zkd process or a prune has removed the temporary container, which makes files appear missing. */
-async function requireContainer(
-  engine: Engine,
-  { cluster }: EnsembleRecord,
-  [first]: readonly MemberFolders[],
-): Promise<void> {
-  if (first && (await engine.findContainer(first.container))) return;
-  throw new ZkdError(
-    'conflict',
-    `The temporary container for reading the settings of ensemble "${cluster}" was removed by another process`,
-    {
-      suggestions: ['Run the same command again'],
-      details: { cluster, reason: 'claimed' },
-    },
-  );
-}
-
 async function readFromMembers(
   engine: Engine,
   labelled: EnsembleRecord,
@@ -149,8 +132,8 @@ async function readFromMembers(
 async function readRecordFile(engine: Engine, { container, root }: MemberFolders): Promise<string | undefined> {
   const path = `${root}${RECORD_FILE}`;
   try {
-    // An ensemble that was never changed has no such file. Checking whether the file exists is much faster than trying
-    // to read it.
+    // Earlier releases wrote no such file until the first change. Checking whether the file exists is much faster than
+    // trying to read it.
     if (!(await engine.findFile(container, path))) return undefined;
     return (await engine.readFile(container, path))?.toString('utf8');
   } catch (error) {

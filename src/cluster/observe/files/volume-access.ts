@@ -1,7 +1,7 @@
 /** Accesses the files in volumes that no member's container uses, through a container that is never started. */
 import { randomBytes } from 'node:crypto';
-import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
-import { hasReason } from '../../../errors.js';
+import type { ContainerSummary, Engine, VolumeMount, VolumeSummary } from '../../../engine/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 import { runThenCleanUp } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesContainerName } from '../../model/names.js';
@@ -34,36 +34,68 @@ export async function withVolumeAccess<T>(
   // Any image works. The image of an outdated record may have been pruned.
   const image = (await engine.findImage(record.image.id)) ?? (await engine.listImages({}))[0];
   if (!image) return undefined;
-  const name = `${namePrefix(record.cluster)}${randomBytes(4).toString('hex')}`;
-  const container = await engine.createContainer({
-    name,
-    image: image.id,
-    command: ['true'],
-    network: 'none',
-    labels: { [TEMPORARY_LABEL]: record.cluster },
-    mounts: volumes.map((volume) => ({
+  const mounts = (container: string): VolumeMount[] =>
+    volumes.map((volume) => ({
       volume: volume.name,
       target: `${rootOf(volume)}/${volume.labels[LABEL.volume]}`,
       // If a volume has just been removed, mounting it makes the engine create it again. These labels let zkd find and
       // remove such a volume.
-      labels: { ...volume.labels, [RECREATED_LABEL]: name },
+      labels: { ...volume.labels, [RECREATED_LABEL]: container },
       noCopy: true,
-    })),
+    }));
+  return withAccessContainer(engine, { cluster: record.cluster, image: image.id, mounts }, (container) =>
+    work(Array.from(new Set(volumes.map(rootOf)), (root): MemberFolders => ({ container, root }))),
+  );
+}
+
+interface AccessRequest {
+  readonly cluster: string;
+  readonly image: string;
+  /** Returns the mounts for the container with this name. */
+  readonly mounts: (container: string) => readonly VolumeMount[];
+}
+
+/** Calls `work` with the id of a container that has the mounts, and is never started. */
+export async function withAccessContainer<T>(
+  engine: Engine,
+  { cluster, image, mounts }: AccessRequest,
+  work: (container: string) => Promise<T>,
+): Promise<T> {
+  const name = `${namePrefix(cluster)}${randomBytes(4).toString('hex')}`;
+  const container = await engine.createContainer({
+    name,
+    image,
+    command: ['true'],
+    network: 'none',
+    labels: { [TEMPORARY_LABEL]: cluster },
+    mounts: mounts(name),
   });
-  const members = Array.from(new Set(volumes.map(rootOf)), (root): MemberFolders => ({ container, root }));
-  return runThenCleanUp(() => work(members), {
+  return runThenCleanUp(() => work(container), {
     description: `remove container ${name}`,
     run: async () => {
       await engine.removeContainer(name, { anonymousVolumes: true });
       const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
       // The removal fails if a member has started to use the volume in the meantime.
-      const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name));
+      const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, cluster, volume.name));
       await Promise.all(
         removals.map((removal) => removal.catch(ignoreError('The volume is kept, because a member may be using it'))),
       );
     },
     suggestions: [cmd`docker rm --volumes ${name}`],
   });
+}
+
+/** Rejects if another zkd process or a prune has removed the temporary container, which makes files appear missing. */
+export async function requireAccessContainer(engine: Engine, cluster: string, container: string): Promise<void> {
+  if (await engine.findContainer(container)) return;
+  throw new ZkdError(
+    'conflict',
+    `The temporary container for reading the settings of ensemble "${cluster}" was removed by another process`,
+    {
+      suggestions: ['Run the same command again'],
+      details: { cluster, reason: 'claimed' },
+    },
+  );
 }
 
 /** Removes the access containers that a killed zkd process left behind, which would block the removal of volumes. */

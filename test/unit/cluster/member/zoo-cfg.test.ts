@@ -182,6 +182,7 @@ describe('the files of a member', async () => {
       '/datalog',
       '/datalog/initialize',
       '/data/myid',
+      '/data/zkd-record',
       '/conf/zkd-super',
       '/conf/java.security',
       '/conf/zoo.cfg.zkd',

@@ -1,0 +1,17 @@
+/** Helps users whose ensemble is not found, because its volumes were copied from another machine without labels. */
+import { listUnlabelledEnsembles, noSuchEnsemble, suggestAdoption } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+
+/** Returns a more helpful error if volumes have the names of the ensemble that was not found, or else `error`. */
+export async function explainCopiedVolumes(error: ZkdError, engine: Engine): Promise<ZkdError> {
+  const name = String(error.details['cluster']);
+  if (error.message !== noSuchEnsemble(name).message) return error;
+  const names = await listUnlabelledEnsembles(engine).catch(
+    ignoreError('The original error can be reported without this hint'),
+  );
+  if (!names?.includes(name)) return error;
+  const message = `${error.message}, but there are volumes with its names and without its labels`;
+  return new ZkdError(error.code, message, { details: error.details, suggestions: [suggestAdoption(name)] });
+}
