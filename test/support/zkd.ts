@@ -36,7 +36,7 @@ export function startZkdThrough(command: readonly string[]): void {
 export const isZkdElsewhere = (): boolean => launcher.length > 0;
 
 /** Starts zkd and leaves it running. */
-export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
+export function startZkd(args: readonly string[], options: ZkdOptions & { readonly cwd?: string } = {}) {
   const commandLine = [...launcher, process.execPath, RUN, ...args];
   const [file = process.execPath, ...fileArgs] = commandLine;
   return execa(file, fileArgs, {
@@ -45,6 +45,7 @@ export function startZkd(args: readonly string[], options: ZkdOptions = {}) {
     stdin: options.input === undefined ? 'ignore' : 'pipe',
     ...(options.input === undefined ? {} : { input: options.input }),
     ...(options.uid === undefined ? {} : { uid: options.uid }),
+    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
   });
 }
 

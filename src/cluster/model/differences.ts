@@ -61,7 +61,7 @@ function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record:
 
 /** Returns how the record in the labels of a member's container differs from the desired one, apart from security. */
 export function findMemberDifferences(own: EnsembleRecord, desired: EnsembleRecord, id: number): SettingDifference[] {
-  const imageNote = own.image.used === desired.image.used ? ' (a newer image with the same name)' : '';
+  const imageNote = own.image.used === desired.image.used ? ' (another image with the same name)' : '';
   const image = { setting: 'image', is: own.image.used, wanted: `${desired.image.used}${imageNote}` };
   const port = { setting: 'port', is: String(own.ports[id]), wanted: String(desired.ports[id]) };
   const settings = settingsByChangePolicy('replace').map((key) => ({

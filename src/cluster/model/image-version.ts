@@ -86,6 +86,6 @@ export function checkDowngrade(subject: string, change: VersionChange, isAllowed
 function findObstacle({ from, to }: VersionChange): string | undefined {
   const { oldest, newest } = COMPATIBLE_RELEASES;
   if (compareVersions(minorOf(from), newest) > 0) return `zkd does not know the file formats of ${minorOf(from)}`;
-  if (compareVersions(to, oldest) < 0) return `${oldest} changed the transaction log and the protocol between servers`;
+  if (compareVersions(to, oldest) < 0) return `${oldest} changed the transaction records that servers log and exchange`;
   return undefined;
 }

@@ -170,10 +170,13 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
 
   #pipedStdin(): Bytes {
     const { stdin } = this.context;
-    if (stdin.isTTY !== true) return stdin as Bytes;
-    throw new ZkdError('usage', '"-" reads a backup from stdin, but stdin is a terminal', {
-      suggestions: ['Pipe a backup into this command, or pass its file'],
-    });
+    if (stdin.isTTY === true)
+      throw new ZkdError('usage', '"-" reads a backup from stdin, but stdin is a terminal', {
+        suggestions: ['Pipe a backup into this command, or pass its file'],
+      });
+    // An open pipe would keep the process alive after a signal.
+    this.interruption().addEventListener('abort', () => stdin.unref?.(), { once: true });
+    return stdin as Bytes;
   }
 
   #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {

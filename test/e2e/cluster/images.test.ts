@@ -75,7 +75,7 @@ itInSoak('pull --always applies a patch release with the same tag, and rejects a
 
   registry.serve('zookeeper:latest', official(current, '3.9.99'));
   const { plan } = await up();
-  expect(plan.join('\n')).toContain('(a newer image with the same name)');
+  expect(plan.join('\n')).toContain('(another image with the same name)');
   const container = `zkd-${name}-1`;
   expect(await docker('exec', container, 'printenv', 'PATH')).toContain('3.9.99');
 

@@ -59,6 +59,6 @@ function findSettingsChange(record: EnsembleRecord, { members }: ObservedEnsembl
 function findOutdatedSettings(own: EnsembleRecord, record: EnsembleRecord, id: number): string[] {
   if (own.revision === record.revision) return [];
   const settings = findMemberDifferences(own, record, id).map(({ setting }) => setting);
-  const lacksName = record.security?.engineNames.some((name) => own.security?.engineNames.includes(name) === false);
-  return lacksName ? [...settings, 'the names in the certificates'] : settings;
+  const isNameMissing = record.security?.engineNames.some((name) => own.security?.engineNames.includes(name) === false);
+  return isNameMissing ? [...settings, 'the names in the certificates'] : settings;
 }

@@ -343,7 +343,7 @@ describe('an image', () => {
   it('with other file formats is rejected despite --allow-downgrade', async () => {
     const world = await withImages();
     const failure = await failureOf(world.up({ explicitSettings: { image: 'zoo:3.5.10' }, allowDowngrade: true }));
-    expect(failure.message).toContain('3.5.10 is older: 3.6 changed the transaction log');
+    expect(failure.message).toContain('3.5.10 is older: 3.6 changed the transaction records');
   });
 
   it('that does not know a stored setting causes a warning', async () => {
@@ -376,10 +376,10 @@ describe('an official image, which has its release only in PATH', () => {
     const world = createWorld();
     world.engine.onPull = () => official('3.9.3');
     await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
-    expect((await world.up({ pull: 'always' })).plan[1]).toContain('(a newer image with the same name)');
+    expect((await world.up({ pull: 'always' })).plan[1]).toContain('(another image with the same name)');
     world.engine.onPull = () => official('3.9.4');
     const { plan, cluster } = await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
-    expect(plan[1]).toContain('(a newer image with the same name)');
+    expect(plan[1]).toContain('(another image with the same name)');
     expect(cluster?.image).toBe('zookeeper:latest');
     world.engine.onPull = () => official('3.8.0');
     expect(await failureOf(world.up({ pull: 'always', yes: true }))).toMatchObject({
