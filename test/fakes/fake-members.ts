@@ -311,6 +311,9 @@ export class FakeMembers {
     if (quorum?.leader === server.id && dataOf(container).last === 0) quorum.leader = 0;
     if (!standalone && dynamic === '') rewrite(container, zooCfg);
     const other = this.#running(server.cluster).find(({ id }) => id !== server.id);
+    // The seed of a restore starts without the files in which the earlier list was kept.
+    const isSeed = !other && servers.size === 1 && container.spec.labels?.['zkd.restore'] !== undefined;
+    if (isSeed) this.#changed.delete(ensembleOf(container));
     const isJoining = other !== undefined && !other.servers.has(server.id);
     const list = isJoining ? other.servers : this.#changed.get(ensembleOf(container));
     if (!standalone && list) learn(server, list);

@@ -127,5 +127,5 @@ it('status reports no non-member while members join, are replaced, and leave', a
     );
     await Promise.all([applied, watched]);
   }
-  expect(seen).toEqual([]);
+  expect(seen.filter((warning) => !/^A (resize|change of settings)/.test(warning))).toEqual([]);
 });

@@ -112,7 +112,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
 }
 
 /** Simulates the shell that runs the commands of a backup. */
-async function runShell({ files }: FakeContainer, { input, write }: FakeProgram): Promise<number> {
+export async function runShell({ files }: FakeContainer, { input, write }: FakeProgram): Promise<number> {
   for await (const text of input)
     for (const line of text.toString().trim().split('\n')) {
       const [program, ...words] = line.split(' ');

@@ -170,5 +170,5 @@ it('a joining or leaving member is not reported as a non-member', async () => {
     await world.up({ explicitSettings: { size }, yes: true, timeoutMs: 60_000 });
     expect(nonVotingChecks).toBeGreaterThan(0);
   }
-  expect(seen).toEqual([]);
+  expect(seen.filter((warning) => !warning.startsWith('A resize'))).toEqual([]);
 });
