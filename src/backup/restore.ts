@@ -114,14 +114,15 @@ async function executeRestore(
  * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose.
  */
 async function confirmOtherEnsemble(
-  { name, isNameFromVariable, dryRun, yes }: NamedRequest,
+  { name, isNameFromVariable, warnUrgently, dryRun, yes }: NamedRequest,
   source: string,
   { confirm, observer }: UpContext,
 ): Promise<void> {
   if (!isNameFromVariable || source === name) return;
   const finding = `ZKD_CLUSTER selects ensemble "${name}", so its data will be replaced with that of ensemble "${source}"`;
+  const warn = warnUrgently ?? ((text: string): void => observer.warn(text));
   if (confirm && !yes && !dryRun) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
-  else observer.warn(`${finding}. To choose the target explicitly, pass its name as an argument`);
+  else warn(`${finding}. To choose the target explicitly, pass its name as an argument`);
 }
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */
