@@ -6,7 +6,6 @@ export { describeBackupLoss, type BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
 export { chooseUndo, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
-export { rescue } from './rescue.js';
 export { restore } from './restore.js';
 export type { RestoreResult } from './restore-request.js';
 export { readBackup } from './sources/read-backup.js';

@@ -191,7 +191,7 @@ async function applyRestore(
   const saved = safetyBackup?.file ?? earlier?.saved ?? null;
 
   // A rescue or another restore may have raised the epoch since the backup.
-  const currentEpoch = safetyBackup ? epochOf(BigInt(safetyBackup.zxid)) : await readLastEpoch(engine, name);
+  const currentEpoch = safetyBackup ? epochOf(BigInt(safetyBackup.zxid)) : await readLastEpoch(request, context);
   const epoch = Math.max(epochAfterData(plan), epochAfter(currentEpoch, 0), earlier?.epoch ?? 0);
   const restoreLog = createRestoreLog(epoch, state.sessions, Date.now());
   const write = async (containerIds: readonly string[]): Promise<void> => {

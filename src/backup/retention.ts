@@ -5,9 +5,9 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { EPOCH_JUMP } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { ignoreError } from '../runtime/ignore-error.js';
+import { isNewBeginning } from '../zookeeper/files/index.js';
 import { epochOf } from '../zookeeper/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
 import type { BackupManifest } from './formats/manifest.js';
@@ -52,8 +52,8 @@ function findBreak(earlier: BackupManifest, later: BackupManifest): string | und
   if (areIdsKnown && earlier.ensembleId !== later.ensembleId) return 'the ensemble was created again';
   if (hasNewLoss(earlier, later)) return 'the ensemble lost writes';
   if (BigInt(later.zxid) < BigInt(earlier.zxid)) return `the ensemble went back from ${earlier.zxid} to ${later.zxid}`;
-  const epochs = epochOf(BigInt(later.zxid)) - epochOf(BigInt(earlier.zxid));
-  return epochs >= EPOCH_JUMP ? 'a restore, a rescue or an accepted loss' : undefined;
+  const hasJumped = isNewBeginning(epochOf(BigInt(earlier.zxid)), epochOf(BigInt(later.zxid)));
+  return hasJumped ? 'a restore, a rescue or an accepted loss' : undefined;
 }
 
 const hasNewLoss = (earlier: BackupManifest, { unacceptedLoss }: BackupManifest): boolean =>

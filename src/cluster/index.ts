@@ -2,7 +2,6 @@
 export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { checkBackupSources, type BackupSources, type UnacceptedLoss } from './actions/backup-sources.js';
-export { EPOCH_JUMP } from './model/progress.js';
 export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
 export type { CauseKind } from './health/problems/problem.js';
 export { takeDown } from './actions/down.js';
@@ -42,13 +41,12 @@ export {
   type RestoreTarget,
 } from './actions/restore.js';
 export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/final-copy.js';
-export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions/rescue.js';
-export type { PlanEpoch } from './actions/start-epoch.js';
+export { rescueEnsemble, type RescueResult } from './actions/rescue.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
-export { readLastEpoch } from './observe/files/last-epoch.js';
 export { adoptAndBringUp } from './actions/adopt.js';
 export { suggestAdoption } from './model/adoption.js';
 export { listUnlabelledEnsembles } from './observe/files/copied-volumes.js';
+export { readLastEpoch } from './actions/replaced-files.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, explicitName, suggestFirstEnsemble } from './observe/select.js';
 export {

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
-import { setLastZxid, loseData } from '../support/scenarios/lost-members.js';
+import { loseData } from '../support/scenarios/lost-members.js';
 import { createChangeWorld, type ChangeWorld } from '../support/worlds/change-world.js';
 
 useFakeHostPorts();
@@ -83,7 +83,6 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
     asks: true,
     async prepare(world) {
       await loseData(world, [2, 3]);
-      setLastZxid(world, 1, '0x100000007');
     },
   },
   'cluster:restore': {

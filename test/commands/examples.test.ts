@@ -10,7 +10,7 @@ import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createBackupWorld, SAMPLE_BACKUP } from '../support/worlds/backup-world.js';
 import { loadCommands } from '../support/commands.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
-import { loseData, setLastZxid } from '../support/scenarios/lost-members.js';
+import { loseData } from '../support/scenarios/lost-members.js';
 import { SAMPLES_FOLDER } from '../support/logs/samples.js';
 import { runCommand } from '../support/run-command.js';
 
@@ -55,7 +55,6 @@ it.each(examples)('%s: %s', async (id, text) => {
   } else if (!isThere) await world.up({ name });
   if (id === 'cluster:rescue') {
     await loseData(world, [1, 2]);
-    setLastZxid(world, 3, '0x100000001');
   }
   if (id === 'cluster:rm' && !argv.includes('--force')) {
     for (const { id: container } of await world.engine.listContainers({}))

@@ -8,6 +8,7 @@ import { posix } from 'node:path';
 import type { ContainerState, ExecOptions, ExecResult } from '../../src/engine/index.js';
 import { ZkdError } from '../../src/errors.js';
 import type { ProbeFailure } from '../../src/reasons.js';
+import { formatEmptySnapshot } from '../../src/zookeeper/files/index.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../../src/zookeeper/index.js';
 import { dataOf, LOG, putData, SNAPSHOT } from './fake-data.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
@@ -256,7 +257,7 @@ export class FakeMembers {
       if (!container.files.get(path))
         container.files.put({
           path,
-          content: path === SNAPSHOT ? 'empty tree' : '',
+          content: path === SNAPSHOT ? formatEmptySnapshot() : '',
           mode: 0o644,
           uid: 1000,
           gid: 1000,
@@ -309,6 +310,9 @@ export class FakeMembers {
     // A leader that comes back without data is not elected again.
     const quorum = this.#quorums.get(server.cluster);
     if (quorum?.leader === server.id && dataOf(container).last === 0) quorum.leader = 0;
+    // The first start after a recovery needs a new election.
+    if (quorum && Number(container.files.get('/data/version-2/currentEpoch')?.content ?? 0) > quorum.epoch)
+      quorum.leader = 0;
     if (!standalone && dynamic === '') rewrite(container, zooCfg);
     const other = this.#running(server.cluster).find(({ id }) => id !== server.id);
     // The seed of a restore starts without the files in which the earlier list was kept.
@@ -319,7 +323,7 @@ export class FakeMembers {
     if (!standalone && list) learn(server, list);
   }
 
-  /** Simulates the rescue scripts, the trust store script, and `reconfig` in `zkCli.sh`. */
+  /** Simulates the scripts of a recovery, the trust store script, and `reconfig` in `zkCli.sh`. */
   #exec(container: FakeContainer, { command, stdin = '' }: ExecOptions): Partial<ExecResult> {
     const rescueResult = runEpochScript(container, command);
     if (rescueResult) return rescueResult;
@@ -391,7 +395,9 @@ export class FakeMembers {
   #remember(cluster: string, leader: number): Quorum {
     const known = this.#quorums.get(cluster);
     if (known?.leader === leader) return known;
-    const quorum = { leader, epoch: (known?.epoch ?? 0) + 1, counter: 0 };
+    const files = this.#running(cluster).find(({ id }) => id === leader)?.container.files;
+    const stored = Number(files?.get('/data/version-2/currentEpoch')?.content ?? 0);
+    const quorum = { leader, epoch: Math.max(known?.epoch ?? 0, stored) + 1, counter: 0 };
     this.#quorums.set(cluster, quorum);
     return quorum;
   }

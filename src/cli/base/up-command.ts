@@ -30,6 +30,7 @@ interface UpInput {
   readonly args: InferredArgs<typeof UpCommand.args>;
   readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags> & {
     readonly 'allow-downgrade'?: boolean;
+    readonly 'from-member'?: number | undefined;
   };
 }
 
@@ -40,8 +41,8 @@ interface UpInput {
 const FLAGS_TO_ADD = ['--accept-data-loss', '--keep-on-failure'];
 
 function flagToAdd(suggestion: Suggestion): string | undefined {
-  // `--rebuild` is a separate repair, not a repetition of this command.
-  if (suggestsCommand(suggestion, '--rebuild')) return undefined;
+  // These flags choose a repair, so the suggestion is not a repetition of this command.
+  if (['--rebuild', '--from-member'].some((flag) => suggestsCommand(suggestion, flag))) return undefined;
   return FLAGS_TO_ADD.find((flag) => ['up', 'run'].some((verb) => suggestsCommand(suggestion, verb, flag)));
 }
 
@@ -98,7 +99,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
         summary: 'Keep what was created if the ensemble does not become ready.',
       }),
       'accept-data-loss': boolean({
-        summary: 'Continue with the data that is left, even if committed writes are lost.',
+        summary: 'Continue with the best data that is left, even if committed writes are lost. All sessions then end.',
       }),
       ...rebuildFlag,
       'replace-host': custom<NonNullable<UpRequest['replaceHost']>>({
@@ -161,6 +162,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       allowDowngrade: flags['allow-downgrade'],
       rotateKeys: flags['rotate-keys'],
       rebuild: flags.rebuild,
+      fromMember: flags['from-member'],
       replaceHost: flags['replace-host'],
     };
   }

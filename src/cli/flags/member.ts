@@ -41,3 +41,13 @@ export const rebuildFlag = {
       'Resync a damaged or diverged member from the others, and keep its old files in a volume. Can be repeated.',
   })(),
 };
+
+/** Names the source of a recovery. This flag has no variable, because it discards the data of the other members. */
+export const fromMemberFlag = (dependsOn: string[] = []) => ({
+  'from-member': custom<number>({
+    parse: parseMember,
+    dependsOn,
+    helpValue: 'ID',
+    summary: 'Continue with the data of this member instead of the best one. The files of the others are set aside.',
+  })(),
+});

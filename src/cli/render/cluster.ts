@@ -114,7 +114,7 @@ export function renderUp(
 
 function rescuePreview(from: number | null, survivors: RescueResult['survivors']): string {
   if (survivors.length === 0) return 'would finish an interrupted change of its members or keys';
-  if (from === null) return 'would start the members that have data, and continue with the most recent data';
+  if (from === null) return 'would read the volumes of the members, and continue with the best data';
   return `would continue with the data of member ${from}`;
 }
 
@@ -127,10 +127,9 @@ export function renderRescue(
   const { style } = layout;
   const columns: Column<RescueResult['survivors'][number]>[] = [
     { title: 'MEMBER', cell: ({ member }) => (member === from ? style.strong(String(member)) : String(member)) },
-    { title: 'LAST CHANGE', cell: ({ zxid }) => orDash(zxid) },
-    { title: 'WRITTEN', cell: ({ lastChangeAt }) => orDash(lastChangeAt) },
+    { title: 'FILES', cell: ({ content }) => content },
   ];
-  const lostLines = lost.length === 0 ? [] : [`members without data: ${lost.join(', ')}`];
+  const lostLines = lost.length === 0 ? [] : [`members that have lost data: ${lost.join(', ')}`];
   const outcome = cluster
     ? renderUp({ cluster, changed: true, outages: [] }, style)
     : [`${style.strong(name)}: ${rescuePreview(from, survivors)}`];

@@ -64,26 +64,33 @@ export async function findVotingSources(
 /**
  * Stops the ensemble, copies the source member, and leaves the volume that marks the restore in place. If the copy
  * fails and `onFailure` throws, the members are started again. If zkd is killed, {@link restartAfterKill} starts them.
+ * Returns the members whose writes are all in the copy, starting with the source.
  */
 export async function takeFinalCopy(
   target: CopyTarget,
   mark: Omit<RestoreMark, 'id'>,
   finalCopy: FinalCopy,
   context: UpContext,
-): Promise<void> {
+): Promise<number[]> {
   const { engine } = context;
   const { name } = target;
   const { source } = finalCopy;
   const observed = await observe(engine, name);
   const members = [...observed.members.values()].filter(({ container }) => isUp(container)).map(({ id }) => id);
-  const work = async (): Promise<void> => {
-    const stopped = { members, quorum: await chooseQuorum(observed, source.id, context) };
+  const work = async (): Promise<number[]> => {
+    const { quorum, peers } = await chooseQuorum(observed, source.id, context);
+    const stopped = { members, quorum };
     const placement = placementOf(engine, source.record.settings);
     await setRestoreMark(engine, placement, name, { ...mark, id: randomBytes(4).toString('hex'), stopped });
     await stopAndCopy(target, stopped, finalCopy, context);
+    return [source.id, ...peers];
   };
-  await withRollback(
-    () => work().catch((error: unknown) => finalCopy.onFailure(error)),
+  const continueWithoutCopy = (error: unknown): number[] => {
+    finalCopy.onFailure(error);
+    return [];
+  };
+  return withRollback(
+    () => work().catch(continueWithoutCopy),
     [
       {
         description: `start the members of ensemble "${name}" again`,
@@ -115,12 +122,15 @@ export async function restartAfterKill({ name, timeoutMs }: CopyTarget, context:
   await awaitReady(engine, observed, { timeoutMs, signal, probe, only: stopped.quorum, level: 'in-sync' });
 }
 
-/** Returns a minimal quorum that includes the source. It includes the leader if possible, to avoid an election. */
+/**
+ * Returns a minimal quorum that includes the source. It includes the leader if possible, to avoid an election. `peers`
+ * are all members that are in sync and have the majority's data.
+ */
 async function chooseQuorum(
   observed: ObservedEnsemble,
   source: number,
   { engine, probe, observer, signal }: UpContext,
-): Promise<number[]> {
+): Promise<{ readonly quorum: number[]; readonly peers: number[] }> {
   const { members } = await viewAfterElection(engine, observed, {
     probe,
     timeoutMs: PROBE_TIMEOUT_MS,
@@ -141,7 +151,8 @@ async function chooseQuorum(
   // A member with different data stops first, so that it is not elected if the members have to start again.
   const withSameData = inSyncVoters.filter(({ sameData }) => sameData !== false).map(({ id }) => id);
   const ranked = new Set([source, ...withSameData.filter((id) => id === leader), ...withSameData, ...inSync]);
-  return [...ranked].slice(0, needed);
+  const peers = evaluations.filter((member) => member.inSync && member.sameData !== false).map(({ id }) => id);
+  return { quorum: [...ranked].slice(0, needed), peers };
 }
 
 async function stopAndCopy(

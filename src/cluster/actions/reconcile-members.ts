@@ -13,7 +13,7 @@ import { suggestUndo } from '../plan/change.js';
 import { disputedSyncError } from '../plan/dispute-guard.js';
 import type { MembersStage } from '../plan/stages.js';
 import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
-import { awaitResponse, awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
+import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
 
 /** The state of one run of the stage. */
 interface Reconciliation {
@@ -78,10 +78,9 @@ function createKeepingStartGate({ plan, request, observed, created }: Reconcilia
 }
 
 function createDataWaits(run: Reconciliation, context: UpContext): DataWaits {
-  const { plan, request, observed } = run;
-  const { name, timeoutMs } = request;
+  const { plan, request } = run;
+  const { name } = request;
   return {
-    awaitResponse: (members) => awaitResponse(members, { ...observed, record: plan.record }, timeoutMs, context),
     async awaitQuorum(ids) {
       const stepName = `wait until members ${ids.join(', ')} are in sync`;
       const result = await awaitMembers(request, context, { only: ids, stepName });

@@ -23,6 +23,7 @@ import { buildMemberQuestions } from './questions.js';
 import { waitUntilIdle } from './wait-until-idle.js';
 import { stopImmediately } from '../apply/stop-container.js';
 import { takeFinalCopy, type FinalCopy } from './final-copy.js';
+import { setAsideReplacedFiles } from './replaced-files.js';
 import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
 import { bringUp, type UpResult } from './up.js';
 import { unfinishedError } from './unfinished-error.js';
@@ -176,11 +177,11 @@ export async function restoreEnsemble(
   const seeded = (await planSeed(up, observed, context))?.record;
   // The data volumes may have the only copy of the record.
   await ensureRecordSaved(engine, observed);
-  if (finalCopy) await takeFinalCopy(request, markFields, finalCopy, context);
+  const backedUp = finalCopy ? await takeFinalCopy(request, markFields, finalCopy, context) : [];
   try {
     await setRestoreMark(engine, placement, name, { id: data.id, ...markFields });
-    const current = finalCopy ? await observe(engine, name) : observed;
-    await removeData(current, seeded, context);
+    await setAsideReplacedFiles(observed, { backedUp, timeoutMs }, context);
+    await removeData(await observe(engine, name), seeded, context);
     // `--replace` counts as consent. A question at this point could leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {

@@ -67,7 +67,7 @@ async function checkAndRecord(
   const observed = await observe(engine, request.name).catch(ignoreError('A later command records the progress'));
   if (!observed) return undefined;
   const view = await viewQuickly(observed, context);
-  const check = await checkProgress(engine, view, { acceptsLoss: request.acceptDataLoss });
+  const check = await checkProgress(engine, view);
   await saveProgress(engine, withComparison(check, compared));
   return check;
 }

@@ -3,16 +3,12 @@ import type { Engine } from '../../engine/index.js';
 import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
-import type { DesiredMember } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { describeCluster, type Cluster } from '../health/status/describe.js';
-import { isResponding } from '../observe/servers/probe-member.js';
-import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { observe } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
-import { addressOf } from '../observe/addresses.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { step } from '../../runtime/step-observer.js';
-import { waitUntil } from '../../runtime/async/retry-until.js';
 import type { ActionContext } from '../../action-context.js';
 import type { MemberCause } from '../health/readiness.js';
 
@@ -38,23 +34,6 @@ export function awaitMembers(
 
 export const formatCauses = (causes: readonly MemberCause[]): string[] =>
   causes.map(({ member, cause }) => `member ${member}: ${cause}`);
-
-const POLL_INTERVAL_MS = 100;
-
-/**
- * Waits until the members respond. Also resolves after a timeout, because the next readiness check reports the failure.
- */
-export async function awaitResponse(
-  members: readonly DesiredMember[],
-  observed: ObservedEnsemble,
-  timeoutMs: number,
-  { engine, probe, signal }: UpContext,
-): Promise<void> {
-  const responds = async (member: DesiredMember): Promise<boolean> =>
-    isResponding(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
-  const allRespond = async (): Promise<boolean> => (await Promise.all(members.map(responds))).every(Boolean);
-  await waitUntil(allRespond, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
-}
 
 export async function describeCurrentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
   const observed = await observe(engine, name, { details: true });

@@ -7,7 +7,8 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
-import { ensureRecordSaved } from '../apply/save-record.js';
+import { recover } from '../apply/recover.js';
+import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { setAsideUnusableData } from '../apply/unusable-data.js';
 import { refreshProgress, saveProgress } from '../health/checks/check-progress.js';
 import type { Cluster } from '../health/status/describe.js';
@@ -16,14 +17,15 @@ import { correctMembership } from '../health/correct-membership.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { planPreparation } from '../gather/preparation.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
-import { formatPreparation, stateAfter, type Preparation } from '../plan/preparation.js';
+import { choicesOf, formatPreparation, stateAfter, type Preparation } from '../plan/preparation.js';
 import { recoverRecord } from '../gather/recover-record.js';
 import { changeOptionsOf, warnAboutPortRetry, contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import { planUp } from '../gather/up.js';
 import { formatConsequence, type Consequence } from '../plan/consequence.js';
 import { refuseUnreachableChange } from '../plan/reachability-guards.js';
 import { refuseUnsavedRoll } from '../plan/unsaved-guards.js';
-import type { Stage, UpPlan } from '../plan/stages.js';
+import { previewRecovery } from '../plan/recovery-loss.js';
+import { withoutOneTimeOptions, type Stage, type UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { buildMemberQuestions, buildResizeQuestions } from './questions.js';
 import { waitUntilIdle } from './wait-until-idle.js';
@@ -59,7 +61,7 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
   for (let attempt = 1; ; attempt += 1) {
     try {
       const result = await bringUpOnce(request, { ...context, observer });
-      if (!request.dryRun && (result.changed || request.acceptDataLoss))
+      if (!request.dryRun && result.changed)
         await recordAfterUp(request, result.cluster, withRebuild(request, context));
       return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
@@ -89,6 +91,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
   const steps = [...formatPreparation(preparation), ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
   const preview = (): UpOutcome => {
+    if (preparation.recovery) context.observer.warn(previewRecovery(request.name, preparation.recovery.planned));
     const hint = request.yes ? '' : '. This requires --yes';
     for (const consequence of consequencesOf(plan))
       context.observer.warn(`This change to ensemble "${request.name}" means ${formatConsequence(consequence)}${hint}`);
@@ -134,9 +137,17 @@ async function applyConfirmedPlan(
   await saveProgress(engine, preparation.running);
   if (preparationSteps.length === 0) return applyStages(plan, request, observed, confirmedContext);
   await saveUnsavedData(preparation.unsaved ?? [], request, withRebuild(request, context));
-  await setAsideUnusableData(preparation, request, current, context);
-  const outcome = await continueAfterPreparation(plan, request, confirmedContext);
-  return { ...outcome, changed: true, plan: [...preparationSteps, ...outcome.plan] };
+  const { recovery, reinstalledHost, postponesRecovery } = preparation;
+  if (recovery) await recover(recovery, context);
+  else await setAsideUnusableData(preparation, request, current, context);
+  if (reinstalledHost) await saveRecord(engine, reinstalledHost.record);
+  // A postponed recovery needs the quorum that the stages create.
+  const wait = request.wait || postponesRecovery === true;
+  const outcome = await continueAfterPreparation(plan, { ...request, wait }, confirmedContext);
+  const steps = [...preparationSteps, ...outcome.plan];
+  if (!postponesRecovery) return { ...outcome, changed: true, plan: steps };
+  const recovered = await bringUpOnce(withoutOneTimeOptions(request), confirmedContext);
+  return { ...recovered, changed: true, plan: [...steps, ...recovered.plan] };
 }
 
 /** Observes the ensemble, and corrects its membership to match what the servers report. */
@@ -147,7 +158,11 @@ async function observeEnsemble(
 ): Promise<ObservedEnsemble> {
   const { name, timeoutMs, explicitSettings, mode } = request;
   const { engine, observer, signal, probe, data } = context;
-  const options = { networkName: explicitSettings.network ?? undefined, readsVolumes: mode === 'up' };
+  const options = {
+    networkName: explicitSettings.network ?? undefined,
+    readsVolumes: mode === 'up',
+    details: request.acceptDataLoss && !data,
+  };
   const observeOnce = (): Promise<ObservedEnsemble> => observe(engine, name, options);
   const found = waitsUntilIdle
     ? await waitUntilIdle(observeOnce, { name, timeoutMs, observer, signal })
@@ -206,8 +221,7 @@ async function observeAfterPrompt(
   if (observed.record?.ensemble !== before.record?.ensemble) throw ensembleReplacedError(request.name);
   if (observed.record?.revision !== before.record?.revision) throw concurrentChangeError(request.name);
   const current = await planPreparation(request, observed, context);
-  if (!isDeepStrictEqual({ ...current, running: undefined }, { ...confirmedPlan, running: undefined }))
-    throw concurrentChangeError(request.name);
+  if (!isDeepStrictEqual(choicesOf(current), choicesOf(confirmedPlan))) throw concurrentChangeError(request.name);
   return observed;
 }
 

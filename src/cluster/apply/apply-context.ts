@@ -2,7 +2,6 @@
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { MemberData } from '../gather/up-context.js';
 import type { Secrets } from '../member/secrets.js';
-import type { DesiredMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Placement } from '../placement/placement.js';
 import type { OperationPlan } from '../plan/operations.js';
@@ -50,8 +49,6 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
 export interface DataWaits {
   /** Waits until these members are in sync; rejects with `refused` if that does not happen. */
   awaitQuorum(ids: readonly number[]): Promise<void>;
-  /** Waits until these members respond on their client ports, even without a quorum. Also resolves on a timeout. */
-  awaitResponse(members: readonly DesiredMember[]): Promise<void>;
 }
 
 export interface ApplyContext extends ApplyRequest {

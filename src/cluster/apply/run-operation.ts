@@ -71,8 +71,6 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
     }
     case 'unpause-member':
       return engine.unpauseContainer(containerOf(operation.member, shared));
-    case 'await-answer':
-      return requireDataWaits(context).awaitResponse(operation.members);
     case 'await-quorum':
       return requireDataWaits(context).awaitQuorum(operation.members.map(({ id }) => id));
   }

@@ -1,4 +1,5 @@
 /** Sets aside data that members must not start with. Later stages of `up` give these members the others' data. */
+import type { ActionContext } from '../../action-context.js';
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -7,19 +8,19 @@ import { requireSources } from '../gather/rebuild.js';
 import { awaitReady } from '../health/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import type { Preparation } from '../plan/preparation.js';
-import { checkMemberData } from '../gather/unusable-data.js';
+import { checkMemberData, explainDataLoss } from '../gather/unusable-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
 import { formatMemberIds } from '../model/members.js';
+import { needsRecovery } from '../model/progress.js';
 
 /**
  * Moves the members' files aside as planned. After a failure, restarts the members that were stopped but not removed.
  */
 export async function setAsideUnusableData(
-  { rebuild, removals, reinstalledHost }: Preparation,
+  { rebuild, removals }: Preparation,
   { name, timeoutMs }: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
@@ -44,19 +45,19 @@ export async function setAsideUnusableData(
     }
     for (const removal of removals) await setAside(removal, await observe(engine, name), context);
   }, rollbacks);
-  if (reinstalledHost) await saveRecord(engine, reinstalledHost.record);
 }
 
 /**
  * Rejects if a member has lost its data. Commands that only start containers need this check, because unlike `up` they
  * cannot keep such a member out of the election.
  */
-export async function refuseEmptiedMembers(
-  observed: ObservedEnsemble,
-  context: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
-): Promise<void> {
+export async function refuseEmptiedMembers(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
   const { name } = observed;
-  const { emptied: ids } = await checkMemberData(observed, context);
+  const check = await checkMemberData(observed, context);
+  const ids = check.emptied.map(({ id }) => id);
+  // Members without volumes are not started, so they cannot outvote the others.
+  const isAtRisk = ids.length > 0 || needsRecovery(check.progress);
+  if (check.needsRecovery && isAtRisk) throw await explainDataLoss(check, context);
   if (ids.length === 0) return;
   throw new ZkdError(
     'refused',

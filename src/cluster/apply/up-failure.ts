@@ -8,6 +8,7 @@ import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import type { AwaitResult } from '../health/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
+import { suggestChoosingSource } from '../plan/recovery.js';
 import type { CreatedResources } from './apply-context.js';
 import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-created.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -58,12 +59,19 @@ export function notReadyError(
 }
 
 /** Creates the error (exit code 12) for a member without data that must not join while the others are out of sync. */
-export function noQuorumForRecreationError(name: string, ids: readonly number[], { readiness }: AwaitResult): ZkdError {
+export function noQuorumForRecreationError(
+  name: string,
+  ids: readonly number[],
+  { readiness, ensemble }: AwaitResult,
+): ZkdError {
+  const running = ensemble.members.filter(
+    ({ id, observed }) => ids.includes(id) && observed?.container.state === 'running',
+  );
   return new ZkdError(
     'refused',
     `Members ${ids.join(', ')} of ensemble "${name}" did not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
     {
-      suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
+      suggestions: [cmd`zkd cluster status ${name}`, ...suggestChoosingSource(name, running, 'up')],
       details: { override: '--accept-data-loss', causes: readiness.causes },
     },
   );

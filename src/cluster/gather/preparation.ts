@@ -1,10 +1,11 @@
 /** Checks the members' data for the stages of `up` that come before all others. */
 import { activePartition } from '../observe/faults.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
-import { buildPreparation, type Preparation } from '../plan/preparation.js';
+import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
+import { buildPreparation, prepareCopyFromMemory, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { planRebuild } from './rebuild.js';
-import { checkMemberData } from './unusable-data.js';
+import { hasDataOnlyInMemory, prepareRecovery } from './recovery.js';
+import { checkMemberData, explainDataLoss } from './unusable-data.js';
 import type { UpContext } from './up-context.js';
 
 /** Plans the preparation without changing the ensemble. Rejects if it would be unsafe to set a member's files aside. */
@@ -14,10 +15,23 @@ export async function planPreparation(
   context: UpContext,
 ): Promise<Preparation> {
   if (request.mode === 'run') return { removals: [] };
-  const { dryRun, acceptDataLoss } = request;
-  const rebuild = await planRebuild(request, observed, context);
+  const { dryRun, acceptDataLoss, fromMember, timeoutMs } = request;
+  const { record } = observed;
   const partition = activePartition(observed);
-  if (!observed.record) return { partition, removals: [] };
-  const data = await checkMemberData(observed, context, { acceptDataLoss, mayCreate: !dryRun });
-  return buildPreparation(request, observed, { partition, rebuild, data });
+  if (!record) {
+    if (fromMember !== undefined || request.rebuild?.length) throw noSuchEnsemble(observed.name);
+    return { partition, removals: [] };
+  }
+  const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss };
+  const data = await checkMemberData(observed, context, options);
+  const isRequested = acceptDataLoss && (data.needsRecovery || fromMember !== undefined);
+  const rebuild = await planRebuild(request, observed, context, isRequested);
+  if (data.needsRecovery && !acceptDataLoss) throw await explainDataLoss(data, context);
+  const isRecovery = isRequested || (rebuild !== undefined && rebuild.sources === undefined);
+  if (!isRecovery) return buildPreparation(request, observed, { partition, rebuild, data });
+  const isSourceInMemory = fromMember === undefined || data.running.unsaved.some(({ id }) => id === fromMember);
+  if (hasDataOnlyInMemory(data) && isSourceInMemory) return { ...prepareCopyFromMemory(request, data), partition };
+  const choice = { command: 'up', fromMember, rebuild: request.rebuild, timeoutMs } as const;
+  const recovery = await prepareRecovery(record, data, choice, context);
+  return buildPreparation(request, observed, { partition, recovery, data });
 }

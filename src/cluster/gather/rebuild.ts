@@ -8,22 +8,26 @@ import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
 import { quorumOf } from '../model/members.js';
 import { membersOf, assertReachable } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
-import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { disputedSyncError, mayCopyDisputedData } from '../plan/dispute-guard.js';
 import { mayKeepMinorityData, noSourcesError, type Rebuild } from '../plan/plan-rebuild.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
-/** Plans the rebuild, if one is requested. Rejects with `refused` if the other members may have the wrong data. */
+/**
+ * Plans the rebuild, if one is requested. Rejects with `refused` if the other members may have the wrong data, unless
+ * the rebuild is part of a recovery.
+ */
 export async function planRebuild(
   { rebuild: ids = [], acceptDataLoss }: UpRequest,
   observed: ObservedEnsemble,
   { engine, probe, observer, signal }: UpContext,
+  isRecovery: boolean,
 ): Promise<Rebuild | undefined> {
   if (ids.length === 0) return undefined;
-  if (!observed.record) throw noSuchEnsemble(observed.name);
   const unknownId = ids.find((id) => membersOf(observed).every((member) => member.id !== id));
   if (unknownId !== undefined) throw noSuchMember(observed, unknownId);
+  if (isRecovery) return { ids, sources: undefined };
   assertReachable(engine, observed);
   const detailed = await observe(engine, observed.name, { details: true });
   const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });

@@ -1,38 +1,47 @@
 /** Reads the members' files, to find members that have lost data and members whose data is only in memory. */
-import type { Engine } from '../../engine/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import type { ActionContext } from '../../action-context.js';
+import type { ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { checkProgress } from '../health/checks/check-progress.js';
+import { gatherEvidence } from '../health/checks/evidence.js';
 import { findEmptiedMembers } from '../health/checks/member-files.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
+import { dataLossError } from '../plan/data-loss.js';
 import { evaluateData, type DataCheck } from '../plan/unusable-data.js';
-import { onlyInMemoryError } from '../plan/unsaved-guards.js';
-import type { UpContext } from './up-context.js';
+import { topologyOf } from '../topology/topology-of.js';
+import { takeStock } from './stock.js';
 
-/**
- * Compares the members' files with how far the data is recorded to have advanced. Rejects with `refused` if no quorum
- * has all the data.
- */
-export async function checkMemberData(
-  observed: ObservedEnsemble,
-  { engine, probe, signal }: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
-  { acceptDataLoss = false, mayCreate = false } = {},
-): Promise<DataCheck> {
-  const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const [running, emptied] = await Promise.all([
-    checkProgress(engine, view),
-    findEmptiedMembers(engine, view, mayCreate),
-  ]);
-  return evaluateData(observed, { view, running, emptied }, acceptDataLoss);
+interface CheckOptions {
+  /** Whether to count every member as lost that cannot come back, including those whose servers crash. */
+  readonly isThorough?: boolean;
+  /** See {@link findEmptiedMembers}. */
+  readonly mayCreate?: boolean;
 }
 
-/** Rejects a rescue while data is only in memory, because a rescue restarts the remaining members. */
-export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): Promise<void> {
-  const { name } = view.observed;
-  const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);
-  if (ids.length === 0) return;
-  throw onlyInMemoryError(name, ids, [
-    'To copy the data to the other members without a restart:',
-    cmd`zkd cluster up ${name} --accept-data-loss`,
+/** Compares the members' files with how far the data is recorded to have advanced. */
+export async function checkMemberData(
+  observed: ObservedEnsemble,
+  { engine, probe, signal }: ActionContext,
+  { isThorough = false, mayCreate = false }: CheckOptions = {},
+): Promise<DataCheck> {
+  const probed = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const [view, running, emptied] = await Promise.all([
+    isThorough ? gatherEvidence(engine, probed) : probed,
+    checkProgress(engine, probed),
+    findEmptiedMembers(engine, probed, mayCreate),
   ]);
+  return evaluateData({ view, running, emptied }, isThorough);
+}
+
+/** Creates the error for an ensemble that needs a recovery, with a list of what each member has left. */
+export async function explainDataLoss(check: DataCheck, context: ActionContext): Promise<ZkdError> {
+  const { record } = check.view.observed;
+  // On a swarm, taking stock would start a server on each host.
+  if (!record || !topologyOf(record.settings).hasFileAccess) return dataLossError(check, undefined);
+  const view = await gatherEvidence(context.engine, check.view);
+  const stock = await takeStock({ record, view, progress: check.running.progress, timeoutMs: 0 }, context).catch(
+    ignoreError('The loss is reported even if the files cannot be read', { only: () => !context.signal.aborted }),
+  );
+  return dataLossError(check, stock);
 }

@@ -3,17 +3,13 @@
  * (docs/adr/0005). Each member has a copy that describes all members, so it survives the loss of single volumes. Pure.
  */
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
+import { isNewBeginning } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { memberIds } from './members.js';
 import type { EnsembleRecord } from './record.js';
 
 export const PROGRESS_FILE = '/conf/zkd-progress';
 const VERSION = 1;
-/**
- * An epoch that has grown by at least this much indicates a restore or a rescue. Both skip at least twice as many
- * epochs, whereas elections skip none.
- */
-export const EPOCH_JUMP = 500;
 const ZXID = /^0x[0-9a-f]{1,16}$/;
 
 export interface MemberProgress {
@@ -45,6 +41,8 @@ export interface Progress {
   readonly members: Readonly<Record<number, MemberProgress>>;
   /** A data loss, which stays in the record until the user accepts it. */
   readonly loss?: Loss | undefined;
+  /** Set while a recovery has not started its new epoch yet. `epoch` is the highest one that was known at its start. */
+  readonly recovery?: { readonly epoch: number } | undefined;
   /**
    * The last zxid at which all voters had the same data, in hex. A member that has received a snapshot from a leader
    * since then does not count toward a majority when the members' data is compared.
@@ -117,6 +115,26 @@ export function isMinorUpdate(stored: Progress, next: Progress): boolean {
   return isRecent && essentials(stored) === essentials(next);
 }
 
-/** Returns whether data of this epoch comes from a restore or rescue that happened after the record was written. */
+export const lastEpochOf = (progress: Progress): number =>
+  Math.max(epochOf(committedZxid(progress)), progress.recovery?.epoch ?? 0);
+
+/** Returns whether data of this epoch comes from a restore or a recovery that happened after the record was written. */
 export const isSuperseded = (progress: Progress, epoch: number): boolean =>
-  epoch >= epochOf(committedZxid(progress)) + EPOCH_JUMP;
+  isNewBeginning(lastEpochOf(progress), epoch);
+
+/** Returns the next revision, which shows that a recovery has started. */
+export const withRecovery = (progress: Progress, epoch: number): Progress => ({
+  ...progress,
+  revision: progress.revision + 1,
+  recovery: { epoch },
+});
+
+/**
+ * Returns the record with which a recovered ensemble starts. Its revision is above that of any {@link withRecovery} of
+ * the same record.
+ */
+export const afterRecovery = ({ ensemble, revision }: Progress): Progress => emptyProgress(ensemble, revision + 2);
+
+/** Returns whether the ensemble must not start or change before a recovery. */
+export const needsRecovery = (progress: Progress | undefined): boolean =>
+  progress?.loss !== undefined || progress?.recovery !== undefined;

@@ -1,40 +1,79 @@
-/** Copies the files of a stopped member on one engine into a new volume. */
-import type { Engine } from '../../engine/index.js';
+/** Copies the files of a stopped member on one engine. */
+import type { Engine, VolumeMount } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
+import { DATA_KINDS, filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import type { EnsembleRecord } from '../model/record.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
 
 /** The time after which the container exits by itself, in case zkd is killed. */
 const CONTAINER_LIFETIME_SECONDS = 3600;
 
+/** The snapshots get their place last, because a server starts with any logs that follow a snapshot. */
+const COPY_DATA_FOLDERS = `rm -rf /to/data/version-2 /to/data/zkd.part /to/datalog/version-2 &&
+cp -a /from/datalog/version-2 /to/datalog && cp -a /from/data/version-2 /to/data/zkd.part &&
+sync -f /to/data /to/datalog && mv /to/data/zkd.part /to/data/version-2`;
+
+interface CopyJob {
+  readonly name: string;
+  readonly image: string;
+  /** The member whose files are copied. */
+  readonly id: number;
+  readonly mounts: readonly VolumeMount[];
+  readonly script: string;
+}
+
+/** Returns the mounts below a folder. At their usual paths, the image's entrypoint would write into the volumes. */
+const mountBelow = (folder: string, mounts: readonly VolumeMount[]): VolumeMount[] =>
+  mounts.map((mount) => ({ ...mount, target: `${folder}${mount.target}` }));
+
+/** Copies all files of a member into a new volume. */
 export async function copyData(
   engine: Engine,
   { id, mounts, to }: DataToSetAside,
   { name, record }: ObservedEnsemble,
 ): Promise<void> {
-  await removeFilesContainer(engine, name);
   await engine.createVolume(to, { [OLD_FILES_LABEL]: name });
+  await runCopy(engine, {
+    name,
+    image: record?.image.id ?? '',
+    id,
+    mounts: [...mountBelow('/from', mounts), { volume: to, target: '/to' }],
+    script: 'cp -a /from/. /to && sync -f /to',
+  });
+}
+
+/** Copies the snapshots, logs and epoch files of a member to one that has none. */
+export function copyBetweenMembers(
+  engine: Engine,
+  { cluster, image }: EnsembleRecord,
+  from: ObservedMember,
+  to: ObservedMember,
+): Promise<void> {
+  const dataMountsOf = ({ container }: ObservedMember): VolumeMount[] =>
+    DATA_KINDS.map(volumeTarget).map((target) => ({ volume: container.volumes[target] ?? '', target }));
+  const mounts = [...mountBelow('/from', dataMountsOf(from)), ...mountBelow('/to', dataMountsOf(to))];
+  return runCopy(engine, { name: cluster, image: image.id, id: from.id, mounts, script: COPY_DATA_FOLDERS });
+}
+
+async function runCopy(engine: Engine, { name, image, id, mounts, script }: CopyJob): Promise<void> {
+  await removeFilesContainer(engine, name);
   const container = await engine.createContainer({
     name: filesContainerName(name),
-    image: record?.image.id ?? '',
+    image,
     command: ['sleep', String(CONTAINER_LIFETIME_SECONDS)],
     network: 'none',
     noNewPrivileges: true,
     labels: { [TEMPORARY_LABEL]: name },
-    // The volumes are not mounted at their usual paths, where the image's entrypoint would write into them.
-    mounts: [
-      ...mounts.map(({ volume, target }) => ({ volume, target: `/from${target}` })),
-      { volume: to, target: '/to' },
-    ],
+    mounts,
   });
   const copy = async (): Promise<void> => {
     await engine.startContainer(container);
     const { exitCode, stderr } = await engine.exec(container, {
-      command: ['sh', '-c', 'cp -a /from/. /to && sync -f /to'],
+      command: ['sh', '-c', script],
       user: '0',
     });
     if (exitCode === 0) return;

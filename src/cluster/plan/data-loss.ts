@@ -2,21 +2,19 @@
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatHex } from '../../zookeeper/index.js';
+import {
+  describeProgress,
+  listLossCauses,
+  suggestBackup,
+  suggestLossRecovery,
+} from '../health/problems/progress-problems.js';
+import { membersOf } from '../observe/addresses.js';
 import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
 import { committedZxid, type Progress } from '../model/progress.js';
-import type { UnsavedMember } from '../health/checks/check-progress.js';
-import { NONE_EMPTIED, type EmptiedMembers, type EmptiedMember } from '../health/checks/emptied.js';
-import {
-  describeLoss,
-  describeProgress,
-  suggestLossRecovery,
-  suggestBackup,
-} from '../health/problems/progress-problems.js';
-
-export interface DataFindings {
-  readonly emptied?: EmptiedMembers;
-  readonly unsaved?: readonly UnsavedMember[];
-}
+import { previewOutcome } from './recovery-loss.js';
+import { planRecovery, suggestChoosingSource } from './recovery.js';
+import { listStock, type EnsembleStock } from './stock.js';
+import type { DataCheck } from './unusable-data.js';
 
 const committedDetails = (progress: Progress | undefined): object =>
   progress && committedZxid(progress) > 0n ? { committedZxid: formatHex(committedZxid(progress)) } : {};
@@ -26,76 +24,72 @@ const committedDetails = (progress: Progress | undefined): object =>
  * again. Together with another empty or outdated member, it could outvote acknowledged writes. So the others must be
  * able to form a quorum without it.
  */
-export function refuseDataLoss(
-  name: string,
-  members: readonly DesiredMember[],
-  lost: readonly DesiredMember[],
-  { emptied = NONE_EMPTIED, unsaved = [] }: DataFindings = {},
-): void {
+export function refuseDataLoss(name: string, members: readonly DesiredMember[], lost: readonly DesiredMember[]): void {
   const voters = members.filter(({ role }) => role === 'participant');
   if (voters.length - lost.length >= quorumOf(voters.length)) return;
   const ids = lost.map(({ id }) => id);
-  const { progress } = emptied;
-  const state = emptied.members.some(({ zxid }) => zxid !== undefined) ? 'is incomplete' : 'is missing';
+  throw new ZkdError('refused', describeLostQuorum(name, members, ids, 'missing'), {
+    suggestions: suggestRecovery(name, lost.length < members.length),
+    details: { membersWithoutData: ids, override: '--accept-data-loss' },
+  });
+}
+
+function describeLostQuorum(
+  name: string,
+  members: readonly DesiredMember[],
+  lost: readonly number[],
+  state: 'missing' | 'incomplete',
+): string {
+  const voters = members.filter(({ role }) => role === 'participant');
   const others = lost.length < voters.length ? ', and the other voting members do not form a quorum' : '';
-  const lines = [
-    `The data of ${formatMemberIds(ids)} of ensemble "${name}" ${state}${others}: starting without this data may lose acknowledged writes`,
-    ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
-    ...emptied.members.map((member) => `member ${member.id}: ${describeFiles(member)}`),
+  return `The data of ${formatMemberIds(lost)} of ensemble "${name}" is ${state}${others}: starting without this data may lose acknowledged writes`;
+}
+
+function suggestRecovery(name: string, canRescue: boolean): Suggestion[] {
+  if (!canRescue) return ['Restore the data volumes if you have a copy', ...suggestLossRecovery(name)];
+  return [
+    'Restore the data volumes, or continue with the best data that is left:',
+    cmd`zkd cluster rescue ${name}`,
+    suggestBackup(name),
+    'To continue with the same data, without a prompt and without new member ids:',
+    cmd`zkd cluster up ${name} --accept-data-loss`,
   ];
-  // A rescue needs any one member with data, even an observer. It restarts that member, so it is not suggested while
-  // data is only in memory.
-  const canRescue = lost.length < members.length && unsaved.length === 0;
-  throw new ZkdError('refused', lines.join('\n  '), {
-    suggestions: canRescue
-      ? suggestRescue(name)
-      : ['Restore the data volumes if you have a copy', ...suggestLossRecovery(name)],
-    details: { membersWithoutData: ids, override: '--accept-data-loss', ...committedDetails(progress) },
+}
+
+/** Creates the error for an ensemble that needs a recovery. With `stock`, it shows what a recovery would keep. */
+export function dataLossError(check: DataCheck, stock: EnsembleStock | undefined): ZkdError {
+  const { view, lost, progress, running } = check;
+  const { name } = view.observed;
+  const histories = stock?.members.findBest() ?? [];
+  const isDiverged = histories.length > 1;
+  // A rescue restarts the members, so it is not suggested while data is only in memory.
+  const canRescue = !check.hasQuorum && lost.length < view.members.length && running.unsaved.length === 0;
+  const lines = [...describeFinding(check), ...(stock ? describeStock(check, stock, isDiverged) : [])];
+  return new ZkdError('refused', lines.join('\n  '), {
+    suggestions: isDiverged
+      ? [...suggestChoosingSource(name, histories, 'up'), suggestBackup(name)]
+      : suggestRecovery(name, canRescue && listLossCauses(progress).length === 0),
+    details: { cluster: name, membersWithoutData: lost, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }
 
-const suggestRescue = (name: string): Suggestion[] => [
-  'Restore the data volumes, or continue with the most recent data that is left:',
-  cmd`zkd cluster rescue ${name}`,
-  suggestBackup(name),
-  'If the data does not matter:',
-  cmd`zkd cluster up ${name} --accept-data-loss`,
-];
-
-function describeFiles({ zxid, hasGap }: EmptiedMember): string {
-  if (zxid === undefined) return 'it has no snapshot';
-  if (zxid === 0n) return 'it has only the empty tree from its first start';
-  return `its files ${hasGap ? 'have a gap after' : 'are missing transactions, and end at'} ${formatHex(zxid)}`;
+function describeFinding({ view: { observed }, lost, emptied, progress }: DataCheck): string[] {
+  const { name } = observed;
+  const causes = listLossCauses(progress).map(({ member, cause }) => `member ${member}: ${cause}`);
+  if (causes.length > 0) return [`Ensemble "${name}" has lost data`, ...causes];
+  if (progress?.recovery) return [`A recovery of ensemble "${name}" is not finished`];
+  const state = emptied.some(({ zxid }) => zxid !== undefined) ? 'incomplete' : 'missing';
+  return [
+    describeLostQuorum(name, membersOf(observed), lost, state),
+    ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
+  ];
 }
 
-/** Rejects if the ensemble has already started with less data, and the user has not accepted that yet. */
-export function refuseEarlierLoss(name: string, progress: Progress | undefined): void {
-  const loss = progress?.loss;
-  if (!loss) return;
-  const cause = `member ${loss.member}: ${describeLoss(loss, progress)}`;
-  throw new ZkdError('refused', `Ensemble "${name}" has lost data\n  ${cause}`, {
-    suggestions: suggestLossRecovery(name),
-    details: { cluster: name, override: '--accept-data-loss', ...committedDetails(progress) },
-  });
-}
-
-/**
- * Returns the members whose files are set aside. These are normally all members that have lost data. The exception is a
- * member that still has more data than any other voter is known to have: it keeps its files, and the others copy from
- * it. `intact` lists the voters that have lost nothing.
- */
-export function chooseSetAside(
-  { members, progress }: EmptiedMembers,
-  intact: readonly number[],
-  quorum: number,
-): number[] {
-  const [best] = members
-    .flatMap(({ id, zxid, hasGap }) => (zxid === undefined ? [] : [{ id, zxid, hasGap }]))
-    .sort((a, b) => Number(a.hasGap) - Number(b.hasGap) || Number(b.zxid - a.zxid));
-  const isBehindBest = (id: number): boolean => {
-    const zxid = progress?.members[id]?.zxid;
-    return best !== undefined && !best.hasGap && zxid !== undefined && BigInt(zxid) < best.zxid;
-  };
-  const keptMemberId = intact.length < quorum && intact.every(isBehindBest) ? best?.id : undefined;
-  return members.map(({ id }) => id).filter((id) => id !== keptMemberId);
+function describeStock({ view, running }: DataCheck, stock: EnsembleStock, isDiverged: boolean): string[] {
+  const inventory = ['The files of the members have:', ...listStock(stock).map((line) => `  ${line}`)];
+  const unsaved = running.unsaved.map(({ id }) => id);
+  if (unsaved.length > 0) return [...inventory, `There is more data in the memory of ${formatMemberIds(unsaved)}`];
+  if (isDiverged) return [...inventory, 'Their histories differ, and each has writes that the others are missing'];
+  const recovery = planRecovery(view.observed, stock, { command: 'up' });
+  return [...inventory, ...previewOutcome('A recovery would continue', recovery)];
 }

@@ -75,7 +75,6 @@ export type Operation = { readonly key: string; readonly after: readonly string[
   /** Updates the users of a member that is not running, without waiting for it. */
   | { readonly kind: 'withdraw-users'; readonly member: DesiredMember; readonly old: ObservedMember }
   | { readonly kind: 'unpause-member'; readonly member: DesiredMember }
-  | { readonly kind: 'await-answer'; readonly members: readonly DesiredMember[] }
   | {
       readonly kind: 'await-quorum';
       readonly members: readonly DesiredMember[];
@@ -140,8 +139,6 @@ export function formatOperation(operation: Operation, bind: string): string {
       return `update the users of member ${operation.member.id} (unavailable) for its next start`;
     case 'unpause-member':
       return `unpause member ${operation.member.id}`;
-    case 'await-answer':
-      return `wait until ${formatMembers(operation.members)} can be elected with the existing data`;
     case 'await-quorum':
       return `wait until members ${operation.members.map(({ id }) => id).join(', ')} are in sync, before member ${operation.before.map(({ id }) => id).join(', ')} is recreated without data`;
   }

@@ -3,9 +3,10 @@
  * their data, replace outdated members. Pure.
  */
 import { LABEL, networkName, volumeName } from '../model/names.js';
-import type { DesiredMember } from '../model/members.js';
+import { quorumOf, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 import type { OutdatedMember } from './change.js';
 import { refuseDataLoss } from './data-loss.js';
 import type { Operation } from './operations.js';
@@ -58,7 +59,7 @@ function classifyMembers(request: OperationRequest): MemberStates {
   const { name, members, observed, acceptDataLoss } = request;
   const lost = votersWithoutData(members, observed);
   if (lost.length > 0 && !acceptDataLoss) refuseDataLoss(name, members, lost);
-  const deferred = acceptDataLoss ? [] : lost;
+  const deferred = acceptDataLoss ? chooseDeferred(members, lost, observed) : lost;
   const unstarted = new Map([...observed.members].filter(([, { container }]) => container.state === 'created'));
   const missing = members.filter(
     (member) => (!observed.members.has(member.id) || unstarted.has(member.id)) && !deferred.includes(member),
@@ -74,6 +75,47 @@ function classifyMembers(request: OperationRequest): MemberStates {
     ...(first && observed.record !== undefined ? [`configure-${first.id}`] : []),
   ];
   return { ...request, lost, deferred, unstarted, missing, beforeConfiguring };
+}
+
+/**
+ * Returns the voters without data that start only after a quorum has the data. Just enough of them start earlier to
+ * complete that quorum, so that they cannot elect a leader among themselves.
+ */
+function chooseDeferred(
+  members: readonly DesiredMember[],
+  lost: readonly DesiredMember[],
+  observed: ObservedEnsemble,
+): DesiredMember[] {
+  const voters = members.filter(({ role }) => role === 'participant');
+  const unavailable = findLostHosts(observed).map(({ member }) => member.id);
+  const withData = voters.filter((member) => !lost.includes(member) && !unavailable.includes(member.id));
+  if (withData.length === 0 || observed.restore) return [];
+  const available = lost.filter(({ id }) => !unavailable.includes(id));
+  const needed = Math.max(quorumOf(voters.length) - withData.length, 0);
+  const early = available.slice(0, needed);
+  return lost.filter((member) => !early.includes(member));
+}
+
+/** Plans to create and configure the containers of these members. It starts none, and removes no volume. */
+export function planContainers(
+  record: EnsembleRecord,
+  missing: readonly DesiredMember[],
+  observed: ObservedEnsemble,
+): Operation[] {
+  const created = missing.map((member): Operation => ({
+    key: `create-${member.id}`,
+    after: [],
+    kind: 'create-member',
+    member,
+    cause: 'container is gone',
+  }));
+  const configured = missing.map((member): Operation => ({
+    key: `configure-${member.id}`,
+    after: keysOf(created),
+    kind: 'configure-member',
+    member,
+  }));
+  return [...created, ...networkOperations({ record, observed }, keysOf(created)), ...configured];
 }
 
 function saveSettings({ record, observed }: MemberStates): Operation[] {
@@ -145,33 +187,14 @@ const startNew = (member: DesiredMember, after: readonly string[]): Operation =>
  * started, a member without files looks as if it had lost its data.
  */
 function startMembers(states: MemberStates, created: readonly Operation[]): Operation[] {
-  const { members, observed, unstarted, lost, deferred } = states;
+  const { members, observed, unstarted, deferred } = states;
   const setupKeys = keysOf(created.filter(({ kind }) => kind !== 'remove-orphan'));
-  const dataWaits = awaitData(states, setupKeys);
   const start = (member: DesiredMember): Operation[] => {
     const existingMember = observed.members.get(member.id);
     if (existingMember && !unstarted.has(member.id)) return repairMember(states, member, existingMember, setupKeys);
-    return [startNew(member, [...setupKeys, ...(lost.includes(member) ? keysOf(dataWaits) : [])])];
+    return [startNew(member, setupKeys)];
   };
-  const starts = members.filter((member) => !deferred.includes(member)).flatMap(start);
-  const isLate = ({ after }: Operation): boolean => dataWaits.some(({ key }) => after.includes(key));
-  return [...starts.filter((operation) => !isLate(operation)), ...dataWaits, ...starts.filter(isLate)];
-}
-
-/**
- * Plans a wait until the voters that have data respond. The voters without data start only after that. Otherwise they
- * could elect a leader among themselves, and the members with data would not follow that leader into an older epoch.
- */
-function awaitData(
-  { members, observed, lost, acceptDataLoss }: MemberStates,
-  setupKeys: readonly string[],
-): Operation[] {
-  const withData = members.filter((member) => member.role === 'participant' && !lost.includes(member));
-  if (!acceptDataLoss || lost.length === 0 || withData.length === 0) return [];
-  const starts = withData
-    .filter(({ id }) => observed.members.get(id)?.container.state !== 'running')
-    .map(({ id }) => `start-${id}`);
-  return [{ key: 'await-answer', after: [...setupKeys, ...starts], kind: 'await-answer', members: withData }];
+  return members.filter((member) => !deferred.includes(member)).flatMap(start);
 }
 
 function repairMember(
@@ -229,7 +252,10 @@ function restoreMembers(states: MemberStates, started: readonly Operation[]): Op
   ];
 }
 
-function networkOperations({ record, observed }: MemberStates, after: readonly string[]): Operation[] {
+function networkOperations(
+  { record, observed }: Pick<MemberStates, 'record' | 'observed'>,
+  after: readonly string[],
+): Operation[] {
   if (record.settings.network !== null) return [];
   const name = networkName(record.cluster);
   const [keptNetwork, ...duplicates] = observed.networks;

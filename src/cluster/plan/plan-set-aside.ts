@@ -13,20 +13,24 @@ export interface SetAsidePlan {
 }
 
 /**
- * Plans where the member's files go, or returns undefined if it has no data volume. The name of the target volume stays
- * the same for as long as the data volume exists. Pure.
+ * Plans where the member's files go, or returns undefined if it has neither a data nor a log volume. The name of the
+ * target volume stays the same for as long as the member's volume exists. If the member keeps that volume, `version`
+ * must identify its current files, so that a later copy does not overwrite this one. Pure.
  */
 export function planSetAside(
   { name, record, members, volumes }: ObservedEnsemble,
   id: number,
+  version = '',
 ): SetAsidePlan | undefined {
   const mounts = DATA_KINDS.flatMap((kind) => {
     const target = volumeTarget(kind);
     const volume = members.get(id)?.container.volumes[target] ?? volumes.get(volumeKey(id, kind))?.name;
     return volume === undefined ? [] : [{ volume, target }];
   });
-  if (mounts[0]?.target !== volumeTarget('data')) return undefined;
-  const hash = createHash('sha256').update(`${mounts[0].volume} ${volumes.get(volumeKey(id, 'data'))?.createdAt}`);
+  const [first] = mounts;
+  if (!first) return undefined;
+  const createdAt = [...volumes.values()].find((volume) => volume.name === first.volume)?.createdAt;
+  const hash = createHash('sha256').update(`${first.volume} ${createdAt}${version}`);
   return {
     id,
     mounts,
@@ -39,3 +43,5 @@ export const formatSetAside = ({ id, to, host }: SetAsidePlan): string =>
   host === undefined
     ? `move the files of member ${id} to volume ${to}`
     : `give member ${id} new volumes; its old ones stay on ${host}`;
+
+export const formatCopy = ({ id, to }: SetAsidePlan): string => `copy the files of member ${id} to volume ${to}`;

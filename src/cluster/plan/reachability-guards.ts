@@ -35,7 +35,7 @@ export function refuseUnreachableChange(
   location: ClientLocation,
 ): void {
   const reachability = reachabilityOf(location, publishedEndpointOf(name, plan.record.settings));
-  const waitingKinds = ['await-answer', 'await-quorum', 'roll-member', 'restart-member'];
+  const waitingKinds = ['await-quorum', 'roll-member', 'restart-member'];
   const mustProbe = wait || plan.operations.some(({ kind }) => waitingKinds.includes(kind));
   if (reachability.kind === 'none' && mustProbe) throw unreachableError(name, reachability);
 }

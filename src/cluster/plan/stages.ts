@@ -42,6 +42,7 @@ export const withoutOneTimeOptions = (request: UpRequest): UpRequest => ({
   ...request,
   pull: 'missing',
   rebuild: undefined,
+  fromMember: undefined,
   replaceHost: undefined,
 });
 

@@ -15,7 +15,12 @@ export const onlyInMemoryError = (name: string, ids: readonly number[], suggesti
  * Rejects a plan that would replace members before the data in their memory is saved. Without a quorum, that data is
  * saved only after all other stages.
  */
-export function refuseUnsavedRoll(name: string, { running, unsaved = [], removals }: Preparation, plan: UpPlan): void {
+export function refuseUnsavedRoll(
+  name: string,
+  { running, unsaved = [], removals, recovery }: Preparation,
+  plan: UpPlan,
+): void {
+  if (recovery) return;
   const handled = [...unsaved, ...removals].map(({ id }) => id);
   const ids = (running?.unsaved ?? []).map(({ id }) => id).filter((id) => !handled.includes(id));
   const [{ plan: first }] = plan.stages;

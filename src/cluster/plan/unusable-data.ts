@@ -1,25 +1,28 @@
-/** Decides which members have files that must be set aside, and whether they can copy the data from the others. */
+/** Decides which members have lost data, and whether they can copy it from the others. Pure. */
 import type { ProgressCheck } from '../health/checks/check-progress.js';
-import type { EmptiedMembers } from '../health/checks/emptied.js';
+import type { EmptiedMember, EmptiedMembers } from '../health/checks/emptied.js';
 import { findLostVoters } from '../health/checks/diagnose.js';
 import { hasQuorum } from '../health/checks/member-files.js';
 import type { EnsembleView } from '../health/view.js';
 import { quorumOf } from '../model/members.js';
-import type { Progress } from '../model/progress.js';
+import { needsRecovery, type Progress } from '../model/progress.js';
 import { membersOf } from '../observe/addresses.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
-import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 
 export interface DataCheck {
-  /** The members whose files have to be set aside. */
-  readonly emptied: readonly number[];
+  readonly view: EnsembleView;
+  /** The voters whose volumes exist, but have lost files. */
+  readonly emptied: readonly EmptiedMember[];
+  /** The voters that have lost their data in any way. */
+  readonly lost: readonly number[];
   /** How far the data of the running members has advanced. */
   readonly running: ProgressCheck;
-  /**
-   * The stored progress that shows an earlier data loss, which the user accepts. Undefined if there was no such loss.
-   */
-  readonly acceptedLoss: Progress | undefined;
+  /** The progress record, including any earlier loss. */
+  readonly progress: Progress | undefined;
   readonly hasQuorum: boolean;
+  /** Whether the ensemble can continue only from less than it may have acknowledged. */
+  readonly needsRecovery: boolean;
 }
 
 /** Returns whether the ensemble has its own data. It has none if it was never started or is being restored. */
@@ -32,27 +35,24 @@ interface DataInput {
   readonly emptied: EmptiedMembers;
 }
 
-/** Chooses the members whose files are set aside. Throws `refused` if data would be lost without the user's consent. */
-export function evaluateData(
-  observed: ObservedEnsemble,
-  { view, running, emptied }: DataInput,
-  acceptDataLoss: boolean,
-): DataCheck {
-  const { name } = observed;
-  const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
-  if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
-  const findings = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
-  const lost = [...emptied.members.map(({ id }) => id), ...findLostVoters(view)];
-  const members = membersOf(observed);
-  const voters = members.filter(({ role }) => role === 'participant');
-  const withoutData = voters.filter(({ id }) => lost.includes(id));
-  if (!acceptDataLoss && emptied.members.length > 0)
-    refuseDataLoss(name, members, withoutData, { emptied, unsaved: running.unsaved });
-  const intact = voters.map(({ id }) => id).filter((id) => !lost.includes(id));
+/** With `givesUpHosts`, the members on lost hosts of a swarm count as lost, if the others can form a quorum. */
+export function evaluateData({ view, running, emptied }: DataInput, givesUpHosts: boolean): DataCheck {
+  const { observed } = view;
+  const voters = membersOf(observed).flatMap(({ id, role }) => (role === 'participant' ? [id] : []));
   const quorum = quorumOf(voters.length);
-  const startsFromLess = acceptDataLoss && intact.length < quorum && hasOwnData(observed);
-  // If the voters start with less data, the observers' files are set aside, too. An observer with more data than its
-  // leader would be overwritten, or could not follow that leader.
-  const observers = startsFromLess ? members.filter(({ role }) => role === 'observer').map(({ id }) => id) : [];
-  return { ...findings, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
+  const onLostHosts = voters.filter((id) => findLostHosts(observed).some(({ member }) => member.id === id));
+  const canGiveUp = givesUpHosts && voters.length - onLostHosts.length >= quorum;
+  const withoutData = [...emptied.members.map(({ id }) => id), ...findLostVoters(view)];
+  const lost = voters.filter((id) => (onLostHosts.includes(id) ? canGiveUp : withoutData.includes(id)));
+  const isQuorumLost = hasOwnData(observed) && !hasQuorum(view) && voters.length - lost.length < quorum;
+  const records = [running.progress, emptied.progress];
+  return {
+    view,
+    emptied: emptied.members,
+    lost,
+    running,
+    progress: records.find(needsRecovery) ?? emptied.progress ?? running.progress,
+    hasQuorum: hasQuorum(view),
+    needsRecovery: isQuorumLost || records.some(needsRecovery),
+  };
 }

@@ -24,6 +24,8 @@ export interface UpRequest {
   readonly owner?: string;
   /** The members whose data is set aside, so that they copy the data of the others. */
   readonly rebuild?: readonly number[] | undefined;
+  /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */
+  readonly fromMember?: number | undefined;
   /** Whether a secure ensemble keeps accepting plain clients. */
   readonly allowPlain?: boolean | undefined;
   /** Whether the image may have an older minor release than the one that wrote the data. */

@@ -1,6 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
 import { advanced } from '../../cli/flags/help-group.js';
+import { fromMemberFlag } from '../../cli/flags/member.js';
 import { upSettingFlags } from '../../cli/flags/settings.js';
 import {
   adoptAndBringUp,
@@ -59,6 +60,7 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
         summary:
           'Bring the ensemble back from volumes that were copied from another machine and have lost their labels.',
       }),
+      ...fromMemberFlag(['accept-data-loss']),
       'allow-downgrade': boolean({
         summary: 'Accept an image with an older minor release. A backup is written to the current folder first.',
       }),

@@ -19,7 +19,7 @@ export {
   zxidIn,
   type Folder,
 } from './data-files.js';
-export { createRestoreLog, epochAfter } from './restore-log.js';
+export { createRestoreLog, epochAfter, isNewBeginning } from './restore-log.js';
 export { readSnapshot, type Snapshot } from './snapshot.js';
 export {
   isAllZeros,
@@ -33,3 +33,7 @@ export {
 } from './transaction-log.js';
 export { TreeDigest } from './tree-digest.js';
 export { stripDigests } from './strip-digests.js';
+export { describeCopy, describeState } from './describe-copy.js';
+export { formatEmptySnapshot } from './empty-snapshot.js';
+export { maxZxid, NO_FILES, readInventory, zxidsOf, type Inventory } from './inventory.js';
+export { isLoadable, Stock, type Copy, type Source } from './stock.js';

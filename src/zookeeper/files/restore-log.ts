@@ -1,4 +1,4 @@
-/** Creates the transaction log that a restore or a rescue appends to the data. Pure. */
+/** Creates the transaction log that a restore or a recovery appends to the data. Pure. */
 import { OP } from '../jute/index.js';
 import { CONFIG_NODE } from './data-files.js';
 import { formatLog, type NewTransaction } from './transaction-log.js';
@@ -21,6 +21,9 @@ const AGE_PER_EPOCH_MS = 5000;
  */
 export const epochAfter = (last: number, ageMs: number): number =>
   last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / AGE_PER_EPOCH_MS), 0);
+
+/** Returns whether zkd has started the later epoch. It skips twice as many epochs, whereas elections skip none. */
+export const isNewBeginning = (earlier: number, later: number): boolean => later - earlier >= EPOCHS_AHEAD / 2;
 
 /**
  * Returns a log that does three things. It starts an epoch, because servers reject clients that have seen a higher zxid

@@ -16,6 +16,8 @@ import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 export interface Snapshot {
   /** The last change that the snapshot may contain. The tree kept changing while the snapshot was written. */
   readonly maxZxid: bigint;
+  /** The last change that a znode in the snapshot shows. */
+  readonly lastChange: bigint;
   readonly sessions: ReadonlySet<bigint>;
   /** The uncompressed size. */
   readonly sizeBytes: number;
@@ -30,7 +32,7 @@ export interface Snapshot {
 }
 
 /** The first four bytes of a snapshot: "ZKSN". */
-const MAGIC = 0x5a4b534e;
+export const SNAPSHOT_MAGIC = 0x5a4b534e;
 const SEAL_RECORD_BYTES = 13;
 const CONTAINER_OWNER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
@@ -50,7 +52,7 @@ export async function readSnapshot(
   const input = new RecordInput(chunks);
   try {
     const [magic] = await input.readOne((record) => [record.int(), record.int(), record.long()]);
-    if (magic !== MAGIC) throw new DamageError('it does not start with a snapshot header');
+    if (magic !== SNAPSHOT_MAGIC) throw new DamageError('it does not start with a snapshot header');
     const sessionTimeouts = await input.readMap((record) => record.int());
     const sessions = new Set(sessionTimeouts.keys());
     const acls = await input.readMap((record) => record.aclEntries());
@@ -73,6 +75,7 @@ export async function readSnapshot(
     await input.verifySeal();
     const treeBytes = input.offset;
     let hasDigestPart = false;
+    const lastChange = maxZxid;
     let digest: bigint | undefined;
     for (let remaining = await input.fill(64); remaining > 0; remaining = await input.fill(64)) {
       const hasDigest = remaining !== 8 + SEAL_RECORD_BYTES;
@@ -84,7 +87,7 @@ export async function readSnapshot(
       await input.verifySeal();
       if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
-    return { maxZxid, sessions, sizeBytes: input.offset, treeBytes, hasDigestPart, hasLegacyTtl, digest };
+    return { maxZxid, lastChange, sessions, sizeBytes: input.offset, treeBytes, hasDigestPart, hasLegacyTtl, digest };
   } finally {
     await chunks.return();
   }

@@ -6,7 +6,6 @@ import { dataOf, LOG, putData, SNAPSHOT } from '../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { drill, type DrillEnvironment } from '../../support/scenarios/drill.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
-import { setLastZxid } from '../../support/scenarios/lost-members.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { runJson } from '../../support/run-command.js';
@@ -85,7 +84,6 @@ it.each(Array.from({ length: ROUNDS }, (_, index) => index + 1))(
   async (seed) => {
     const world = createWorld();
     await world.up();
-    for (const id of [1, 2, 3]) setLastZxid(world, id, '0x100000001');
     world.zooKeeper.snapshotSyncAfter = SNAPSHOT_AFTER;
     const environment = fakeEnvironment(world);
     await environment.pass();

@@ -1,26 +1,13 @@
-/** Makes members of a fake ensemble lose their data, while the others log how recent their own data is. */
+/** Makes members of a fake ensemble lose their data, and sets how recent the data of the others is. */
+import { dataOf, putData } from '../../fakes/fake-data.js';
 import type { World } from '../worlds/ensemble-world.js';
 
-/** What a server writes into its log when it looks for a leader. */
-export const electionLine = (id: number, zxid: string): string =>
-  `[QuorumPeer] - INFO - New election. My id = ${id}, proposed zxid=${zxid}`;
-
-/** Makes the member log these lines now, and shortly after each start. */
-export function writeAtStart({ engine }: World, id: number, lines: readonly string[]): void {
-  const container = `zkd-zk-${id}`;
-  const { onStart } = engine;
-  for (const line of lines) engine.log(container, line);
-  engine.onStart = async (started) => {
-    await onStart?.(started);
-    if (started.name === container)
-      setTimeout(() => {
-        if (started.state === 'running') for (const line of lines) engine.log(started.id, line);
-      }, 100);
-  };
+/** Gives a member a log that ends with this write, which has created a znode. */
+export function setLastWrite({ engine, zooKeeper }: World, id: number, last: number): void {
+  const container = engine.container(`zkd-zk-${id}`);
+  putData(container, { last, znodes: [...dataOf(container).znodes, [last, `w${last}`]] });
+  zooKeeper.writes = Math.max(zooKeeper.writes, last);
 }
-
-export const setLastZxid = (world: World, id: number, zxid: string): void =>
-  writeAtStart(world, id, [electionLine(id, zxid)]);
 
 /** From now on, these members crash as ZooKeeper 3.9.3 does with a snapshot that lacks an ACL. */
 export async function makeUnloadable({ engine, zooKeeper }: World, ids: readonly number[]): Promise<void> {

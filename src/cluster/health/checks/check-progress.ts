@@ -69,15 +69,8 @@ function attempt<T>(work: Promise<T>): Promise<T | undefined> {
 const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
   SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
 
-/**
- * Compares the running members with the progress record, without changing anything. With `acceptsLoss`, the user has
- * accepted a data loss, so the record starts over from the current data.
- */
-export async function checkProgress(
-  engine: Engine,
-  { observed, members }: EnsembleView,
-  { acceptsLoss = false } = {},
-): Promise<ProgressCheck> {
+/** Compares the running members with the progress record, without changing anything. */
+export async function checkProgress(engine: Engine, { observed, members }: EnsembleView): Promise<ProgressCheck> {
   const { record, restore } = observed;
   if (!record) return EMPTY_CHECK;
   const running = (await Promise.all(members.map((view) => listMemberFiles(engine, view)))).flat();
@@ -85,7 +78,7 @@ export async function checkProgress(
   const copies = running.map(({ files }) => files.progress);
   const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
-  const baseline = acceptsLoss || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
+  const baseline = restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
   const checked = await Promise.all(
     running.map((member) => checkStarts(engine, member, baseline, isStandalone(record))),
   );

@@ -22,7 +22,7 @@ export async function diagnoseMembers(engine: Engine, view: EnsembleView, mayCre
 }
 
 /** Returns whether a member's files prevent its server from starting. Pure. */
-export const isUnloadable = (member: MemberView): boolean => findProblemInEvidence(member)?.remedy.action === 'rebuild';
+const isUnloadable = (member: MemberView): boolean => findProblemInEvidence(member)?.remedy.action === 'rebuild';
 
 /** Returns the voting members among {@link findLostMembers}. Pure. */
 export const findLostVoters = (view: EnsembleView): number[] =>

@@ -7,9 +7,9 @@ import { suggestRestoreAgain } from '../../model/restore-command.js';
 import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
 import type { Remedy } from './remedy.js';
 import { suggestChoice } from './dispute-choice.js';
-import { findLostVoters } from '../checks/diagnose.js';
+import { findLostMembers, findLostVoters } from '../checks/diagnose.js';
 import { activePartition } from '../../observe/faults.js';
-import { suggestLastResort } from './last-resort.js';
+import { suggestLossRecovery } from '../problems/progress-problems.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
 import { bufferSizeFor } from '../log/pattern.js';
 import { isVoter } from '../member-view.js';
@@ -26,7 +26,7 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   if (observed.restore && !observed.restore.isFilled) return [suggestRestoreAgain(name, observed.restore)];
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const votersLeft = voters - (isNeverStarted(observed) ? 0 : findLostVoters(view).length);
-  if (votersLeft === 0) return suggestLastResort(view);
+  if (votersLeft === 0 && !hasObserverWithData(view)) return suggestLossRecovery(name);
   if (votersLeft < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
   const lostHosts = findLostHosts(observed).filter(({ member }) =>
     readiness.causes.some((cause) => cause.member === member.id),
@@ -45,6 +45,11 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
     .flatMap(({ id, remedy }) => suggestCommands(remedy, id, view, readiness));
   const fixes = [...memberFixes, ...suggestReplacingLostHosts(lostHosts, observed)];
   return fixes.length > 0 ? uniqueSuggestions(fixes) : [cmd`zkd cluster logs ${name} --tail 50`];
+}
+
+function hasObserverWithData(view: EnsembleView): boolean {
+  const lostIds = findLostMembers(view);
+  return view.members.some((member) => !isVoter(member) && !member.change && !lostIds.includes(member.id));
 }
 
 /** The actions that are suggested last, in this order, because they need the other members to be running. */

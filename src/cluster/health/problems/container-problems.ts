@@ -1,6 +1,6 @@
 /** Finds a member's problems from the state, the log and the files of its container. Pure. */
 import { isLoading } from '../log/load-crash.js';
-import { describeLoggedReason, findLogProblem } from './log-problems.js';
+import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';
 import type { ObservedMember } from '../../observe/observe.js';
@@ -73,6 +73,13 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
   const knownProblem = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);
   return knownProblem ?? (isEmptied ? createProblem('its data is gone', 'up') : undefined);
+}
+
+/** Returns whether the member's server crashes while it loads its files, without naming what is wrong with them. */
+export function crashesOnItsFiles(member: MemberView): boolean {
+  const { logTail = [], lastCrash = [] } = member.evidence ?? {};
+  const finding = findFatal(logTail) ?? findFatal(lastCrash);
+  return findProblemInEvidence(member)?.remedy.action === 'rebuild' && finding?.kind === 'data-damaged';
 }
 
 export function findContainerProblem(member: MemberView): Problem | undefined {

@@ -2,7 +2,8 @@
 import { analyzeLog, type LogFinding } from '../log/analyze.js';
 import type { Problem } from './problem.js';
 
-function findFatal(lines: readonly string[]): LogFinding | undefined {
+/** Returns the finding that explains why a server has exited, if these lines show one. */
+export function findFatal(lines: readonly string[]): LogFinding | undefined {
   const { findings } = analyzeLog(
     lines.map((line) => ({ line })),
     { state: 'stopped' },

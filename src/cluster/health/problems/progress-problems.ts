@@ -1,7 +1,7 @@
 /** Describes the problems that a check of the progress record has found, and how to fix them. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatHex } from '../../../zookeeper/index.js';
-import { committedZxid, type Loss, type Progress } from '../../model/progress.js';
+import { committedZxid, needsRecovery, type Loss, type Progress } from '../../model/progress.js';
 import type { ProgressCheck, UnsavedMember } from '../checks/check-progress.js';
 import type { MemberCause } from '../readiness.js';
 
@@ -17,10 +17,12 @@ export function describeLoss({ zxid }: Loss, progress: Progress): string {
   return `it restarted with incomplete files, so writes are lost: it has served ${servedData}, but ${describeProgress(progress)}`;
 }
 
+/** Returns the cause if the record shows that the ensemble has served less data than it had acknowledged. */
+export const listLossCauses = (progress: Progress | undefined): MemberCause[] =>
+  progress?.loss ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }] : [];
+
 export function listProgressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {
-  const lossCauses = progress?.loss
-    ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }]
-    : [];
+  const lossCauses = listLossCauses(progress);
   const others = unsaved.filter(({ id }) => id !== progress?.loss?.member);
   return [...lossCauses, ...others.map((member) => ({ member: member.id, cause: describeUnsaved(member) }))];
 }
@@ -30,7 +32,7 @@ export const suggestBackup = (name: string): Suggestion =>
 
 export const suggestLossRecovery = (name: string): Suggestion[] => [
   suggestBackup(name),
-  'To continue with the data that is left:',
+  'To continue with the best data that is left:',
   cmd`zkd cluster up ${name} --accept-data-loss`,
 ];
 
@@ -39,6 +41,6 @@ export const suggestLossRecovery = (name: string): Suggestion[] => [
  * all others, because another fix may stop a server whose data is only in memory.
  */
 export function suggestProgressFixes(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
-  if (progress?.loss) return suggestLossRecovery(name);
+  if (needsRecovery(progress)) return suggestLossRecovery(name);
   return unsaved.length > 0 ? [cmd`zkd cluster up ${name}`] : undefined;
 }

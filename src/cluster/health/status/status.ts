@@ -13,13 +13,19 @@ import { findNonMembers, formatNonMemberWarning, suggestLockOut, type NonMembers
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
 import { suggestFixes } from '../fixes/suggest-fixes.js';
+import { readProgress } from '../checks/late-starters.js';
 import { diagnoseMembers } from '../checks/diagnose.js';
 import { listProgressCauses, suggestProgressFixes } from '../problems/progress-problems.js';
 import { verifyMembers } from '../checks/verify.js';
 import { evaluateReadiness, type MemberCause, type ReadinessResult } from '../readiness.js';
 import { withComparison } from '../checks/record-comparison.js';
 import { checkSecurity } from './security.js';
-import { findUnfinishedChanges, formatUnfinished, type UnfinishedChange } from './unfinished.js';
+import {
+  findUnfinishedChanges,
+  findUnfinishedRecovery,
+  formatUnfinished,
+  type UnfinishedChange,
+} from './unfinished.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CauseKind } from '../problems/problem.js';
@@ -126,11 +132,12 @@ export async function checkStatus(
   ]);
   const jmxWarnings = openJmxWarnings(observed.record, [...observed.members.values()]);
   const security = [...jmxWarnings, ...tls.unfinished.map(formatUnfinished), ...tls.warnings];
-  const unfinished = findUnfinishedChanges(observed);
+  const progress = files.progress ?? (readiness.ready ? undefined : await readProgress(engine, observed.record));
+  const unfinished = [...findUnfinishedRecovery(name, progress), ...findUnfinishedChanges(observed)];
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
   const nonMemberWarnings = nonMembers && lockOut ? [advice`${formatNonMemberWarning(nonMembers)} ${lockOut}`] : [];
   const warnings = [...unfinished.map(formatUnfinished), ...nonMemberWarnings, ...security];
-  const progressFixes = fault ? undefined : suggestProgressFixes(name, findings);
+  const progressFixes = fault ? undefined : suggestProgressFixes(name, { ...findings, progress });
   return {
     view: { ...view, files, nonMembers },
     causeKinds: collectCauseKinds(readiness, fileCauses, fault),

@@ -2,13 +2,14 @@
 import { advice, cmd, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { findMemberDifferences } from '../../model/differences.js';
 import { formatMemberIds, memberIds, membershipOf, type MemberEntry } from '../../model/members.js';
+import type { Progress } from '../../model/progress.js';
 import { readRecord, type EnsembleRecord } from '../../model/record.js';
 import { suggestRestoreAgain } from '../../model/restore-command.js';
 import type { ObservedEnsemble, ObservedRestore } from '../../observe/observe.js';
 
 export interface UnfinishedChange<Text = Suggestion> {
   /** `members` is a resize, the replacement of a host, or the growth of the ensemble after a rescue or a restore. */
-  readonly kind: 'restore' | 'members' | 'settings' | 'conversion' | 'users' | 'rotation' | 'renewal';
+  readonly kind: 'restore' | 'recovery' | 'members' | 'settings' | 'conversion' | 'users' | 'rotation' | 'renewal';
   readonly message: string;
   /** The command that finishes the change. */
   readonly command: Text;
@@ -25,6 +26,13 @@ export function findUnfinishedChanges(observed: ObservedEnsemble): UnfinishedCha
   return [...restores, ...findMemberChange(record), ...findSettingsChange(record, observed)];
 }
 
+/** Returns the recovery that the progress record shows to be unfinished. A rescue finishes it, too. */
+export function findUnfinishedRecovery(name: string, progress: Progress | undefined): UnfinishedChange[] {
+  if (!progress?.recovery) return [];
+  const command = cmd`zkd cluster up ${name} --accept-data-loss`;
+  return [{ kind: 'recovery', message: 'A recovery after a loss is not finished', command }];
+}
+
 function describeRestore(name: string, restore: ObservedRestore): UnfinishedChange {
   const finding = 'A restore is not finished';
   if (!restore.isFilled) return { kind: 'restore', message: finding, command: suggestRestoreAgain(name, restore) };
@@ -39,7 +47,7 @@ function findMemberChange(record: EnsembleRecord): UnfinishedChange[] {
     entries.length === 0 ? [] : [`${verb} ${formatMemberIds(entries.map(({ id }) => id))}`];
   const remaining = [...describe('add', joining), ...describe('remove', leaving)];
   if (remaining.length === 0) return [];
-  const message = `A resize or recovery is not finished, and still has to ${remaining.join(' and ')}`;
+  const message = `A resize, rescue or restore is not finished, and still has to ${remaining.join(' and ')}`;
   return [{ kind: 'members', message, command: cmd`zkd cluster up ${record.cluster}` }];
 }
 

@@ -5,6 +5,8 @@
  */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
+import type { Bytes } from '../../../runtime/streams/tar.js';
+import { readInventory, type Inventory } from '../../../zookeeper/files/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
 import type { MemberProgress } from '../../model/progress.js';
@@ -48,9 +50,14 @@ export class StoredFiles {
     return this.engine.hasFile(this.container, `${this.root}${LOG_FOLDER}`, 'log.');
   }
 
-  /** Returns the epoch of the member's last leader, or 0 for a standalone server. */
-  async epoch(): Promise<number> {
-    return Number((await this.read(`${SNAPSHOT_FOLDER}/currentEpoch`))?.toString()) || 0;
+  /** Returns the epoch of the member's last leader, or of its last election. Returns 0 for a standalone server. */
+  async epoch(file: 'currentEpoch' | 'acceptedEpoch' = 'currentEpoch'): Promise<number> {
+    return Number((await this.read(`${SNAPSHOT_FOLDER}/${file}`))?.toString()) || 0;
+  }
+
+  /** Reads and verifies all snapshots and logs. This takes longer than {@link data}, which trusts their names. */
+  inventory(): Promise<Inventory> {
+    return readInventory(this.#streamData());
   }
 
   /** Reads the snapshot and log folders, and caches the result. */
@@ -127,15 +134,19 @@ export class StoredFiles {
     return false;
   }
 
+  async *#streamData(): AsyncGenerator<{ readonly name: string; readonly content: Bytes }> {
+    for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
+      for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`))
+        if (posix.dirname(path) === `${this.root}${folder}`) yield { name: posix.basename(path), content };
+  }
+
   async #readData(): Promise<StoredData> {
     const names: string[] = [];
     const loggedRanges: ZxidRange[] = [];
-    for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
-      for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`)) {
-        const name = posix.basename(path);
-        names.push(name);
-        if (filesOfKind('log', [name]).length > 0) loggedRanges.push(...(await readZxidRanges(content)));
-      }
+    for await (const { name, content } of this.#streamData()) {
+      names.push(name);
+      if (filesOfKind('log', [name]).length > 0) loggedRanges.push(...(await readZxidRanges(content)));
+    }
     const newest = filesOfKind('snapshot', names).at(-1);
     const snapshot = newest === undefined ? undefined : zxidOfFile(newest);
     return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };

@@ -136,23 +136,6 @@ export async function probeMember(
   };
 }
 
-/**
- * Returns whether a server responds, with or without a quorum. Returns false if it has no address. A server opens its
- * client port just before it takes part in elections.
- */
-export async function isResponding(
-  address: Address | undefined,
-  { probe, timeoutMs, signal }: ProbeOptions,
-): Promise<boolean> {
-  if (!address) return false;
-  try {
-    await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) });
-    return true;
-  } catch (error) {
-    return ['not-serving', 'not-whitelisted'].includes(probeFailureOf(error));
-  }
-}
-
 /** Returns whether a server is part of a quorum, using a single query. Returns false if it has no address. */
 export async function isServing(
   address: Address | undefined,

@@ -1,11 +1,11 @@
 /** Files that an image has in /conf, on fakes. On a real server: test/e2e/cluster/alias.test.ts. */
 import { describe, expect, it } from 'vitest';
-import { rescue } from '../../../../src/backup/index.js';
+import { rescueEnsemble } from '../../../../src/cluster/actions/rescue.js';
 import { findLoggingProblem } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
-import { setLastZxid, loseData } from '../../../support/scenarios/lost-members.js';
+import { loseData } from '../../../support/scenarios/lost-members.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();
@@ -59,10 +59,9 @@ describe("the files in an image's /conf", () => {
     await runImage(world, 'own:1', { '/conf/jaas.conf': 'one' });
     await edit(world, '/conf/jaas.conf', 'by hand');
     await loseData(world, [2, 3]);
-    setLastZxid(world, 1, '0x100000009');
     const { engine, zooKeeper, observer } = world;
     const context = { engine, probe: zooKeeper.probe, observer, signal: new AbortController().signal };
-    await rescue({ name: 'zk', yes: true, dryRun: false, timeoutMs: 20_000 }, context);
+    await rescueEnsemble({ name: 'zk', yes: true, dryRun: false, timeoutMs: 20_000 }, context);
     expect(await read(world, '/conf/jaas.conf')).toBe('by hand');
   });
 

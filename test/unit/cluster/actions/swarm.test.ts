@@ -3,15 +3,15 @@ import dns from 'node:dns/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RestoreRequest } from '../../../../src/backup/restore-request.js';
-import { rescue } from '../../../../src/backup/index.js';
+import { rescueEnsemble } from '../../../../src/cluster/actions/rescue.js';
 import { listClusters, listMembers, readStatus } from '../../../../src/cluster/index.js';
 import type { SwarmHost } from '../../../../src/engine/index.js';
+import { formatEmptySnapshot } from '../../../../src/zookeeper/files/index.js';
 import { messageOf } from '../../../../src/errors.js';
 import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engine.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { restore } from '../../../../src/backup/index.js';
-import { setLastZxid } from '../../../support/scenarios/lost-members.js';
 import { runShell, SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -247,7 +247,8 @@ const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
   signal: new AbortController().signal,
 });
 const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.probe);
-const rescueWith = (context: UpContext) => rescue({ name: 'zk', yes: true, dryRun: false, ...TIMEOUT }, context);
+const rescueWith = (context: UpContext) =>
+  rescueEnsemble({ name: 'zk', yes: true, dryRun: false, ...TIMEOUT }, context);
 const restoreWith = (context: UpContext, overrides: Partial<RestoreRequest> = {}) =>
   restore(
     {
@@ -267,7 +268,6 @@ const restoreWith = (context: UpContext, overrides: Partial<RestoreRequest> = {}
 async function afterTwoLostHosts(...free: string[]): Promise<World> {
   const world = await createEnsemble({}, 'a', 'b', 'c', ...free);
   remove(world, 'b', 'c');
-  setLastZxid(world, 1, '0x100000009');
   return world;
 }
 
@@ -287,7 +287,6 @@ describe.each([
   it('rotates the keys of a secure ensemble last, and leaves nothing unfinished', async () => {
     const world = await createEnsemble({ secure: true }, 'a', 'b', 'c', 'd', 'e');
     remove(world, 'b', 'c');
-    setLastZxid(world, 1, '0x100000009');
     await work(contextOf(world));
     expect(world.progressLines.join()).toMatch(
       /configuration of all servers.*create a new CA.*stop trusting the old CA/,
@@ -442,7 +441,7 @@ describe('zkd is killed', () => {
         );
         expect(await statusOf(world)).toMatchObject({ healthy: true });
         const snapshot = world.engine.container('zkd-zk-1').files.get('/data/version-2/snapshot.0')?.content;
-        expect(snapshot?.toString().startsWith('ZKSN')).toBe(work === restoreWith);
+        expect(snapshot?.equals(formatEmptySnapshot())).toBe(work === rescueWith);
       }
     },
   );

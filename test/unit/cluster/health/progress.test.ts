@@ -10,7 +10,7 @@ import {
 import { readZxidRanges } from '../../../../src/cluster/observe/files/zxid-ranges.js';
 import { missingFiles, type RunningFiles } from '../../../../src/cluster/observe/files/running-files.js';
 import { readStatus } from '../../../../src/cluster/index.js';
-import { LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
+import { dataOf, LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
 import { isListing } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -130,7 +130,7 @@ describe('a stopped ensemble with a record', () => {
     const world = await createStopped([2, 4, 3]);
     for (const failure of [await failureOf(world.up()), await failureOf(world.start())]) {
       expect(failure).toMatchObject({ code: 'refused', details: { committedZxid: '0x100000005' } });
-      expect(failure.message).toContain('member 2: its files are missing transactions, and end at 0x100000004');
+      expect(failure.message).toContain('member 2: data up to 0x100000004');
     }
   });
 
@@ -164,14 +164,16 @@ describe('a stopped ensemble with a record', () => {
   });
 });
 
-it('the only copy on an observer is offered for a rescue, and set aside if the loss is accepted', async () => {
+it('the only copy on an observer is offered for a rescue, and goes to a voter if the loss is accepted', async () => {
   const world = createWorld();
   await world.up({ explicitSettings: { size: 1, observers: 1 } });
+  world.zooKeeper.write('zk', 'precious');
   await world.stop();
   for (const path of [LOG, SNAPSHOT]) world.engine.container('zkd-zk-1').files.delete(path);
   expect((await failureOf(world.up())).suggestions).toContain('zkd cluster rescue zk');
   const { plan } = await world.up({ acceptDataLoss: true });
-  expect(plan.join()).toContain('move the files of member 2');
+  expect(plan).toContain('copy the data of member 2 to a voting member');
+  expect(dataOf(world.engine.container('zkd-zk-1')).znodes).toContainEqual([expect.any(Number), 'precious']);
 });
 
 describe('an ensemble that the engine has restarted', () => {

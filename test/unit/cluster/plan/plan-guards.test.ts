@@ -164,21 +164,17 @@ describe('a voter whose data is missing', () => {
     expect(failure.suggestions.join()).toContain('--accept-data-loss');
     const plan = planFor({ acceptDataLoss: true }, observation);
     assertValidOrder(plan);
-    expect(plan.operations.some(({ kind }) => kind === 'await-quorum')).toBe(false);
     expect(
       linesFor({ acceptDataLoss: true }, observation).filter((line) => line.includes(': its data is gone')),
     ).toHaveLength(lost.length);
   });
 
-  it('starts after an accepted data loss only once the members with data can be elected', () => {
+  it('starts before the quorum after an accepted data loss only if the quorum needs it', () => {
     const observation = { record, members: NO_CONTAINERS, networks: [], lostVolumes: ['1/data', '3/data'] };
     const { operations } = planFor({ acceptDataLoss: true }, observation);
-    const afterOf = (key: string): readonly string[] =>
-      operations.find((operation) => operation.key === key)?.after ?? [];
-    expect(afterOf('await-answer')).toContain('start-2');
-    expect(afterOf('start-1')).toContain('await-answer');
-    expect(afterOf('start-3')).toContain('await-answer');
-    expect(afterOf('start-2')).not.toContain('await-answer');
+    const awaited = operations.find(({ kind }) => kind === 'await-quorum');
+    expect(awaited).toMatchObject({ members: [{ id: 1 }, { id: 2 }], before: [{ id: 3 }] });
+    expect(operations.find(({ key }) => key === 'create-3')?.after).toContain('await-quorum');
   });
 
   it('is not treated as lost while its container exists', () => {

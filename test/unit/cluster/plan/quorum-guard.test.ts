@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { MemberHealth } from '../../../../src/cluster/observe/servers/probe-member.js';
 import { quorumOf } from '../../../../src/cluster/model/members.js';
 import { findQuorumLoss } from '../../../../src/cluster/plan/quorum-guard.js';
+import { evaluateReadiness } from '../../../../src/cluster/health/readiness.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';
 import type { ProbeFailure } from '../../../../src/reasons.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
@@ -89,6 +90,15 @@ describe('stopping or removing members', () => {
   ])('is rejected: %s', (_, members, affected) =>
     expect(lossOf(ensemble(...members), ...affected)).toMatchObject({ code: 'refused' }),
   );
+
+  it.each<[string, MemberView]>([
+    ['zkd cannot reach it', { ...member(3, 'port-closed'), unreachableReason: 'its port is not published' }],
+    ['no write was tried through it', { ...member(3, 'port-closed'), health: member(3, 'serving').health }],
+  ])('does not rely on a member that cannot be checked, because %s', (_, unchecked) => {
+    const members = [...ensemble('serving', 'serving'), unchecked];
+    expect(evaluateReadiness(members).evaluations[2]?.inSync).toBeNull();
+    expect(lossOf(members, 1)).toMatchObject({ code: 'refused' });
+  });
 
   it('is rejected exactly if an existing quorum would be lost', () => {
     const condition = fc.constantFrom<MemberCondition>('serving', 'observing', 'port-closed', 'not-serving');

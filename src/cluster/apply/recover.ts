@@ -1,0 +1,196 @@
+/**
+ * Applies a recovery. Afterwards all members are stopped, and only the source has data. That data is in a new epoch, in
+ * which all sessions have ended. The epoch is written last, because it ends the recovery: until then, the progress
+ * record keeps zkd from starting the members, and the same command starts over.
+ */
+import { isUp } from '../../engine/index.js';
+import { step } from '../../runtime/step-observer.js';
+import { advice } from '../../runtime/text/suggestion.js';
+import { epochAfter } from '../../zookeeper/files/index.js';
+import { takeStock } from '../gather/stock.js';
+import type { UpContext } from '../gather/up-context.js';
+import { saveProgress } from '../health/checks/check-progress.js';
+import { desiredMembers, formatMemberIds } from '../model/members.js';
+import { networkName } from '../model/names.js';
+import { afterRecovery, withRecovery, type Progress } from '../model/progress.js';
+import type { EnsembleRecord } from '../model/record.js';
+import { noSuchEnsemble, observe, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import { copyBetweenMembers } from '../placement/copy-data.js';
+import { loadInTemporaryServer, type ScriptTarget } from '../placement/data-scripts.js';
+import { placementOf } from '../placement/placement-of.js';
+import { planContainers } from '../plan/plan-operations.js';
+import { formatCopy, type SetAsidePlan } from '../plan/plan-set-aside.js';
+import { describeOutcome, findBetterFiles, suggestOpening } from '../plan/recovery-loss.js';
+import { planRecovery, type PreparedRecovery, type Recovery } from '../plan/recovery.js';
+import type { EnsembleStock } from '../plan/stock.js';
+import { isHostGone } from '../topology/lost-hosts.js';
+import { topologyOf } from '../topology/topology-of.js';
+import { applyPlan } from './apply.js';
+import { forceSnapshots } from './force-snapshots.js';
+import { setAside } from './set-aside.js';
+import { startEpoch, trimFiles } from './start-epoch.js';
+import { stopImmediately } from './stop-container.js';
+
+/**
+ * Returns the plan that was applied, and the member that has the data. `checkPlan` is called with that plan before any
+ * file is changed.
+ */
+export async function recover(
+  request: PreparedRecovery,
+  context: UpContext,
+  checkPlan?: (recovery: Recovery) => void,
+): Promise<{ readonly recovery: Recovery; readonly member: ObservedMember }> {
+  const { record, planned, unsaved, timeoutMs } = request;
+  const { engine } = context;
+  if (unsaved.length > 0) await forceSnapshots(unsaved, { name: record.cluster, timeoutMs }, context);
+  await markRecovery(record, planned.stock, context);
+  await stopAll(record, planned.source?.id, context);
+  const recovery = await planAgain(request, context);
+  checkPlan?.(recovery);
+  const target = await prepareSource(request, recovery, context);
+  const { id } = target.member;
+  const loaded = await step(context, `load the data of member ${id} in a temporary server`, () =>
+    loadInTemporaryServer(engine, target),
+  );
+  // A repeated command cannot report the files that have already been moved.
+  reportLosses(record, recovery, context);
+  if (recovery.source) await setAsideAll(record, recovery.removals, context);
+  const ageMs = Date.now() - (recovery.source?.state?.timeMs ?? Date.now());
+  const epoch = epochAfter(Math.max(planned.stock.epoch, recovery.stock.epoch, loaded.epoch), ageMs);
+  await step(context, `start epoch ${epoch} on member ${id}, which ends all sessions`, () =>
+    startEpoch(engine, target, epoch, loaded.sessions),
+  );
+  if (recovery.choice.command === 'up' && target.member.role === 'observer')
+    await copyToVoter(record, target.member, recovery.stock, context);
+  const { progress } = recovery.stock;
+  await writeProgress(record, progress && afterRecovery(progress), context);
+  return { recovery, member: target.member };
+}
+
+/** Notes in the progress record that a recovery has started. */
+const markRecovery = (record: EnsembleRecord, { progress, epoch }: EnsembleStock, context: UpContext): Promise<void> =>
+  writeProgress(record, progress && withRecovery(progress, epoch), context);
+
+/** Writes the progress record to all containers, including those that are stopped. */
+async function writeProgress(
+  record: EnsembleRecord,
+  progress: Progress | undefined,
+  { engine }: UpContext,
+): Promise<void> {
+  if (!topologyOf(record.settings).hasFileAccess) return;
+  const { members } = await observe(engine, record.cluster);
+  const containers = Array.from(members.values(), ({ container }) => container.id);
+  await saveProgress(engine, { progress, containers, unsaved: [] });
+}
+
+/** Stops the members. The source is the last one, so that it can log what the others have acknowledged. */
+async function stopAll(record: EnsembleRecord, source: number | undefined, context: UpContext): Promise<void> {
+  const { engine, signal } = context;
+  const observed = await observe(engine, record.cluster);
+  const running = [...observed.members.values()].filter(
+    ({ id, container }) => isUp(container) && !isHostGone(observed, id),
+  );
+  if (running.length === 0) return;
+  const stop = (members: readonly ObservedMember[]): Promise<unknown> =>
+    Promise.all(members.map(({ container }) => stopImmediately(engine, container, signal)));
+  await step(context, `stop ${formatMemberIds(running.map(({ id }) => id))}`, async () => {
+    await stop(running.filter(({ id }) => id !== source));
+    await stop(running.filter(({ id }) => id === source));
+  });
+}
+
+/** Takes stock again, because the members may have written more until they stopped. */
+async function planAgain(
+  { record, view, planned, timeoutMs }: PreparedRecovery,
+  context: UpContext,
+): Promise<Recovery> {
+  const unread = planned.stock.members.copies.filter(({ isUnread }) => isUnread).map(({ id }) => id);
+  const observed = await ensureContainers(record, unread, context);
+  const request = { record, view: { ...view, observed }, progress: planned.stock.progress, timeoutMs };
+  return planRecovery(observed, await takeStock(request, context), planned.choice);
+}
+
+/** Leaves the source with only the chosen state. If no data is left, a new voter with an empty tree is the source. */
+async function prepareSource(
+  { record, timeoutMs }: PreparedRecovery,
+  { source, sourceBackup, removals, trim, stock }: Recovery,
+  context: UpContext,
+): Promise<ScriptTarget> {
+  const { engine } = context;
+  if (!source) await setAsideAll(record, removals, context);
+  const observed = await observe(engine, record.cluster);
+  if (sourceBackup) {
+    const placement = placementOf(engine, record.settings);
+    await step(context, formatCopy(sourceBackup), () => placement.preserveData(sourceBackup, observed));
+  }
+  const member = await ensureContainer(record, source?.id ?? chooseVoter(record, observed), context);
+  if (!observed.members.has(member.id)) await markRecovery(record, stock, context);
+  const target = { record, member, timeoutMs };
+  await trimFiles(engine, target, trim);
+  return target;
+}
+
+/** Chooses a voter that gets new data. It preferably still has its configuration, which contains the secrets. */
+function chooseVoter(record: EnsembleRecord, observed: ObservedEnsemble): number {
+  const voters = desiredMembers(record).filter(({ id, role }) => role === 'participant' && !isHostGone(observed, id));
+  const voter = voters.find(({ id }) => observed.volumes.has(volumeKey(id, 'conf'))) ?? voters[0];
+  if (!voter) throw noSuchEnsemble(record.cluster);
+  return voter.id;
+}
+
+/** Gives the data of an observer to a voter, because only a voter can be elected. */
+async function copyToVoter(
+  record: EnsembleRecord,
+  source: ObservedMember,
+  stock: EnsembleStock,
+  context: UpContext,
+): Promise<void> {
+  const { engine } = context;
+  const voter = await ensureContainer(record, chooseVoter(record, await observe(engine, record.cluster)), context);
+  await markRecovery(record, stock, context);
+  await step(context, `copy the data of member ${source.id} to member ${voter.id}`, () =>
+    copyBetweenMembers(engine, record, source, voter),
+  );
+}
+
+async function setAsideAll(
+  record: EnsembleRecord,
+  removals: readonly SetAsidePlan[],
+  context: UpContext,
+): Promise<void> {
+  for (const removal of removals) {
+    const observed = await observe(context.engine, record.cluster);
+    if (!isHostGone(observed, removal.id)) await setAside(removal, { ...observed, record }, context);
+  }
+}
+
+async function ensureContainer(record: EnsembleRecord, id: number, context: UpContext): Promise<ObservedMember> {
+  const member = (await ensureContainers(record, [id], context)).members.get(id);
+  if (!member) throw noSuchEnsemble(record.cluster);
+  return member;
+}
+
+/** Creates the missing containers of these members without starting them, and returns the state afterwards. */
+async function ensureContainers(
+  record: EnsembleRecord,
+  ids: readonly number[],
+  { engine, observer, signal }: UpContext,
+): Promise<ObservedEnsemble> {
+  const observed = { ...(await observe(engine, record.cluster)), record };
+  const members = desiredMembers(record);
+  const missing = members.filter(({ id }) => ids.includes(id) && !observed.members.has(id));
+  if (missing.length === 0) return observed;
+  const network = record.settings.network ?? networkName(record.cluster);
+  const plan = { record, members, network, operations: planContainers(record, missing, observed) };
+  await applyPlan({ engine, plan, observed, observer, signal });
+  return observe(engine, record.cluster);
+}
+
+/** Warns about what the recovery loses. For the files that have the lost writes, it says how to open them. */
+function reportLosses(record: EnsembleRecord, recovery: Recovery, { observer }: UpContext): void {
+  observer.warn(describeOutcome(`Ensemble "${record.cluster}" ends all sessions, and continues`, recovery).join('. '));
+  for (const { copy, location, writes } of findBetterFiles(recovery))
+    observer.warn(
+      advice`Member ${copy.id} has ${writes}, so its files are set aside. ${suggestOpening(record, copy, location)}`,
+    );
+}

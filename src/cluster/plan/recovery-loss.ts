@@ -1,0 +1,92 @@
+/** Describes what a recovery loses, and where the files with the lost writes are. Pure. */
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { formatHex } from '../../zookeeper/index.js';
+import { committedZxid } from '../model/progress.js';
+import type { EnsembleRecord } from '../model/record.js';
+import type { SetAsidePlan } from './plan-set-aside.js';
+import { describeSource, type Recovery } from './recovery.js';
+import type { EnsembleStock, MemberCopy } from './stock.js';
+
+/** The longest ensemble name that is still valid with the suffix `-old` and the id of a member. */
+const MAX_BASE_NAME_LENGTH = 25;
+
+/** Returns the sentences about the source and the loss. `subject` is the start of the first, up to "with". */
+export function describeOutcome(subject: string, recovery: Recovery): string[] {
+  const isInexact = !recovery.isProvisional && recovery.source?.state?.isExact === false;
+  const inexact = 'A snapshot alone is not exact: it has only parts of the writes that were made while it was written';
+  return [`${subject} with ${describeSource(recovery)}`, describeLostWrites(recovery), ...(isInexact ? [inexact] : [])];
+}
+
+/** Returns the sentences about a recovery that has not started, including the files that it would set aside. */
+export const previewOutcome = (subject: string, recovery: Recovery): string[] => [
+  ...describeOutcome(subject, recovery),
+  ...findBetterFiles(recovery).map(
+    ({ copy, writes }) => `Member ${copy.id} has ${writes}, so its files will be set aside`,
+  ),
+];
+
+/** Returns the warning of a dry run. */
+export const previewRecovery = (name: string, recovery: Recovery): string =>
+  previewOutcome(`Ensemble "${name}" would continue`, recovery).join('. ');
+
+function describeLostWrites({ source, isProvisional, stock: { members, progress } }: Recovery): string {
+  const committed = progress ? committedZxid(progress) : 0n;
+  const state = source?.state;
+  // A single server that has restarted with less data uses the lost zxids again.
+  const hasReusedZxids = progress?.loss !== undefined && members.copies.length === 1;
+  const isBehind = !state || hasReusedZxids || !members.includes({ ...state, hasOwnGap: false }, committed);
+  if (committed === 0n || isProvisional || !isBehind)
+    return 'Any acknowledged writes that are not in this data are lost';
+  return `Acknowledged writes are lost, at least up to ${formatHex(committed)}`;
+}
+
+/** A member whose files have writes that the recovery does not keep. */
+export interface BetterFiles {
+  readonly copy: MemberCopy;
+  readonly location: SetAsidePlan;
+  /** Completes "member 1 has ...". */
+  readonly writes: string;
+}
+
+export function findBetterFiles({ stock, source, sourceBackup, removals, isProvisional }: Recovery): BetterFiles[] {
+  if (isProvisional) return [];
+  const locations = [...(sourceBackup ? [sourceBackup] : []), ...removals];
+  return stock.members.copies.flatMap((copy) => {
+    const location = locations.find(({ id }) => id === copy.id);
+    const writes = describeOtherWrites(stock, source, copy);
+    return location && writes !== undefined ? [{ copy, location, writes }] : [];
+  });
+}
+
+/** Describes the writes of a member that another one is missing, or returns undefined if it has none. */
+export function describeOtherWrites(
+  { members }: EnsembleStock,
+  kept: MemberCopy | undefined,
+  copy: MemberCopy,
+): string | undefined {
+  const missing = members.findMissingChange(kept?.state, copy);
+  if (missing !== undefined) return `other writes, up to ${formatHex(missing)}`;
+  const isUnknown = copy.isUnread || copy.loadError !== undefined;
+  const isDamaged = copy.inventory.logs.some(({ end }) => end === 'damaged');
+  // Members with different data can have the same zxids.
+  const mayDiffer = copy !== kept && copy.state !== undefined && (copy.isSuspect || kept?.isSuspect);
+  return isUnknown || isDamaged || mayDiffer ? 'files that may contain other writes' : undefined;
+}
+
+/** Says where files were set aside, and how to open them. */
+export function suggestOpening(
+  record: EnsembleRecord,
+  copy: MemberCopy | undefined,
+  location: SetAsidePlan,
+): Suggestion {
+  const { id, to, host } = location;
+  if (host !== undefined)
+    return `They stay on ${host}, in the volumes that "docker config inspect ${to}-data ${to}-datalog" names`;
+  if (copy && !copy.state?.snapshot)
+    return advice`To list them: ${cmd`zkd znode history / --recursive --from-volume ${to}`}`;
+  const copyName = `${record.cluster.slice(0, MAX_BASE_NAME_LENGTH)}-old${id}`;
+  // A location that is passed twice may have no logs.
+  const volumes = copy?.inventory.logs.length ? ['--from-volume', to] : ['--from-volume', to, '--from-volume', to];
+  const settings = ['--size', '1', '--client-port', 'auto', '--image', record.image.used];
+  return advice`To open them: ${cmd`zkd cluster restore ${copyName} ${volumes} ${settings} --accept-data-loss`}`;
+}

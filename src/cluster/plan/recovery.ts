@@ -1,0 +1,158 @@
+/**
+ * Plans a recovery, which continues an ensemble from less than it has acknowledged (docs/repair.md). One member's data
+ * is the source, and the files of all other members are set aside. Pure.
+ */
+import { ZkdError } from '../../errors.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { describeState, isLoadable } from '../../zookeeper/files/index.js';
+import type { UnsavedMember } from '../health/checks/check-progress.js';
+import type { EnsembleView } from '../health/view.js';
+import type { EnsembleRecord } from '../model/record.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
+import { noSuchMember } from '../observe/choose-members.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { planSetAside, type SetAsidePlan } from './plan-set-aside.js';
+import { listStock, type EnsembleStock, type MemberCopy } from './stock.js';
+
+export interface SourceChoice {
+  /** The command that continues with a member if `--from-member` is added. */
+  readonly command: 'up' | 'rescue';
+  /** The member that the user has named. */
+  readonly fromMember?: number | undefined;
+  /** The members whose data the user does not want. */
+  readonly rebuild?: readonly number[] | undefined;
+}
+
+/** The changes that leave a member with only the chosen state. */
+export interface Trim {
+  /** The files to shorten, starting with the newest. A file without kept bytes is removed. */
+  readonly files: readonly { readonly path: string; readonly keptBytes: number }[];
+  readonly needsSnapshot: boolean;
+}
+
+export interface Recovery {
+  readonly stock: EnsembleStock;
+  readonly choice: SourceChoice;
+  /** The member whose data continues, or undefined if no data is left. */
+  readonly source: MemberCopy | undefined;
+  /** Whether the source may still change, because some members have not been read yet. */
+  readonly isProvisional: boolean;
+  readonly trim: Trim;
+  /** Where the files of the source are copied before they are trimmed, if they are. */
+  readonly sourceBackup: SetAsidePlan | undefined;
+  /** Where the files of the other members go. */
+  readonly removals: readonly SetAsidePlan[];
+}
+
+/** A recovery with the facts from which it was planned. */
+export interface PreparedRecovery {
+  readonly record: EnsembleRecord;
+  readonly view: EnsembleView;
+  readonly planned: Recovery;
+  /** The serving members that have to write their data to disk before they stop. */
+  readonly unsaved: readonly UnsavedMember[];
+  readonly timeoutMs: number;
+}
+
+/** Chooses the source. Throws `refused` if histories have diverged, or if the named member has no usable data. */
+export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, choice: SourceChoice): Recovery {
+  const { copies } = stock.members;
+  const candidates = selectCandidates(observed, copies, choice);
+  const unread = candidates.filter(({ isUnread }) => isUnread);
+  const best = stock.members.findBest(candidates);
+  if (best.length > 1) throw divergedError(observed.name, stock, best, choice);
+  const source = best[0] ?? unread[0];
+  const [named] = choice.fromMember === undefined ? [] : candidates;
+  if (named && !source) throw unusableSourceError(observed.name, stock, named);
+  const trim = planTrim(source);
+  const trimmed = trim.files.map(({ path }) => path).join();
+  return {
+    stock,
+    choice,
+    source,
+    isProvisional: unread.length > 0 && best.length + unread.length > 1,
+    trim,
+    sourceBackup:
+      source && trim.files.length > 0 ? planSetAside(observed, source.id, `${stock.epoch} ${trimmed}`) : undefined,
+    removals: copies.filter(({ id }) => id !== source?.id).flatMap(({ id }) => planSetAside(observed, id) ?? []),
+  };
+}
+
+/** Returns the members among which zkd chooses. In a tie the first wins, so serving voters come first. */
+function selectCandidates(
+  observed: ObservedEnsemble,
+  copies: readonly MemberCopy[],
+  { fromMember, rebuild }: SourceChoice,
+): MemberCopy[] {
+  if (fromMember !== undefined) {
+    const named = copies.filter(({ id }) => id === fromMember);
+    if (named.length === 0) throw noSuchMember(observed, fromMember);
+    return named;
+  }
+  const kept = copies.filter(({ id }) => !rebuild?.includes(id));
+  // A user who rebuilds some members has compared those that are serving, and has chosen the rest of them.
+  const compared = rebuild?.length ? kept.filter((copy) => copy.isServing && isLoadable(copy)) : [];
+  const candidates = compared.length > 0 ? compared : kept;
+  return candidates.toSorted(
+    (a, b) => Number(b.isVoter) - Number(a.isVoter) || Number(b.isServing) - Number(a.isServing),
+  );
+}
+
+/** Selects what a server must not load: damaged parts, and everything after the chosen state. */
+function planTrim(source: MemberCopy | undefined): Trim {
+  if (!source?.state) return { files: [], needsSnapshot: source === undefined };
+  const { snapshots, logs } = source.inventory;
+  const { zxid, snapshot } = source.state;
+  const removedSnapshots = snapshots
+    .filter((other) => !snapshot || other.zxid > snapshot.zxid)
+    .map(({ name }) => ({ path: `${SNAPSHOT_FOLDER}/${name}`, keptBytes: 0 }));
+  const shortenedLogs = logs.flatMap(({ name, ranges, end }) => {
+    const kept = ranges.filter(({ last }) => last <= zxid);
+    // A server tolerates a log without transactions only if it is the last one.
+    const isUsable = kept.length > 0 && kept.length === ranges.length && end !== 'damaged' && end !== 'torn';
+    return isUsable ? [] : [{ path: `${LOG_FOLDER}/${name}`, keptBytes: kept.at(-1)?.end ?? 0 }];
+  });
+  return { files: [...removedSnapshots, ...shortenedLogs].reverse(), needsSnapshot: snapshot === undefined };
+}
+
+/** Returns a command for each of these members, which continues with its data. */
+export function suggestChoosingSource(
+  name: string,
+  members: readonly { readonly id: number }[],
+  command: SourceChoice['command'],
+): Suggestion[] {
+  const consent = command === 'up' ? ['--accept-data-loss'] : [];
+  return members.map(
+    ({ id }) =>
+      advice`To keep the data of member ${id}: ${cmd`zkd cluster ${command} ${name} ${consent} --from-member ${id}`}`,
+  );
+}
+
+function divergedError(
+  name: string,
+  stock: EnsembleStock,
+  histories: readonly MemberCopy[],
+  choice: SourceChoice,
+): ZkdError {
+  const members = histories.map(({ id }) => id);
+  const summary = `The members of ensemble "${name}" have different histories, and each has writes that the others are missing`;
+  return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
+    suggestions: suggestChoosingSource(name, histories, choice.command),
+    details: { cluster: name, members, override: '--from-member' },
+  });
+}
+
+function unusableSourceError(name: string, stock: EnsembleStock, { id }: MemberCopy): ZkdError {
+  const summary = `Ensemble "${name}" cannot continue from member ${id}, which has no data that a server can load`;
+  return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
+    suggestions: ['Name another member, or run the same command without --from-member'],
+    details: { cluster: name, member: id },
+  });
+}
+
+/** Describes the data with which the ensemble continues. The text completes "continues with ...". */
+export function describeSource({ source, isProvisional }: Recovery): string {
+  if (!source) return 'an empty tree';
+  if (isProvisional) return 'the best data that its members have';
+  return `the data of member ${source.id}${source.state ? ` (${describeState(source.state)})` : ''}`;
+}

@@ -1,0 +1,91 @@
+/** Combines what the files of the members contain with what zkd has recorded about the ensemble. Pure. */
+import { describeCopy, Stock, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
+import { epochOf } from '../../zookeeper/index.js';
+import { isVoter, type MemberView } from '../health/member-view.js';
+import { zxidOfFile } from '../model/data-names.js';
+import {
+  emptyProgress,
+  isNewerProgress,
+  isSuperseded,
+  lastEpochOf,
+  latestProgress,
+  type Progress,
+} from '../model/progress.js';
+import type { EnsembleRecord } from '../model/record.js';
+
+/** What zkd has read from one member. */
+export interface MemberFiles {
+  readonly inventory: Inventory;
+  /** The highest epoch that the member knows. */
+  readonly epoch: number;
+  readonly progressCopy?: Buffer | undefined;
+  /** Set for a member on a swarm whose volumes can be read only after its container has been created. */
+  readonly isUnread?: true;
+  /** Why a server on a swarm cannot load the files. */
+  readonly loadError?: string;
+}
+
+export interface MemberSource extends Source, Omit<MemberFiles, 'epoch' | 'progressCopy'> {
+  readonly id: number;
+  readonly isVoter: boolean;
+  readonly isServing: boolean;
+}
+
+export type MemberCopy = Copy<MemberSource>;
+
+export interface EnsembleStock {
+  readonly members: Stock<MemberSource>;
+  /** The highest epoch that any file or record shows. */
+  readonly epoch: number;
+  /** The progress record that describes this data. Undefined if a newer zkd has written it. */
+  readonly progress: Progress | undefined;
+}
+
+export function buildStock(
+  record: EnsembleRecord,
+  members: readonly MemberView[],
+  files: ReadonlyMap<number, MemberFiles>,
+  running: Progress | undefined,
+): EnsembleStock {
+  const all = [...files.values()];
+  const copies = all.flatMap(({ progressCopy }) => progressCopy ?? []);
+  const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
+  const latest = running && running.revision > stored.revision ? running : stored;
+  const servedEpochs = members.map(({ health }) => epochOf(health.status?.zxid ?? 0n));
+  const epoch = Math.max(lastEpochOf(latest), ...servedEpochs, ...all.map((member) => member.epoch));
+  const progress = isSuperseded(latest, epoch) ? emptyProgress(record.ensemble, latest.revision) : latest;
+  const sources = members.flatMap((member) => {
+    const found = files.get(member.id);
+    return found ? [toSource(member, found, progress)] : [];
+  });
+  const committed = Object.values(progress.members).flatMap(({ zxid, logs }) => [
+    BigInt(zxid),
+    ...logs.map(zxidOfFile),
+  ]);
+  const restartedFrom = progress.loss && BigInt(progress.loss.zxid ?? 0);
+  return {
+    members: new Stock(sources, { committed, restartedFrom }),
+    epoch,
+    progress: copies.some(isNewerProgress) ? undefined : progress,
+  };
+}
+
+function toSource(member: MemberView, files: MemberFiles, progress: Progress): MemberSource {
+  const { id, health } = member;
+  const isServing = Boolean(health.status?.mode);
+  const hasServedGap = progress.members[id]?.hasGap === true;
+  const isSuspect = hasServedGap || (progress.suspects?.includes(id) ?? false);
+  return { ...files, id, isVoter: isVoter(member), isServing, isServed: isServing || hasServedGap, isSuspect };
+}
+
+/** Describes what a member has. The text completes "member 1: ...". */
+export function describeMemberCopy(copy: MemberCopy): string {
+  if (copy.isUnread) return 'not read yet, because it has no container';
+  return copy.loadError === undefined ? describeCopy(copy) : `files that a server cannot load (${copy.loadError})`;
+}
+
+export const listStock = ({ members }: EnsembleStock): string[] =>
+  members.copies.map((copy) => `member ${copy.id}${copy.isVoter ? '' : ' (observer)'}: ${describeMemberCopy(copy)}`);
+
+export const hasFiles = ({ inventory, isUnread, loadError }: MemberCopy): boolean =>
+  inventory.snapshots.length + inventory.logs.length > 0 || isUnread === true || loadError !== undefined;

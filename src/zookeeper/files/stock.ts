@@ -1,0 +1,139 @@
+/** Compares the copies of an ensemble's data that several sources have, and finds the best one. Pure. */
+import { compare } from '../../runtime/compare.js';
+import { counterOf, epochOf } from '../four-letter-words.js';
+import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry } from './inventory.js';
+import { Lineage, type KnownHistory } from './lineage.js';
+
+/** A server or a location that has files. */
+export interface Source {
+  readonly inventory: Inventory;
+  /** Whether a server is serving these files, so that later writes depend on the transactions after any gap. */
+  readonly isServed?: boolean;
+  /** Whether the data is known to differ from that of the other servers, at an unknown point. */
+  readonly isSuspect?: boolean;
+}
+
+/** The data that a server can load from one snapshot and the logs after it. */
+export interface DataState {
+  /** Undefined if there is no snapshot, and the logs start with the ensemble's first transaction. */
+  readonly snapshot: SnapshotEntry | undefined;
+  readonly zxid: bigint;
+  /** The time of the last transaction, or undefined if no log has it. */
+  readonly timeMs: number | undefined;
+  /** How far the state has all acknowledged transactions. It is less than `zxid` if some were left out. */
+  readonly intactUntil: bigint;
+  /** Whether the transactions that were left out are missing from this source only. */
+  readonly hasOwnGap: boolean;
+  /** False if the snapshot has parts of transactions that no log completes. */
+  readonly isExact: boolean;
+  /** The last change to a znode in each part of the state. */
+  readonly changes: readonly bigint[];
+}
+
+/** A source with the best state that can be loaded from it, if any. */
+export type Copy<S extends Source = Source> = S & { readonly state: DataState | undefined };
+export type LoadableCopy<S extends Source = Source> = S & { readonly state: DataState };
+
+export const isLoadable = <S extends Source>(copy: Copy<S>): copy is LoadableCopy<S> => copy.state !== undefined;
+
+/** Orders states by their acknowledged history without gaps, starting with the best. */
+const byHistory = (a: DataState, b: DataState): number =>
+  compare(b.intactUntil, a.intactUntil) || compare(b.zxid, a.zxid) || Number(b.isExact) - Number(a.isExact);
+
+export class Stock<S extends Source = Source> {
+  /** The sources, in their original order. */
+  readonly copies: readonly Copy<S>[];
+  readonly #lineage: Lineage;
+
+  constructor(sources: readonly S[], known: KnownHistory = { committed: [] }) {
+    const inventories = sources.map(({ inventory }) => inventory);
+    this.#lineage = new Lineage(inventories, known);
+    this.copies = sources.map((source) => ({ ...source, state: this.#chooseState(source) }));
+  }
+
+  /**
+   * Returns the best copy, if it has the changes of all other candidates. Otherwise the histories have diverged, and
+   * the result has the best copy of each. Among equal copies, the earlier candidate wins.
+   */
+  findBest(candidates: readonly Copy<S>[] = this.copies): LoadableCopy<S>[] {
+    return this.#findBest(candidates.filter(isLoadable));
+  }
+
+  /** Returns whether a state includes a transaction. */
+  includes({ zxid: tip, hasOwnGap, intactUntil }: DataState, zxid: bigint): boolean {
+    return this.#lineage.includes(tip, zxid) && (!hasOwnGap || zxid <= intactUntil);
+  }
+
+  /** Returns the last change in the files of a source that is missing from a state, or undefined if none is. */
+  findMissingChange(state: DataState | undefined, { inventory, state: own }: Copy<S>): bigint | undefined {
+    const all = [...inventory.snapshots, ...rangesOf(inventory)].map(({ lastChange }) => lastChange);
+    const changes = all.filter((zxid) => zxid > 0n);
+    const missing = state ? this.#selectMissing(state, changes, own?.hasOwnGap ?? false) : changes;
+    return missing.length > 0 ? maxZxid(missing) : undefined;
+  }
+
+  #selectMissing(state: DataState, changes: readonly bigint[], haveGap: boolean): bigint[] {
+    // Two copies that each have a gap can be compared only by their zxids.
+    const compared = haveGap ? { ...state, hasOwnGap: false } : state;
+    return changes.filter((zxid) => !this.includes(compared, zxid));
+  }
+
+  #findBest<Candidate extends { readonly state: DataState }>(candidates: readonly Candidate[]): Candidate[] {
+    const covers = ({ state }: Candidate, { state: other }: Candidate): boolean =>
+      this.#selectMissing(state, other.changes, other.hasOwnGap).length === 0;
+    const ranked = candidates.toSorted((a, b) => byHistory(a.state, b.state));
+    const complete = ranked.find((candidate) => ranked.every((other) => covers(candidate, other)));
+    if (complete) return [complete];
+    return ranked.filter((candidate, index) => !ranked.slice(0, index).some((better) => covers(better, candidate)));
+  }
+
+  /** Tries each snapshot, because a server that has followed a leader with less data may still have its own files. */
+  #chooseState(source: Source): DataState | undefined {
+    const { inventory } = source;
+    const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
+    const bases = snapshots.length === 0 && hasFirstTransaction(inventory) ? [undefined] : snapshots;
+    const states = bases.map((snapshot) => ({ state: this.#replay(source, snapshot) }));
+    return this.#findBest(states)[0]?.state;
+  }
+
+  /** Follows the logs after a snapshot, up to the first gap or damage. */
+  #replay({ inventory, isServed, isSuspect }: Source, snapshot: SnapshotEntry | undefined): DataState {
+    let zxid = snapshot?.zxid ?? 0n;
+    let timeMs: number | undefined;
+    let gapAt = isSuspect ? 0n : undefined;
+    const changes: bigint[] = [];
+    for (const range of listRanges(inventory).filter(({ last }) => last >= zxid)) {
+      const hasReceivedSnapshot = inventory.snapshots.some(
+        (other) => other.isIntact && other.zxid > zxid && other.zxid < range.first,
+      );
+      const isGap = this.#lineage.hasGap(zxid, range.first) || (range.followsDamage && range.first > zxid + 1n);
+      if (hasReceivedSnapshot || (isGap && !isServed)) break;
+      if (isGap) gapAt ??= zxid;
+      zxid = maxZxid([zxid, range.last]);
+      timeMs = range.timeMs;
+      changes.push(range.lastChange);
+    }
+    const inSnapshot = snapshot?.lastChange ?? 0n;
+    return {
+      snapshot,
+      zxid,
+      timeMs,
+      intactUntil: this.#lineage.intactUntil(gapAt ?? zxid),
+      hasOwnGap: gapAt !== undefined,
+      isExact: zxid >= (snapshot?.maxZxid ?? 0n),
+      changes: [inSnapshot < zxid ? inSnapshot : zxid, ...changes].filter((change) => change > 0n),
+    };
+  }
+}
+
+/** Lists the ranges of all logs. After a damaged log, nothing shows whether a new epoch has skipped transactions. */
+const listRanges = ({ logs }: Inventory): (LoggedRange & { followsDamage: boolean })[] =>
+  logs.flatMap(({ ranges }, index) =>
+    ranges.map((range) => ({ ...range, followsDamage: logs[index - 1]?.end === 'damaged' })),
+  );
+
+/** Returns whether the logs start with the first transaction of a single server or of an ensemble. */
+function hasFirstTransaction(inventory: Inventory): boolean {
+  const [oldest] = rangesOf(inventory);
+  return oldest !== undefined && counterOf(oldest.first) === 1n && epochOf(oldest.first) <= 1;
+}

@@ -1,0 +1,142 @@
+import { Readable } from 'node:stream';
+import { describe, expect, it } from 'vitest';
+import {
+  describeCopy,
+  formatEmptySnapshot,
+  readInventory,
+  Stock,
+  type Source,
+} from '../../../src/zookeeper/files/index.js';
+import type { KnownHistory } from '../../../src/zookeeper/files/lineage.js';
+import { flipped, logOf, snapshotOf, stepsOf, type Files } from '../../support/data-files.js';
+
+const zxid = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
+const EMPTY: Files = { 'snapshot.0': formatEmptySnapshot() };
+const log = (first: bigint, steps: Parameters<typeof logOf>[1]): Files => ({
+  [`log.${first.toString(16)}`]: logOf(first, steps),
+});
+const snapshot = (at: bigint, mzxid = at): Files => ({ [`snapshot.${at.toString(16)}`]: snapshotOf('', { mzxid }) });
+const ONLY_SESSIONS = [stepsOf(1n).open(), stepsOf(1n).close()];
+
+type Member = Files | readonly [Files, Omit<Source, 'inventory'>];
+
+async function stockOf(members: readonly Member[], known?: KnownHistory) {
+  const sources = members.map(async (member, index) => {
+    const [files, facts] = Array.isArray(member) ? member : [member, {}];
+    const entries = Object.entries(files as Files).map(([name, content]) => ({
+      name,
+      content: Readable.from([content]),
+    }));
+    return { ...(facts as object), id: index + 1, inventory: await readInventory(Readable.from(entries)) };
+  });
+  return new Stock(await Promise.all(sources), known);
+}
+
+async function bestOf(members: readonly Member[], known?: KnownHistory): Promise<[number, bigint][]> {
+  return (await stockOf(members, known)).findBest().map(({ id, state }) => [id, state.zxid]);
+}
+
+const FIRST_EPOCH: Files = { ...EMPTY, ...log(zxid(1, 1), 50) };
+
+describe('the best copy', () => {
+  it('is a newer snapshot without logs, rather than an outdated member with complete files', async () => {
+    expect(await bestOf([FIRST_EPOCH, { ...EMPTY, ...snapshot(zxid(1, 900)) }])).toEqual([[2, zxid(1, 900)]]);
+  });
+
+  it('is an exact one if another reaches the same zxid', async () => {
+    const members = [snapshot(zxid(1, 50), zxid(1, 55)), FIRST_EPOCH];
+    expect(await bestOf(members)).toEqual([[2, zxid(1, 50)]]);
+  });
+
+  it('can be logs without a snapshot, if they start with the first transaction', async () => {
+    expect(await bestOf([FIRST_EPOCH, log(zxid(1, 1), 60)])).toEqual([[2, zxid(1, 60)]]);
+    expect(await bestOf([FIRST_EPOCH, log(zxid(1, 2), 60)])).toEqual([[1, zxid(1, 50)]]);
+  });
+
+  it('ends at a gap in its logs', async () => {
+    const withGap = { ...EMPTY, ...log(zxid(1, 1), 10), ...log(zxid(1, 40), 100) };
+    expect(await bestOf([withGap, FIRST_EPOCH])).toEqual([[2, zxid(1, 50)]]);
+  });
+
+  it('ends before a damaged transaction, even if a new epoch follows', async () => {
+    const damaged = flipped(logOf(zxid(1, 1), 80), 8 * 4000);
+    const [[, reached] = []] = await bestOf([{ ...EMPTY, 'log.100000001': damaged, ...log(zxid(2, 1), 5) }]);
+    expect(reached).toBeGreaterThan(zxid(1, 10));
+    expect(reached).toBeLessThan(zxid(1, 80));
+  });
+
+  it('uses an older snapshot if the newest is damaged', async () => {
+    const damaged = { 'snapshot.100000020': flipped(snapshotOf('x'), 300) };
+    expect(await bestOf([{ ...FIRST_EPOCH, ...damaged }])).toEqual([[1, zxid(1, 50)]]);
+  });
+
+  it('does not skip an epoch that another member or the record shows', async () => {
+    const skipping = { ...FIRST_EPOCH, ...log(zxid(3, 1), 90) };
+    const complete = { ...FIRST_EPOCH, ...log(zxid(2, 1), 5), ...log(zxid(3, 1), 2) };
+    expect(await bestOf([skipping, complete])).toEqual([[2, zxid(3, 2)]]);
+    expect(await bestOf([skipping], { committed: [zxid(2, 1), zxid(3, 9)] })).toEqual([[1, zxid(1, 50)]]);
+  });
+
+  it('is in the later epoch after an ordinary election, whatever a former leader had only proposed', async () => {
+    const elected = { ...EMPTY, ...log(zxid(1, 1), 49), ...log(zxid(2, 1), 5) };
+    expect(await bestOf([FIRST_EPOCH, elected], { committed: [zxid(2, 3)] })).toEqual([[2, zxid(2, 5)]]);
+  });
+});
+
+describe('after members have restarted empty and elected a higher epoch', () => {
+  const RECORDED = { committed: [zxid(1, 50)], restartedFrom: 0n };
+
+  it.each([undefined, RECORDED])('the lower epoch wins if nothing was written since (%#)', async (known) => {
+    const restarted = { ...EMPTY, ...log(zxid(2, 1), ONLY_SESSIONS) };
+    expect(await bestOf([restarted, FIRST_EPOCH], known)).toEqual([[2, zxid(1, 50)]]);
+  });
+
+  it.each([undefined, RECORDED])('the histories have diverged if something was written since (%#)', async (known) => {
+    const restarted = { ...EMPTY, ...log(zxid(2, 1), 3) };
+    const received = snapshot(zxid(2, 2));
+    expect(await bestOf([received, restarted, FIRST_EPOCH], known)).toEqual([
+      [3, zxid(1, 50)],
+      [2, zxid(2, 3)],
+    ]);
+  });
+
+  it('the record reveals the restart if no log does', async () => {
+    expect(await bestOf([snapshot(zxid(2, 2)), FIRST_EPOCH], RECORDED)).toHaveLength(2);
+  });
+
+  it('the new writes are kept if no member has the lost ones', async () => {
+    expect(await bestOf([{ ...EMPTY, ...log(zxid(2, 1), 3) }, EMPTY], RECORDED)).toEqual([[1, zxid(2, 3)]]);
+  });
+
+  it('a member that has followed them still offers its earlier files', async () => {
+    const restarted = { ...EMPTY, ...log(zxid(2, 1), ONLY_SESSIONS) };
+    const overwritten = { ...FIRST_EPOCH, ...snapshot(zxid(2, 0), 0n), ...log(zxid(2, 1), ONLY_SESSIONS) };
+    expect(await bestOf([restarted, overwritten], RECORDED)).toEqual([[2, zxid(1, 50)]]);
+  });
+});
+
+describe('a member whose data differed from that of the majority', () => {
+  it('is not chosen over one that is as recent', async () => {
+    expect(await bestOf([[FIRST_EPOCH, { isSuspect: true }], FIRST_EPOCH])).toEqual([[2, zxid(1, 50)]]);
+  });
+
+  it('is offered as a choice if it has later writes', async () => {
+    expect(await bestOf([[{ ...EMPTY, ...log(zxid(1, 1), 60) }, { isSuspect: true }], FIRST_EPOCH])).toHaveLength(2);
+  });
+});
+
+it('the writes that a choice leaves behind include those in files that cannot be loaded', async () => {
+  const stock = await stockOf([FIRST_EPOCH, log(zxid(1, 70), 10), { ...EMPTY, ...log(zxid(1, 1), 20) }]);
+  const state = stock.findBest()[0]?.state;
+  expect(stock.copies.map((copy) => stock.findMissingChange(state, copy))).toEqual([undefined, zxid(1, 79), undefined]);
+});
+
+it.each<[Files, string]>([
+  [{}, 'no data'],
+  [EMPTY, 'only an empty tree'],
+  [snapshot(zxid(1, 5), zxid(1, 7)), 'data up to 0x100000005, in a snapshot without logs, not exact'],
+  [log(zxid(1, 5), 2), 'logs from 0x100000005 to 0x100000006, but no snapshot to apply them to'],
+  [{ ...EMPTY, ...log(zxid(1, 5), 2) }, 'only an empty tree; after a gap, its files reach 0x100000006'],
+])('the description of files says what they are good for (%#)', async (files, description) => {
+  expect((await stockOf([files])).copies.map(describeCopy)).toEqual([description]);
+});
