@@ -1,11 +1,13 @@
 /** Reads all snapshots and transaction logs of a server, and lists what each of them contains. */
 import { compare } from '../../runtime/compare.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { OP } from '../jute/index.js';
+import { changesOf } from './changes.js';
 import { catchDamage, DamageError } from './compressed.js';
-import { isDataFile, zxidIn } from './data-files.js';
+import { CONFIG_NODE, isDataFile, zxidIn } from './data-files.js';
 import { readSnapshot } from './snapshot.js';
-import { isAllZeros, LogReader, TRANSACTION_HEADER_BYTES, type LogEnd, type Transaction } from './transaction-log.js';
+import { LogReader, type LogEnd, type Transaction } from './transaction-log.js';
 
 export interface SnapshotEntry {
   readonly name: string;
@@ -45,9 +47,6 @@ export interface Inventory {
 
 export const NO_FILES: Inventory = { snapshots: [], logs: [] };
 
-/** The transactions that only open or close a session, or report a failure. */
-const TYPES_WITHOUT_CHANGE: readonly number[] = [OP.open, OP.close, OP.check, OP.error];
-
 /** Reads the files, and verifies their checksums. Ignores files that are neither a snapshot nor a log. */
 export async function readInventory(
   files: AsyncIterable<{ readonly name: string; readonly content: Bytes }>,
@@ -84,11 +83,15 @@ function addTransaction(ranges: LoggedRange[], transaction: Transaction): void {
   ranges.push({ first: continued?.first ?? zxid, last: zxid, lastChange, timeMs, end });
 }
 
-function changesZnodes({ type, bytes }: Transaction): boolean {
-  // The health checks of zkd write transactions whose number of operations is 0.
-  const isEmpty =
-    type === OP.multi && isAllZeros(bytes.subarray(TRANSACTION_HEADER_BYTES, TRANSACTION_HEADER_BYTES + 4));
-  return !isEmpty && !TYPES_WITHOUT_CHANGE.includes(type);
+/** Returns false for transactions that leave the users' data as it is, such as health checks. Sessions end anyway. */
+function changesZnodes(transaction: Transaction): boolean {
+  if (transaction.type === OP.close) return false;
+  try {
+    return changesOf(transaction).some(({ path }) => path !== CONFIG_NODE);
+  } catch (error) {
+    logIgnoredError('A transaction that cannot be decoded counts as a change', error);
+    return true;
+  }
 }
 
 export const rangesOf = ({ logs }: Inventory): LoggedRange[] => logs.flatMap(({ ranges }) => ranges);

@@ -8,7 +8,8 @@ import {
   type Source,
 } from '../../../src/zookeeper/files/index.js';
 import type { KnownHistory } from '../../../src/zookeeper/files/lineage.js';
-import { flipped, logOf, snapshotOf, stepsOf, type Files } from '../../support/data-files.js';
+import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
+import { flipped, logOf, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
 
 const zxid = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
 const EMPTY: Files = { 'snapshot.0': formatEmptySnapshot() };
@@ -16,7 +17,13 @@ const log = (first: bigint, steps: Parameters<typeof logOf>[1]): Files => ({
   [`log.${first.toString(16)}`]: logOf(first, steps),
 });
 const snapshot = (at: bigint, mzxid = at): Files => ({ [`snapshot.${at.toString(16)}`]: snapshotOf('', { mzxid }) });
-const ONLY_SESSIONS = [stepsOf(1n).open(), stepsOf(1n).close()];
+const VERSION_CHECK = new PacketWriter().string('/').int(1).packet().subarray(4);
+/** What a health check of zkd writes. */
+const ONLY_SESSIONS: Step[] = [
+  stepsOf(1n).open(),
+  { session: 1n, type: OP.multi, writeBody: (body) => body.int(1).int(OP.check).buffer(VERSION_CHECK) },
+  stepsOf(1n).close(),
+];
 
 type Member = Files | readonly [Files, Omit<Source, 'inventory'>];
 
