@@ -48,28 +48,34 @@ export interface BetterFiles {
   readonly writes: string;
 }
 
-export function findBetterFiles({ stock, source, sourceBackup, removals, isProvisional }: Recovery): BetterFiles[] {
+export function findBetterFiles(recovery: Recovery): BetterFiles[] {
+  const { stock, source, sourceBackup, removals, isProvisional } = recovery;
   if (isProvisional) return [];
   const locations = [...(sourceBackup ? [sourceBackup] : []), ...removals];
   return stock.members.copies.flatMap((copy) => {
     const location = locations.find(({ id }) => id === copy.id);
-    const writes = describeOtherWrites(stock, source, copy);
+    const writes = describeOtherWrites(stock, source, copy, isDisputed(recovery));
     return location && writes !== undefined ? [{ copy, location, writes }] : [];
   });
 }
+
+/** Returns whether the user has chosen among running members, whose data may differ although their zxids do not. */
+const isDisputed = ({ choice: { rebuild = [], fromMember }, source }: Recovery): boolean =>
+  rebuild.length > 0 || (fromMember !== undefined && source?.isServing === true);
 
 /** Describes the writes of a member that another one is missing, or returns undefined if it has none. */
 export function describeOtherWrites(
   { members }: EnsembleStock,
   kept: MemberCopy | undefined,
   copy: MemberCopy,
+  hasDispute = false,
 ): string | undefined {
   const missing = members.findMissingChange(kept?.state, copy);
   if (missing !== undefined) return `other writes, up to ${formatHex(missing)}`;
   const isUnknown = copy.isUnread || copy.loadError !== undefined;
   const isDamaged = copy.inventory.logs.some(({ end }) => end === 'damaged');
   // Members with different data can have the same zxids.
-  const mayDiffer = copy !== kept && copy.state !== undefined && (copy.isSuspect || kept?.isSuspect);
+  const mayDiffer = copy !== kept && copy.state !== undefined && (hasDispute || copy.isSuspect || kept?.isSuspect);
   return isUnknown || isDamaged || mayDiffer ? 'files that may contain other writes' : undefined;
 }
 

@@ -180,6 +180,13 @@ describe('if two members disagree and there is no majority', () => {
     expect(holders(world)).toEqual([1, 2, 3]);
   });
 
+  it.each([{ rebuild: [1] }, { fromMember: 3 }])('choosing with %j names the files of the other side', async (side) => {
+    const world = await undecided();
+    await world.up({ ...side, acceptDataLoss: true });
+    expect(holders(world)).toEqual([]);
+    expect(world.progressLines).toContainEqual(expect.stringMatching(/^warning: .*--from-volume zkd-zk-1-old-/));
+  });
+
   it('a fresh copy of the leader does not outvote the other member', async () => {
     const world = await undecided();
     world.zooKeeper.write('zk');
