@@ -22,7 +22,7 @@ export function runEpochScript(container: FakeContainer, command: readonly strin
   if (script === 'read-sessions') return readSessions(container);
   if (script === 'write-epoch') writeEpoch(container, args);
   else if (script === 'trim-files') trimFiles(container, args);
-  else if (text.includes('cp -a /from/')) copyFiles(container, text.includes('version-2') ? '/version-2/' : '');
+  else if (text.includes('cp -a /from/')) copyFiles(container, text);
   else return undefined;
   return {};
 }
@@ -60,8 +60,10 @@ function trimFiles(container: FakeContainer, [snapshot = '', ...sizes]: readonly
   if (snapshot !== '') put(container, '/data/version-2/snapshot.0', Buffer.from(snapshot, 'base64'));
 }
 
-function copyFiles(container: FakeContainer, part: string): void {
-  for (const folder of ['/from/data', '/from/datalog'])
+function copyFiles(container: FakeContainer, script: string): void {
+  for (const [, folder = ''] of script.matchAll(/rm -rf (\S+)/g))
+    for (const path of container.files.files(folder).keys()) container.files.delete(path);
+  for (const [, folder = ''] of script.matchAll(/cp -a (\S+)/g))
     for (const [path, content] of container.files.files(folder))
-      if (path.includes(part)) put(container, path.replace('/from/', '/to/'), content);
+      put(container, path.replace('/from/', '/to/'), content);
 }

@@ -1,20 +1,10 @@
 /** Recovery when no voting member has usable data. The same on fakes: test/unit/cluster/actions/rescue.test.ts. */
-import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { damage } from '../support/damage.js';
 import { IMAGE_3_8, IMAGE_3_9_3 } from '../support/images.js';
 import { snapshotWithoutAcl } from '../support/snapshot-without-acl.js';
-import {
-  expectFailure,
-  createZnode,
-  fetchStatus,
-  readFrom,
-  succeed,
-  up,
-  useEnsembles,
-  type Cluster,
-} from '../support/scenario.js';
+import { createZnode, fetchStatus, readFrom, succeed, up, useEnsembles, type Cluster } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -64,13 +54,10 @@ it(
 );
 
 it(
-  'a single server that crashes on its newest snapshot recovers all data with the suggested commands',
+  'a single server that crashes on its newest snapshot recovers all data with the suggested command',
   LONG,
   async () => {
     const name = ensembles.name();
-    onTestFinished(async () => {
-      for (const file of await readdir('.')) if (file.startsWith(`${name}-before-restore-`)) await rm(file);
-    });
     const { cluster } = await up(name, ...UP_FLAGS, '--image', IMAGE_3_9_3, '--size', '1');
     await createZnode(cluster, '/app', '');
     await createZnode(cluster, '/app/config', 'blue');
@@ -78,18 +65,8 @@ it(
     await damage(`echo ${snapshot} | base64 -d >/data/version-2/snapshot.1`, `zkd-${name}-1`);
     await expect
       .poll(async () => (await fetchStatus(name)).suggestions, { timeout: 90_000, interval: 500 })
-      .toHaveLength(3);
-    const rejection = { exitCode: 12, code: 'refused', messageParts: [] };
-    const { suggestions } = await expectFailure(['cluster', 'rescue', name], rejection);
-    expect((await expectFailure(['cluster', 'up', name, '--rebuild', '1'], rejection)).suggestions).toEqual(
-      suggestions,
-    );
-
-    const commands = suggestions.slice(1).map((line) => line.slice(line.indexOf('cluster ')).split(' '));
-    onTestFinished(async () => {
-      await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes']);
-    });
-    for (const command of commands) await succeed(command);
+      .toContain(`zkd cluster up ${name} --accept-data-loss`);
+    await succeed(['cluster', 'up', name, '--accept-data-loss', '--timeout', '5m']);
     const { healthy, cluster: recovered } = await fetchStatus(name);
     expect(healthy).toBe(true);
     for (const member of recovered.members) expect(await readFrom(member, '/app/config')).toBe('blue');

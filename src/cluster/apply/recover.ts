@@ -10,23 +10,22 @@ import { epochAfter } from '../../zookeeper/files/index.js';
 import { takeStock } from '../gather/stock.js';
 import type { UpContext } from '../gather/up-context.js';
 import { saveProgress } from '../health/checks/check-progress.js';
-import { desiredMembers, formatMemberIds } from '../model/members.js';
-import { networkName } from '../model/names.js';
+import { desiredMembers, formatMemberIds, memberIds } from '../model/members.js';
 import { afterRecovery, withRecovery, type Progress } from '../model/progress.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { copyBetweenMembers } from '../placement/copy-data.js';
 import { loadInTemporaryServer, type ScriptTarget } from '../placement/data-scripts.js';
 import { placementOf } from '../placement/placement-of.js';
-import { planContainers } from '../plan/plan-operations.js';
-import { formatCopy, type SetAsidePlan } from '../plan/plan-set-aside.js';
+import { formatCopy, planSetAside } from '../plan/plan-set-aside.js';
 import { describeOutcome, findBetterFiles, suggestOpening } from '../plan/recovery-loss.js';
 import { planRecovery, type PreparedRecovery, type Recovery } from '../plan/recovery.js';
 import type { EnsembleStock } from '../plan/stock.js';
 import { isHostGone } from '../topology/lost-hosts.js';
 import { topologyOf } from '../topology/topology-of.js';
-import { applyPlan } from './apply.js';
+import { ensureContainer, ensureContainers } from './ensure-containers.js';
 import { forceSnapshots } from './force-snapshots.js';
+import { concurrentChangeError } from './name-reservation.js';
 import { setAside } from './set-aside.js';
 import { startEpoch, trimFiles } from './start-epoch.js';
 import { stopImmediately } from './stop-container.js';
@@ -54,14 +53,13 @@ export async function recover(
   );
   // A repeated command cannot report the files that have already been moved.
   reportLosses(record, recovery, context);
-  if (recovery.source) await setAsideAll(record, recovery.removals, context);
+  if (recovery.source) await setAsideOthers(record, id, context);
   const ageMs = Date.now() - (recovery.source?.state?.timeMs ?? Date.now());
   const epoch = epochAfter(Math.max(planned.stock.epoch, recovery.stock.epoch, loaded.epoch), ageMs);
   await step(context, `start epoch ${epoch} on member ${id}, which ends all sessions`, () =>
     startEpoch(engine, target, epoch, loaded.sessions),
   );
-  if (recovery.choice.command === 'up' && target.member.role === 'observer')
-    await copyToVoter(record, target.member, recovery.stock, context);
+  if (recovery.choice.command === 'up') await provideVoter(record, target.member, recovery.stock, context);
   const { progress } = recovery.stock;
   await writeProgress(record, progress && afterRecovery(progress), context);
   return { recovery, member: target.member };
@@ -113,11 +111,11 @@ async function planAgain(
 /** Leaves the source with only the chosen state. If no data is left, a new voter with an empty tree is the source. */
 async function prepareSource(
   { record, timeoutMs }: PreparedRecovery,
-  { source, sourceBackup, removals, trim, stock }: Recovery,
+  { source, sourceBackup, trim, stock }: Recovery,
   context: UpContext,
 ): Promise<ScriptTarget> {
   const { engine } = context;
-  if (!source) await setAsideAll(record, removals, context);
+  if (!source) await setAsideOthers(record, undefined, context);
   const observed = await observe(engine, record.cluster);
   if (sourceBackup) {
     const placement = placementOf(engine, record.settings);
@@ -125,6 +123,8 @@ async function prepareSource(
   }
   const member = await ensureContainer(record, source?.id ?? chooseVoter(record, observed), context);
   if (!observed.members.has(member.id)) await markRecovery(record, stock, context);
+  if (source?.logsFrom !== undefined)
+    await copyFiles(record, { from: source.logsFrom, to: source.id, only: 'logs' }, context);
   const target = { record, member, timeoutMs };
   await trimFiles(engine, target, trim);
   return target;
@@ -138,52 +138,53 @@ function chooseVoter(record: EnsembleRecord, observed: ObservedEnsemble): number
   return voter.id;
 }
 
-/** Gives the data of an observer to a voter, because only a voter can be elected. */
-async function copyToVoter(
+/** Makes sure that a voter has the data of the source, because an observer cannot be elected. */
+async function provideVoter(
   record: EnsembleRecord,
   source: ObservedMember,
   stock: EnsembleStock,
   context: UpContext,
 ): Promise<void> {
+  const { container } = source.role === 'observer' ? await copyToVoter(record, source, stock, context) : source;
+  // `up` replaces a container that was never started, and the volumes of an ephemeral member go with its container.
+  if (record.settings.ephemeral && container.state === 'created') await context.engine.startContainer(container.id);
+}
+
+async function copyToVoter(
+  record: EnsembleRecord,
+  source: ObservedMember,
+  stock: EnsembleStock,
+  context: UpContext,
+): Promise<ObservedMember> {
   const { engine } = context;
   const voter = await ensureContainer(record, chooseVoter(record, await observe(engine, record.cluster)), context);
   await markRecovery(record, stock, context);
-  await step(context, `copy the data of member ${source.id} to member ${voter.id}`, () =>
-    copyBetweenMembers(engine, record, source, voter),
-  );
+  await copyFiles(record, { from: source.id, to: voter.id }, context);
+  return voter;
 }
 
-async function setAsideAll(
-  record: EnsembleRecord,
-  removals: readonly SetAsidePlan[],
-  context: UpContext,
-): Promise<void> {
-  for (const removal of removals) {
-    const observed = await observe(context.engine, record.cluster);
-    if (!isHostGone(observed, removal.id)) await setAside(removal, { ...observed, record }, context);
+/** Sets aside the files of all members but the source. A member on a lost host has none that zkd could reach. */
+async function setAsideOthers(record: EnsembleRecord, source: number | undefined, context: UpContext): Promise<void> {
+  for (const id of memberIds(record).filter((other) => other !== source)) {
+    const observed = { ...(await observe(context.engine, record.cluster)), record };
+    const removal = planSetAside(observed, id);
+    if (removal && !isHostGone(observed, id)) await setAside(removal, observed, context);
   }
 }
 
-async function ensureContainer(record: EnsembleRecord, id: number, context: UpContext): Promise<ObservedMember> {
-  const member = (await ensureContainers(record, [id], context)).members.get(id);
-  if (!member) throw noSuchEnsemble(record.cluster);
-  return member;
-}
-
-/** Creates the missing containers of these members without starting them, and returns the state afterwards. */
-async function ensureContainers(
+/** Copies files from one member to another, which has a container. */
+async function copyFiles(
   record: EnsembleRecord,
-  ids: readonly number[],
-  { engine, observer, signal }: UpContext,
-): Promise<ObservedEnsemble> {
-  const observed = { ...(await observe(engine, record.cluster)), record };
-  const members = desiredMembers(record);
-  const missing = members.filter(({ id }) => ids.includes(id) && !observed.members.has(id));
-  if (missing.length === 0) return observed;
-  const network = record.settings.network ?? networkName(record.cluster);
-  const plan = { record, members, network, operations: planContainers(record, missing, observed) };
-  await applyPlan({ engine, plan, observed, observer, signal });
-  return observe(engine, record.cluster);
+  { only, ...ids }: { readonly from: number; readonly to: number; readonly only?: 'logs' },
+  context: UpContext,
+): Promise<void> {
+  const observed = await observe(context.engine, record.cluster);
+  const from = planSetAside(observed, ids.from);
+  const to = planSetAside(observed, ids.to);
+  if (!from || !to) throw concurrentChangeError(record.cluster);
+  await step(context, `copy the ${only ?? 'data'} of member ${from.id} to member ${to.id}`, () =>
+    copyBetweenMembers(context.engine, record, { from, to, ...(only && { only }) }),
+  );
 }
 
 /** Warns about what the recovery loses. For the files that have the lost writes, it says how to open them. */

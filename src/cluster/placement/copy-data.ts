@@ -3,10 +3,10 @@ import type { Engine, VolumeMount } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { DATA_KINDS, filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import { filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
-import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
 
 /** The time after which the container exits by itself, in case zkd is killed. */
@@ -16,6 +16,11 @@ const CONTAINER_LIFETIME_SECONDS = 3600;
 const COPY_DATA_FOLDERS = `rm -rf /to/data/version-2 /to/data/zkd.part /to/datalog/version-2 &&
 cp -a /from/datalog/version-2 /to/datalog && cp -a /from/data/version-2 /to/data/zkd.part &&
 sync -f /to/data /to/datalog && mv /to/data/zkd.part /to/data/version-2`;
+
+const COPY_LOG_FOLDER =
+  'rm -rf /to/datalog/version-2 && cp -a /from/datalog/version-2 /to/datalog && sync -f /to/datalog';
+
+type DataOfMember = Pick<DataToSetAside, 'id' | 'mounts'>;
 
 interface CopyJob {
   readonly name: string;
@@ -46,17 +51,15 @@ export async function copyData(
   });
 }
 
-/** Copies the snapshots, logs and epoch files of a member to one that has none. */
+/** Replaces the logs of a member with those of another one, or its snapshots and epoch files as well. */
 export function copyBetweenMembers(
   engine: Engine,
   { cluster, image }: EnsembleRecord,
-  from: ObservedMember,
-  to: ObservedMember,
+  { from, to, only }: { readonly from: DataOfMember; readonly to: DataOfMember; readonly only?: 'logs' },
 ): Promise<void> {
-  const dataMountsOf = ({ container }: ObservedMember): VolumeMount[] =>
-    DATA_KINDS.map(volumeTarget).map((target) => ({ volume: container.volumes[target] ?? '', target }));
-  const mounts = [...mountBelow('/from', dataMountsOf(from)), ...mountBelow('/to', dataMountsOf(to))];
-  return runCopy(engine, { name: cluster, image: image.id, id: from.id, mounts, script: COPY_DATA_FOLDERS });
+  const mounts = [...mountBelow('/from', from.mounts), ...mountBelow('/to', to.mounts)];
+  const script = only === 'logs' ? COPY_LOG_FOLDER : COPY_DATA_FOLDERS;
+  return runCopy(engine, { name: cluster, image: image.id, id: from.id, mounts, script });
 }
 
 async function runCopy(engine: Engine, { name, image, id, mounts, script }: CopyJob): Promise<void> {

@@ -12,7 +12,7 @@ import { membersOf } from '../observe/addresses.js';
 import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
 import { committedZxid, type Progress } from '../model/progress.js';
 import { previewOutcome } from './recovery-loss.js';
-import { planRecovery, suggestChoosingSource } from './recovery.js';
+import { findBestSources, planRecovery, suggestChoosingSource } from './recovery.js';
 import { listStock, type EnsembleStock } from './stock.js';
 import type { DataCheck } from './unusable-data.js';
 
@@ -60,7 +60,7 @@ function suggestRecovery(name: string, canRescue: boolean): Suggestion[] {
 export function dataLossError(check: DataCheck, stock: EnsembleStock | undefined): ZkdError {
   const { view, lost, progress, running } = check;
   const { name } = view.observed;
-  const histories = stock?.members.findBest() ?? [];
+  const histories = stock ? findBestSources(stock) : [];
   const isDiverged = histories.length > 1;
   // A rescue restarts the members, so it is not suggested while data is only in memory.
   const canRescue = !check.hasQuorum && lost.length < view.members.length && running.unsaved.length === 0;

@@ -75,7 +75,8 @@ export function describeOtherWrites(
   const isUnknown = copy.isUnread || copy.loadError !== undefined;
   const isDamaged = copy.inventory.logs.some(({ end }) => end === 'damaged');
   // Members with different data can have the same zxids.
-  const mayDiffer = copy !== kept && copy.state !== undefined && (hasDispute || copy.isSuspect || kept?.isSuspect);
+  const mayDiffer =
+    copy.id !== kept?.id && copy.state !== undefined && (hasDispute || copy.isSuspect || kept?.isSuspect);
   return isUnknown || isDamaged || mayDiffer ? 'files that may contain other writes' : undefined;
 }
 

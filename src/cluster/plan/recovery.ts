@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { describeState, isLoadable } from '../../zookeeper/files/index.js';
+import { describeState, isLoadable, NO_FILES } from '../../zookeeper/files/index.js';
 import type { UnsavedMember } from '../health/checks/check-progress.js';
 import type { EnsembleView } from '../health/view.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -12,7 +12,7 @@ import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside, type SetAsidePlan } from './plan-set-aside.js';
-import { listStock, type EnsembleStock, type MemberCopy } from './stock.js';
+import { listStock, withBestLogs, type EnsembleStock, type MemberCopy } from './stock.js';
 
 export interface SourceChoice {
   /** The command that continues with a member if `--from-member` is added. */
@@ -38,7 +38,7 @@ export interface Recovery {
   /** Whether the source may still change, because some members have not been read yet. */
   readonly isProvisional: boolean;
   readonly trim: Trim;
-  /** Where the files of the source are copied before they are trimmed, if they are. */
+  /** Where the files of the source are copied before they are changed, if they are. */
   readonly sourceBackup: SetAsidePlan | undefined;
   /** Where the files of the other members go. */
   readonly removals: readonly SetAsidePlan[];
@@ -59,24 +59,34 @@ export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, c
   const { copies } = stock.members;
   const candidates = selectCandidates(observed, copies, choice);
   const unread = candidates.filter(({ isUnread }) => isUnread);
-  const best = stock.members.findBest(candidates);
+  const best = findBestSources(stock, candidates);
   if (best.length > 1) throw divergedError(observed.name, stock, best, choice);
   const source = best[0] ?? unread[0];
   const [named] = choice.fromMember === undefined ? [] : candidates;
   if (named && !source) throw unusableSourceError(observed.name, stock, named);
   const trim = planTrim(source);
-  const trimmed = trim.files.map(({ path }) => path).join();
+  const isChanged = trim.files.length > 0 || source?.logsFrom !== undefined;
   return {
     stock,
     choice,
     source,
     isProvisional: unread.length > 0 && best.length + unread.length > 1,
     trim,
-    sourceBackup:
-      source && trim.files.length > 0 ? planSetAside(observed, source.id, `${stock.epoch} ${trimmed}`) : undefined,
+    sourceBackup: source && isChanged ? planSetAside(observed, source.id, identifyFiles(stock, source.id)) : undefined,
     removals: copies.filter(({ id }) => id !== source?.id).flatMap(({ id }) => planSetAside(observed, id) ?? []),
   };
 }
+
+/** Returns a text that changes with the files of a member. */
+function identifyFiles({ members, epoch }: EnsembleStock, id: number): string {
+  const { snapshots, logs } = members.copies.find((copy) => copy.id === id)?.inventory ?? NO_FILES;
+  const logEnds = logs.map(({ name, ranges, end }) => `${name} ${ranges.at(-1)?.end} ${end}`);
+  return [epoch, ...snapshots.map(({ name }) => name), ...logEnds].join();
+}
+
+/** Returns the best source, or the best one of each history if they have diverged. */
+export const findBestSources = (stock: EnsembleStock, candidates = stock.members.copies): MemberCopy[] =>
+  stock.members.findBest(withBestLogs(stock, candidates));
 
 /** Returns the members among which zkd chooses. In a tie the first wins, so serving voters come first. */
 function selectCandidates(
@@ -154,5 +164,6 @@ function unusableSourceError(name: string, stock: EnsembleStock, { id }: MemberC
 export function describeSource({ source, isProvisional }: Recovery): string {
   if (!source) return 'an empty tree';
   if (isProvisional) return 'the best data that its members have';
-  return `the data of member ${source.id}${source.state ? ` (${describeState(source.state)})` : ''}`;
+  const logs = source.logsFrom === undefined ? '' : ` and the logs of member ${source.logsFrom}`;
+  return `the data of member ${source.id}${logs}${source.state ? ` (${describeState(source.state)})` : ''}`;
 }

@@ -29,6 +29,8 @@ export interface MemberSource extends Source, Omit<MemberFiles, 'epoch' | 'progr
   readonly id: number;
   readonly isVoter: boolean;
   readonly isServing: boolean;
+  /** Set if the logs in the inventory are those of this other member. */
+  readonly logsFrom?: number;
 }
 
 export type MemberCopy = Copy<MemberSource>;
@@ -83,6 +85,16 @@ export function describeMemberCopy(copy: MemberCopy): string {
   if (copy.isUnread) return 'not read yet, because it has no container';
   return copy.loadError === undefined ? describeCopy(copy) : `files that a server cannot load (${copy.loadError})`;
 }
+
+/** Returns the copies, each with the logs of another one if those take its snapshot further than its own. */
+export const withBestLogs = ({ members }: EnsembleStock, copies: readonly MemberCopy[]): MemberCopy[] =>
+  copies.map((copy) => {
+    const combinations = copies.flatMap((other) => {
+      const combined = members.combine(copy, other);
+      return combined ? [{ ...combined, logsFrom: other.id }] : [];
+    });
+    return members.findBest(combinations)[0] ?? copy;
+  });
 
 export const listStock = ({ members }: EnsembleStock): string[] =>
   members.copies.map((copy) => `member ${copy.id}${copy.isVoter ? '' : ' (observer)'}: ${describeMemberCopy(copy)}`);

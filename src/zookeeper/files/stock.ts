@@ -38,7 +38,10 @@ export const isLoadable = <S extends Source>(copy: Copy<S>): copy is LoadableCop
 
 /** Orders states by their acknowledged history without gaps, starting with the best. */
 const byHistory = (a: DataState, b: DataState): number =>
-  compare(b.intactUntil, a.intactUntil) || compare(b.zxid, a.zxid) || Number(b.isExact) - Number(a.isExact);
+  compare(b.intactUntil, a.intactUntil) ||
+  compare(b.zxid, a.zxid) ||
+  Number(b.isExact) - Number(a.isExact) ||
+  Number(b.snapshot !== undefined) - Number(a.snapshot !== undefined);
 
 export class Stock<S extends Source = Source> {
   /** The sources, in their original order. */
@@ -57,6 +60,21 @@ export class Stock<S extends Source = Source> {
    */
   findBest(candidates: readonly Copy<S>[] = this.copies): LoadableCopy<S>[] {
     return this.#findBest(candidates.filter(isLoadable));
+  }
+
+  /**
+   * Returns the snapshots of one source with the logs of another. Returns undefined unless they reach further together
+   * than either source does alone.
+   */
+  combine(withSnapshots: Copy<S>, withLogs: Copy<S>): LoadableCopy<S> | undefined {
+    if (!withSnapshots.state?.snapshot || withSnapshots.state.hasOwnGap || withLogs.isSuspect) return undefined;
+    const inventory = { snapshots: withSnapshots.inventory.snapshots, logs: withLogs.inventory.logs };
+    const state = this.#chooseState({ inventory });
+    const alone = maxZxid([withSnapshots.state.zxid, withLogs.state?.zxid ?? 0n]);
+    // Only a log that continues the snapshot within an epoch is known to belong to the same history.
+    const next = (state?.snapshot?.zxid ?? 0n) + 1n;
+    const isContinued = rangesOf(inventory).some(({ first, last }) => first <= next && next <= last);
+    return state && isContinued && state.zxid > alone ? { ...withSnapshots, inventory, state } : undefined;
   }
 
   /** Returns whether a state includes a transaction. */

@@ -132,6 +132,17 @@ describe('a member whose data differed from that of the majority', () => {
   });
 });
 
+it.each<[string, Files, bigint | undefined]>([
+  ['continue it', log(zxid(1, 40), 30), zxid(1, 69)],
+  ['start after a gap', log(zxid(1, 52), 30), undefined],
+  ['start a new epoch, which may follow any zxid', log(zxid(2, 1), 30), undefined],
+  ['are as good with their own snapshot', { ...EMPTY, ...log(zxid(1, 1), 70) }, undefined],
+])('a snapshot is combined with the logs of another member only if they continue it: they %s', async (_, logs, end) => {
+  const stock = await stockOf([snapshot(zxid(1, 50), zxid(1, 55)), logs]);
+  const [withSnapshot, withLogs] = stock.copies;
+  expect(withSnapshot && withLogs && stock.combine(withSnapshot, withLogs)?.state.zxid).toBe(end);
+});
+
 it('the writes that a choice leaves behind include those in files that cannot be loaded', async () => {
   const stock = await stockOf([FIRST_EPOCH, log(zxid(1, 70), 10), { ...EMPTY, ...log(zxid(1, 1), 20) }]);
   const state = stock.findBest()[0]?.state;
