@@ -1,7 +1,14 @@
 /** Finds a point in time in the logs, or reports which periods they cover. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
-import { catchDamage, DamageError, readSnapshot, snapshotsIn, zxidIn } from '../zookeeper/files/index.js';
+import {
+  catchDamage,
+  DamageError,
+  readSnapshot,
+  snapshotsIn,
+  snapshotZxids,
+  zxidIn,
+} from '../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
 import { compareToPoint, formatPoint, formatStamp, type LogPoint, type TransactionStamp } from './log-point.js';
 import { readLogs } from './read-logs.js';
@@ -11,15 +18,33 @@ import type { DataSource } from './sources/data-source.js';
 export interface Cutoff {
   /** The first zxid that is left out. */
   readonly zxid: bigint;
-  /** The highest zxid that a snapshot may contain if the restore is to start from that snapshot. */
-  readonly latest: bigint;
+  /** The highest zxid that a snapshot may contain if the restore is to start from that snapshot, if any. */
+  readonly latest?: bigint;
 }
 
 /** Returns whether a fault leaves a period about which nothing is known: changes are missing or were discarded. */
 const isGap = (fault: LogFault | undefined): fault is LogFault => fault !== undefined && fault.kind !== 'torn';
 
-/** Returns the cutoff just before a point, or undefined if the logs do not cover that point. */
+/** Returns the cutoff just before a point, or undefined if the files do not cover that point. */
 export async function findCutoff(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
+  const cutoff = await findCutoffInLogs(source, point);
+  if (cutoff || !('zxid' in point)) return cutoff;
+  return (await isReplacedState(source, point.zxid - 1n)) ? { zxid: point.zxid } : undefined;
+}
+
+/** Returns whether a server had reached a zxid before a later snapshot replaced its data. */
+async function isReplacedState(source: DataSource, zxid: bigint): Promise<boolean> {
+  const snapshots = snapshotZxids(source.files.data);
+  if (source.ensemble || !snapshots.some((snapshot) => snapshot > zxid)) return false;
+  if (snapshots.includes(zxid)) return true;
+  for await (const { transactions } of readLogs(source, zxid - 1n)) {
+    const [first] = transactions;
+    if (first) return first.zxid === zxid;
+  }
+  return false;
+}
+
+async function findCutoffInLogs(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
   let last: bigint | undefined;
   for await (const { fault, transactions } of readLogs(source)) {
     if (isGap(fault)) last = undefined;

@@ -20,6 +20,7 @@ import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';
 import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
+import { startsWithFirstTransaction, withEmptySnapshot } from './sources/take-stock.js';
 import { step } from '../runtime/step-observer.js';
 
 /**
@@ -51,13 +52,13 @@ export interface LoadedState<Visitor extends DataVisitor = DataVisitor> extends 
   readonly largestBytes: number;
   /** Whether the logs were written with digests and `closeSessionTxn.enabled=false`. */
   readonly hasBareClose: boolean;
+  /** Whether the snapshot contains parts of changes that are in no log. */
+  readonly hasUnloggedChanges: boolean;
   readonly visitor: Visitor;
 }
 
 interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
   readonly faults: readonly LogFault[];
-  /** Whether the snapshot contains parts of changes that are in no log. */
-  readonly hasUnloggedChanges: boolean;
 }
 
 /**
@@ -84,19 +85,41 @@ async function loadBestState<Visitor extends DataVisitor>(
   createVisitor: () => Visitor,
   { observer }: ReadContext,
 ): Promise<LoadedState<Visitor>> {
-  const cutoff = before && (await findCutoff(source, before));
+  const cutoff = before ? await findCutoff(source, before) : cutoffAtEnd(source);
   if (before && !cutoff) throw await notCoveredError(source, before);
-  const { best, damaged } = await findBestSnapshot(source, cutoff, createVisitor);
+  const { best: fromSnapshot, damaged } = await findBestSnapshot(source, cutoff, createVisitor);
+  const hasNoSnapshot = damaged.length === source.files.data.size;
+  const best = hasNoSnapshot ? await replayFromStart(source, cutoff, createVisitor) : fromSnapshot;
   if (!best && before) throw await notCoveredError(source, before);
   if (!best) throw new ZkdError('refused', `The data has no intact snapshot: ${damaged.join('; ')}`);
   const loss = describeLoss(best);
   if (loss !== undefined && !acceptDataLoss)
     throw incompleteDataError([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
 
-  for (const damage of damaged) observer.warn(`${damage}; using an older snapshot`);
+  for (const damage of damaged) observer.warn(hasNoSnapshot ? damage : `${damage}; using an older snapshot`);
+  if (hasNoSnapshot) observer.warn('No snapshot can be used, so the logs are replayed from the first transaction');
+  if (!source.completeUntil && source.files.datalog.size === 0)
+    observer.warn(
+      'A snapshot alone is not exact. Without transaction logs, changes made after it started are missing or incomplete',
+    );
   for (const { kind, message } of best.faults) if (kind === 'torn') observer.warn(message);
   if (loss !== undefined) observer.warn(`The data is damaged or incomplete: ${loss}`);
   if (source.warning !== undefined) observer.warn(source.warning);
+  return best;
+}
+
+const cutoffAtEnd = ({ endsAt }: DataSource): Cutoff | undefined =>
+  endsAt === undefined ? undefined : { zxid: endsAt + 1n };
+
+/** Applies the logs to an empty tree, if they start with the first transaction. */
+async function replayFromStart<Visitor extends DataVisitor>(
+  source: DataSource,
+  cutoff: Cutoff | undefined,
+  createVisitor: () => Visitor,
+): Promise<Attempt<Visitor> | undefined> {
+  // A backup and a running ensemble always have a snapshot, so without one their files are damaged.
+  if (source.completeUntil || !(await startsWithFirstTransaction(source))) return undefined;
+  const { best } = await findBestSnapshot(withEmptySnapshot(source), cutoff, createVisitor);
   return best;
 }
 
@@ -133,7 +156,7 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
     // A member may have written the snapshot after the ensemble was queried, or with proposals that were discarded.
     if (source.ensemble && !source.ensemble.committed.has(snapshot.maxZxid)) continue;
     knownZxids.push(snapshot.maxZxid);
-    if (cutoff && snapshot.maxZxid > cutoff.latest) continue;
+    if (cutoff?.latest !== undefined && snapshot.maxZxid > cutoff.latest) continue;
     const attempt = await replay(source, { ...snapshot, name }, visitor, {
       cutoffZxid: cutoff?.zxid,
       knownZxids,
@@ -159,6 +182,9 @@ async function replay<Visitor extends DataVisitor>(
   let largestBytes = 0;
   let hasBareClose = false;
   for await (const { fault, transactions, server } of readLogs(source, start, knownZxids)) {
+    const reached = last?.zxid ?? start;
+    // What follows the requested state does not have to be intact.
+    if (reached + 1n === cutoffZxid && reached >= snapshot.maxZxid) break;
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
     const included = transactions.filter(({ zxid }) => cutoffZxid === undefined || zxid < cutoffZxid);

@@ -105,10 +105,6 @@ async function planWithNewestSnapshot(
     );
   const state = await loadData(source, request, () => new DataRequirements(), context);
   await checkRestoredImage(image, { data: state.source, backup: ensemble }, request, context);
-  if (!source.completeUntil && source.files.datalog.size === 0)
-    context.observer.warn(
-      'Without transaction logs, changes made after the snapshot started are missing or incomplete',
-    );
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
   const explicit = request.settings({});
   const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));

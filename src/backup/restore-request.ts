@@ -44,4 +44,6 @@ export interface RestoreResult extends UpResult {
   readonly backup: BackupManifest;
   /** The backup of the data that was replaced. */
   readonly saved: string | null;
+  /** Set if the data comes from a snapshot that may also have parts of changes after `backup.zxid`. */
+  readonly inexact?: true;
 }

@@ -46,7 +46,13 @@ import { formatCount } from '../runtime/text/plural.js';
 export function restore(request: RestoreRequest, baseContext: UpContext): Promise<RestoreResult> {
   // The members are planned twice: once as a check, and once when they are created. Each warning must appear only once.
   const context = { ...baseContext, observer: warnOnce(baseContext.observer) };
-  return withCleanUp(async (defer) => executeRestore(await prepareRestore(request, context, defer), context));
+  return withCleanUp(async (defer) => {
+    const prepared = await prepareRestore(request, context, defer);
+    const result = await executeRestore(prepared, context);
+    const { state, source } = prepared.plan;
+    const isInexact = state.hasUnloggedChanges || source.warning !== undefined;
+    return isInexact ? { ...result, inexact: true } : result;
+  });
 }
 
 interface PreparedRestore {
@@ -213,8 +219,8 @@ async function applyRestore(
 
 /** Returns an epoch that is higher than any that the data's original ensemble can have reached. */
 function epochAfterData({ state, source, backup }: WritePlan): number {
-  const logZxids = [...source.files.datalog.keys()].map(zxidIn);
-  const knownZxids = [state.zxid, source.completeUntil?.zxid ?? 0n, ...logZxids];
+  const fileZxids = FOLDERS.flatMap((folder) => [...source.files[folder].keys()]).map(zxidIn);
+  const knownZxids = [state.zxid, source.completeUntil?.zxid ?? 0n, source.knownZxid ?? 0n, ...fileZxids];
   const ageMs = Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt);
   return epochAfter(Math.max(...knownZxids.map(epochOf)), ageMs);
 }

@@ -15,6 +15,10 @@ export interface DataSource {
   read(folder: Folder, name: string): Bytes;
   /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
+  /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
+  readonly endsAt?: bigint | undefined;
+  /** The highest zxid in the files of all servers that these files were compared with. */
+  readonly knownZxid?: bigint;
   /** A warning about the state in these files that loading them would not reveal. */
   readonly warning?: string | undefined;
   /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */

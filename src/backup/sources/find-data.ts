@@ -1,18 +1,12 @@
-/** Finds the snapshots and logs of an external server in the locations that the user names. */
+/** Finds the snapshots and logs of external servers in the locations that the user names. */
 import { join, posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
-import {
-  FOLDERS,
-  isDataFile,
-  logsSince,
-  snapshotsIn,
-  VERSION_FOLDER,
-  type Folder,
-} from '../../zookeeper/files/index.js';
-import { sourceOf, type DataLocation, type DataSource, type LocatedFolder } from './data-source.js';
+import { FOLDERS, isDataFile, VERSION_FOLDER, type Folder } from '../../zookeeper/files/index.js';
+import { sourceOf, type DataLocation, type DataSource, type LocatedFolder, type ReadContext } from './data-source.js';
 import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
+import { groupLocations, isSingleServer, type LocationContent } from './group-locations.js';
 import { openFolder } from './local-files.js';
+import { chooseServer, listServers, startsWithFirstTransaction, takeStock, type Server } from './take-stock.js';
 import { removeAbandonedContainers } from './temporary-containers.js';
 
 export interface NamedLocation {
@@ -28,37 +22,104 @@ interface OpenLocation extends NamedLocation {
   readonly nameOf: (path: string) => string;
 }
 
-const formatFlag = ({ kind, name }: NamedLocation): string => `--from-${kind} ${asShellWord(name)}`;
+interface SearchedLocation extends OpenLocation, LocationContent {
+  /** Whether the user has passed the location twice, to confirm that there is no separate location for the logs. */
+  readonly isRepeated: boolean;
+}
+
+/** A server with the locations of its files. */
+interface LocatedServer extends Server {
+  readonly locations: readonly SearchedLocation[];
+  /** The locations in which its logs were searched. */
+  readonly logLocations: readonly SearchedLocation[];
+}
+
+const flagOf = ({ kind, name }: NamedLocation): string[] => [`--from-${kind}`, name];
+const isSameLocation = (a: NamedLocation, b: NamedLocation): boolean => a.kind === b.kind && a.name === b.name;
 const describeLocation = ({ kind, name }: NamedLocation): string => `${kind === 'dir' ? 'folder' : kind} "${name}"`;
 const FILE_KINDS = { data: 'snapshot', datalog: 'transaction log' } as const;
 
 /**
- * Finds the data in one location, or in two: one with the snapshots and one with the logs. Rejects with `usage` if
- * required files are missing or ambiguous, because ZooKeeper would then start with old data.
+ * Finds the data of a server, or the best data of several. The files of each are in one location, or in two: one with
+ * the snapshots and one with the logs. Rejects with `usage` if required files are missing or ambiguous, because
+ * ZooKeeper would then start with old data.
  */
 export async function findData(
   namedLocations: readonly NamedLocation[],
   requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<DataSource> {
-  const distinct = [...new Map(namedLocations.map((location) => [formatFlag(location), location])).values()];
+  const needsSnapshot = requiredFolders.includes('data');
+  const locations = await openLocations(namedLocations, context);
+  const isSingle = namedLocations.length <= 2 && isSingleServer(locations);
+  const groups = isSingle ? [locations] : groupLocations(locations);
+  if (!groups) throw unpairedError(locations);
+  const servers: LocatedServer[] = [];
+  for (const group of groups) servers.push(await locateServer(group, needsSnapshot, context));
+  const [only, ...others] = servers;
+  const server = only && others.length === 0 ? only : await chooseServer(servers, needsSnapshot, context);
+  await checkRequiredFiles(server, needsSnapshot);
+  return server.source;
+}
+
+async function openLocations(
+  namedLocations: readonly NamedLocation[],
+  context: SourceContext,
+): Promise<SearchedLocation[]> {
   // A leftover container that was reading a volume would block the removal of that volume. No other restore of this
   // ensemble can be using such a container.
   if (namedLocations.some(({ kind }) => kind === 'volume'))
     await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
-  const locations: OpenLocation[] = [];
-  for (const location of distinct) locations.push(await openLocation(location, context));
-  const snapshotLocation = locations.find((location) => findCandidates(location, 'data').length > 0);
-  const others = locations.filter((location) => locations.length === 1 || location !== snapshotLocation);
-  const logLocation = others.findLast((location) => findCandidates(location, 'datalog').length > 0);
-  if (!snapshotLocation && requiredFolders.includes('data')) throw missingFilesError('data', locations);
-  // By passing the same location twice, the user confirms that there is no separate location for the logs.
-  const areLogsOptional = distinct.length < namedLocations.length && requiredFolders.includes('data');
-  if (!logLocation && !areLogsOptional) throw missingFilesError('datalog', others);
-  return sourceOf({
-    data: snapshotLocation && chooseFolder(snapshotLocation, 'data'),
-    datalog: logLocation && chooseFolder(logLocation, 'datalog'),
-  });
+  const locations: SearchedLocation[] = [];
+  for (const named of namedLocations) {
+    if (locations.some((other) => isSameLocation(named, other))) continue;
+    const isRepeated = namedLocations.filter((other) => isSameLocation(named, other)).length > 1;
+    locations.push(searchLocation(await openLocation(named, context), isRepeated));
+  }
+  return locations;
+}
+
+const searchLocation = (opened: OpenLocation, isRepeated: boolean): SearchedLocation => ({
+  ...opened,
+  isRepeated,
+  hasSnapshots: findCandidates(opened, 'data').length > 0,
+  hasLogs: findCandidates(opened, 'datalog').length > 0,
+  isEntireServer: isRepeated || (opened.kind === 'container' && opened.root === '/'),
+});
+
+async function locateServer(
+  locations: readonly SearchedLocation[],
+  needsSnapshot: boolean,
+  context: ReadContext,
+): Promise<LocatedServer> {
+  const snapshotLocation = locations.find(({ hasSnapshots }) => hasSnapshots);
+  const logLocations = locations.filter((location) => locations.length === 1 || location !== snapshotLocation);
+  const logLocation = logLocations.find(({ hasLogs }) => hasLogs);
+  const locate = async (opened: OpenLocation | undefined, folder: Folder): Promise<LocatedFolder | undefined> => {
+    if (!opened) return undefined;
+    const [path = '', ...others] = findCandidates(opened, folder);
+    if (others.length > 0) throw await severalServersError(opened, folder, needsSnapshot, context);
+    return { location: opened.location, path };
+  };
+  const data = await locate(snapshotLocation, 'data');
+  const datalog = await locate(logLocation, 'datalog');
+  const isSplit = snapshotLocation && logLocation && snapshotLocation !== logLocation;
+  if (isSplit && (snapshotLocation.hasLogs || logLocation.hasSnapshots))
+    context.observer.warn(
+      `Using only the snapshots in ${describeLocation(snapshotLocation)}, and only the logs in ${describeLocation(logLocation)}`,
+    );
+  return { flags: locations.flatMap(flagOf), source: sourceOf({ data, datalog }), locations, logLocations };
+}
+
+async function checkRequiredFiles(
+  { source, locations, logLocations }: LocatedServer,
+  needsSnapshot: boolean,
+): Promise<void> {
+  const { data, datalog } = source.files;
+  if (needsSnapshot && data.size === 0 && !(await startsWithFirstTransaction(source)))
+    throw missingFilesError('data', locations);
+  const areLogsOptional = needsSnapshot && locations.some(({ isRepeated }) => isRepeated);
+  if (datalog.size === 0 && !areLogsOptional) throw missingFilesError('datalog', logLocations);
 }
 
 async function openLocation(named: NamedLocation, context: SourceContext): Promise<OpenLocation> {
@@ -88,20 +149,43 @@ function findCandidates({ location, root }: OpenLocation, folder: Folder): strin
   return versionFolders.length > 0 ? versionFolders.sort() : all.sort();
 }
 
-function chooseFolder(opened: OpenLocation, folder: Folder): LocatedFolder {
-  const { kind, location, nameOf } = opened;
-  const [path, ...others] = findCandidates(opened, folder);
-  if (path !== undefined && others.length === 0) return { location, path };
+/** Returns the error for a location with the folders of several servers. It says what each server has. */
+async function severalServersError(
+  opened: OpenLocation,
+  folder: Folder,
+  needsSnapshot: boolean,
+  context: ReadContext,
+): Promise<ZkdError> {
+  const { nameOf } = opened;
   const paths = [...new Set(FOLDERS.flatMap((dataFolder) => findCandidates(opened, dataFolder)))].sort();
-  const lines = paths.map((candidate) => {
-    const names = [...(location.folders.get(candidate)?.keys() ?? [])];
-    const newest = [snapshotsIn(names)[0], logsSince(names, 0n).at(-1)].filter(Boolean).join(' and ');
-    return `  ${formatFlag({ kind, name: nameOf(candidate) })}: up to ${newest}`;
-  });
+  const folders = paths.map((path) => searchLocation(narrowTo(opened, path), false));
+  const servers: Server[] = [];
+  for (const group of groupLocations(folders) ?? folders.map((each) => [each]))
+    servers.push(await locateServer(group, needsSnapshot, context));
+  const lines = listServers(await takeStock(servers, needsSnapshot, context));
   const heading = `Found ${FILE_KINDS[folder]}s in several subfolders of ${describeLocation(opened)}:`;
-  throw new ZkdError('usage', [heading, ...lines].join('\n'), {
-    suggestions: ['Pass the folders with the snapshots and the logs of a single server'],
+  return new ZkdError('usage', [heading, ...lines].join('\n'), {
+    suggestions: ['Pass the flags of one of these lines, or of all lines to use the best one'],
     details: { candidates: paths.map(nameOf) },
+  });
+}
+
+/** Returns a location that has only one folder of another, without its subfolders. */
+function narrowTo(opened: OpenLocation, path: string): OpenLocation {
+  const { location } = opened;
+  const folders = new Map([...location.folders].filter(([other]) => other === path));
+  const read: DataLocation['read'] = (file, size) => location.read(file, size);
+  return { ...opened, name: opened.nameOf(path), root: path, location: { folders, read } };
+}
+
+function unpairedError(locations: readonly SearchedLocation[]): ZkdError {
+  const lines = locations.map((location) => {
+    const kinds = FOLDERS.filter((folder) => findCandidates(location, folder).length > 0);
+    const content = kinds.map((folder) => `${FILE_KINDS[folder]}s`).join(' and ');
+    return `  ${describeLocation(location)}: ${content || 'no data'}`;
+  });
+  return new ZkdError('usage', ['It is unclear which logs belong to which snapshots:', ...lines].join('\n'), {
+    suggestions: ["Pass each server's dataDir, followed by its dataLogDir"],
   });
 }
 

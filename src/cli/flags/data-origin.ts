@@ -27,7 +27,7 @@ export const locationFlags = (variables: { readonly dir?: string; readonly volum
   'from-container': string({
     ...REPEATABLE,
     helpValue: 'NAME[:PATH]',
-    summary: "Read a server's files from this container.",
+    summary: "Read a server's files from this container. Of several servers, zkd uses the best.",
   }),
 });
 
@@ -54,8 +54,6 @@ export function dataOriginOf(
   const locations = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
     repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),
   );
-  if (locations.length > 2)
-    throw new ZkdError('usage', 'Too many locations: pass at most two, one for the snapshots and one for the logs');
   return locations.length > 0 ? { places: locations } : undefined;
 }
 

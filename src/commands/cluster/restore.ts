@@ -180,11 +180,12 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     return stdin as Bytes;
   }
 
-  #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
+  #showResult(name: string, { cluster, changed, outages, backup, saved, plan, inexact }: RestoreResult): void {
     const { lastChangeAt, zxid, znodes } = backup;
     const lastChange = lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`;
     const size = znodes === null ? '' : `, ${formatCount(znodes, 'znode')}`;
-    const data = `data: as of ${lastChange}${size}`;
+    const origin = inexact ? `not exact, from a snapshot at about ${lastChange}` : `as of ${lastChange}`;
+    const data = `data: ${origin}${size}`;
     if (!cluster) return this.print([...plan, data, `${name}: would be restored`]);
     this.print([
       ...renderUp({ cluster, changed, outages }, this.style.stdout),

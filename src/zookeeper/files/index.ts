@@ -36,4 +36,4 @@ export { stripDigests } from './strip-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
 export { maxZxid, NO_FILES, readInventory, zxidsOf, type Inventory } from './inventory.js';
-export { isLoadable, Stock, type Copy, type Source } from './stock.js';
+export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy, type Source } from './stock.js';

@@ -36,6 +36,10 @@ export type LoadableCopy<S extends Source = Source> = S & { readonly state: Data
 
 export const isLoadable = <S extends Source>(copy: Copy<S>): copy is LoadableCopy<S> => copy.state !== undefined;
 
+/** Returns whether a server would start from a snapshot that is later than the best state, and has less history. */
+export const hasLaterSnapshot = ({ inventory, state }: LoadableCopy): boolean =>
+  inventory.snapshots.some(({ isIntact, zxid }) => isIntact && zxid > state.zxid);
+
 /** Orders states by their acknowledged history without gaps, starting with the best. */
 const byHistory = (a: DataState, b: DataState): number =>
   compare(b.intactUntil, a.intactUntil) ||

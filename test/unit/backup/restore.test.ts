@@ -412,14 +412,14 @@ describe('the data of external servers', () => {
       'one/version-2/snapshot.0': TREE,
       'two/version-2/snapshot.0': TREE,
       'two/version-2/log.1': flipped(MEMBER_LOG, 400),
-      'logs/version-2/log.1': MEMBER_LOG,
+      'logs/version-2/log.5': logOf(5n, 2),
     });
     const before = await world.inventory();
     for (const [name, code, message] of [
       ['one', 'usage', 'No ZooKeeper transaction log'],
       ['logs', 'usage', 'No ZooKeeper snapshot'],
       ['none', 'usage', 'no such file'],
-      ['', 'usage', `--from-dir ${root}/two/version-2: up to snapshot.0 and log.1`],
+      ['', 'usage', `--from-dir ${root}/two/version-2: only an empty tree; damaged: log.1`],
       ['two', 'refused', 'log.1 is damaged at byte 16'],
     ] as const)
       expect(await failureOf(world.restore({ from: dirs(join(root, name)), replace: true }))).toMatchObject({
@@ -455,6 +455,26 @@ describe('the data of external servers', () => {
       expect(await dataOf(world, 'copy')).toEqual([TREE.toString()]);
       expect(world.progressLines.join()).toContain('Without transaction logs');
     }
+  });
+
+  it('is reported as inexact only if its snapshot has parts of changes that are in no log', async () => {
+    for (const [mzxid, inexact] of [
+      [0x1_0000_0007n, undefined],
+      [0x1_0000_0009n, true],
+    ] as const) {
+      const root = await folderWith({ 'snapshot.100000007': snapshotOf('x', { mzxid }) });
+      const request = { from: dirs(root, root), name: 'copy', settings, acceptDataLoss: true, dryRun: true };
+      expect((await (await createBackupWorld()).restore(request)).inexact).toBe(inexact);
+    }
+  });
+
+  it('starts above the epochs of the servers that were not chosen', async () => {
+    const world = await createBackupWorld();
+    const best = await folderWith({ 'snapshot.0': TREE, 'log.1': MEMBER_LOG });
+    const other = await folderWith({ 'snapshot.0': TREE, 'log.7000000000000005': logOf(0x7000_0000_0000_0005n, 1) });
+    await world.restore({ from: dirs(best, other), name: 'copy', settings });
+    const logs = [...world.engine.container('zkd-copy-1').files.files('/datalog').keys()];
+    expect(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`)).toBeGreaterThan(0x7000_0000_0000_0005n);
   });
 
   it('gets the settings that it requires, unless the user has set other values', async () => {
