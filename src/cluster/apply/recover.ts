@@ -192,6 +192,6 @@ function reportLosses(record: EnsembleRecord, recovery: Recovery, { observer }: 
   observer.warn(describeOutcome(`Ensemble "${record.cluster}" ends all sessions, and continues`, recovery).join('. '));
   for (const { copy, location, writes } of findBetterFiles(recovery))
     observer.warn(
-      advice`Member ${copy.id} has ${writes}, so its files are set aside. ${suggestOpening(record, copy, location)}`,
+      advice`Member ${copy.id} has ${writes}, so its files are set aside. ${suggestOpening(record, copy, location, copy === recovery.source)}`,
     );
 }

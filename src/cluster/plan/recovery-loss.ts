@@ -1,5 +1,6 @@
 /** Describes what a recovery loses, and where the files with the lost writes are. Pure. */
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { hasLaterSnapshot, isLoadable } from '../../zookeeper/files/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { committedZxid } from '../model/progress.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -80,20 +81,23 @@ export function describeOtherWrites(
   return isUnknown || isDamaged || mayDiffer ? 'files that may contain other writes' : undefined;
 }
 
-/** Says where files were set aside, and how to open them. */
+/** Says where files were set aside, and how to open them. `isKept` means that the ensemble has their best state. */
 export function suggestOpening(
   record: EnsembleRecord,
   copy: MemberCopy | undefined,
   location: SetAsidePlan,
+  isKept = false,
 ): Suggestion {
   const { id, to, host } = location;
   if (host !== undefined)
     return `They stay on ${host}, in the volumes that "docker config inspect ${to}-data ${to}-datalog" names`;
-  if (copy && !copy.state?.snapshot)
+  if (copy && !isLoadable(copy))
     return advice`To list them: ${cmd`zkd znode history / --recursive --from-volume ${to}`}`;
   const copyName = `${record.cluster.slice(0, MAX_BASE_NAME_LENGTH)}-old${id}`;
   // A location that is passed twice may have no logs.
   const volumes = copy?.inventory.logs.length ? ['--from-volume', to] : ['--from-volume', to, '--from-volume', to];
+  // By default, a restore starts from the newest snapshot.
+  const before = copy && !isKept && hasLaterSnapshot(copy) ? ['--before', formatHex(copy.state.zxid + 1n)] : [];
   const settings = ['--size', '1', '--client-port', 'auto', '--image', record.image.used];
-  return advice`To open them: ${cmd`zkd cluster restore ${copyName} ${volumes} ${settings} --accept-data-loss`}`;
+  return advice`To open them: ${cmd`zkd cluster restore ${copyName} ${volumes} ${before} ${settings} --accept-data-loss`}`;
 }
