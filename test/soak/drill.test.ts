@@ -1,14 +1,16 @@
 /** The drill on real servers, with a writer on each. ZKD_DRILL_MINUTES sets its length, ZKD_SEED its first round. */
 import { createReadStream } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import { it, onTestFinished, vi } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { useFolder } from '../support/worlds/backup-world.js';
 import { changeFiles, damage, DAMAGE } from '../support/damage.js';
-import { drill, type DrillEnvironment } from '../support/scenarios/drill.js';
+import { drill, type Disaster, type DrillEnvironment } from '../support/scenarios/drill.js';
 import { Audit } from '../support/scenarios/drill-audits.js';
+import { Lock, SESSION_TIMEOUT_MS } from '../support/scenarios/drill-lock.js';
+import { WRITE_PATTERN, writeName, writesIn } from '../support/scenarios/drill-recovery.js';
 import { addressOf, cutOff } from '../support/machines/network-cut.js';
 import {
   docker,
@@ -24,8 +26,10 @@ import {
 const ensembles = useEnsembles();
 const fileOf = useFolder();
 const acknowledged = new Set<string>();
-/** Addresses of the members, each of which has a writer. */
+let highestZxid = 0n;
+/** Addresses of the members, each of which has a writer unless the ensemble is idle. */
 let addresses: readonly string[] = [];
+let isIdle = false;
 const writers = new Map<string, Promise<void>>();
 let count = 0;
 
@@ -39,17 +43,30 @@ async function through<T>(address: string, work: (session: ZooKeeperSession) => 
 }
 
 async function write(session: ZooKeeperSession): Promise<void> {
-  const znode = `w${(count += 1)}x`;
-  await session.create(`/${znode}`, Buffer.alloc(0));
+  count += 1;
+  const znode = writeName(count);
+  const zxid = BigInt((await session.createWithStat(`/${znode}`, Buffer.alloc(0))).czxid);
   acknowledged.add(znode);
+  if (zxid > highestZxid) highestZxid = zxid;
 }
 
 async function keepWriting(address: string): Promise<void> {
-  while (addresses.includes(address))
+  const isActive = (): boolean => !isIdle && addresses.includes(address);
+  while (isActive())
     await through(address, async (session) => {
-      while (addresses.includes(address)) await Promise.all([write(session), sleep(150)]);
+      while (isActive()) await Promise.all([write(session), sleep(150)]);
     }).catch(() => sleep(300));
   writers.delete(address);
+}
+
+function startWriters(): void {
+  isIdle = false;
+  for (const address of addresses) if (!writers.has(address)) writers.set(address, keepWriting(address));
+}
+
+async function stopWriters(): Promise<void> {
+  isIdle = true;
+  await Promise.all(writers.values());
 }
 
 /** Returns the znodes in a backup. It reads in parts, because a string cannot hold a large backup. */
@@ -58,9 +75,22 @@ async function znodesIn(backup: string): Promise<string[]> {
   let text = '';
   for await (const part of createReadStream(backup).pipe(createGunzip({ chunkSize: 1024 ** 2 }))) {
     text = text.slice(-20) + (part as Buffer).toString('latin1');
-    for (const [znode] of text.matchAll(/w\d+x/g)) found.add(znode);
+    for (const znode of writesIn(text)) found.add(znode);
   }
   return [...found];
+}
+
+async function searchVolumes(volumes: readonly string[]): Promise<(string[] | undefined)[]> {
+  // The engine would create a volume that does not exist.
+  const all = (await docker('volume', 'ls', '--quiet')).split('\n');
+  const existing = volumes.filter((volume) => all.includes(volume));
+  const mounts = existing.flatMap((volume) => ['--volume', `${volume}:/volumes/${volume}:ro`]);
+  const shell = ['--rm', '--network', 'none', '--user', '0', '--env', 'LC_ALL=C', '--entrypoint', 'bash'];
+  const script = `for v; do echo $(grep -raohE '${WRITE_PATTERN}' /volumes/$v | sort -u); done`;
+  const lines = (await docker('run', ...shell, ...mounts, IMAGE, '-c', script, 'search', ...existing)).split('\n');
+  return volumes.map((volume) =>
+    existing.includes(volume) ? writesIn(lines[existing.indexOf(volume)] ?? '') : undefined,
+  );
 }
 
 /** Runs `work` in a session with any member that responds. */
@@ -75,20 +105,59 @@ async function writeMuch(): Promise<void> {
 
 /** Restarts all members at the same zxid, so that the one with the highest id leads although it lost old writes. */
 async function divergeLeader(leader: Member, all: readonly Member[]): Promise<void> {
-  const written = addresses;
-  addresses = [];
-  await Promise.all(writers.values());
+  await stopWriters();
   await sleep(300);
   const others = all.filter(({ id }) => id !== leader.id).map(({ container }) => container);
   await docker('stop', '--time', '0', leader.container, ...others);
   await damage(DAMAGE.middle, leader.container);
   await docker('start', ...others);
-  await succeedsSoon(() => through(written.join(), (session) => session.sync('/')));
+  await waitForQuorum();
+  startWriters();
 }
 
-const succeedsSoon = (work: () => Promise<unknown>): Promise<unknown> => vi.waitFor(work, { timeout: 60_000 });
+const DISASTER_SCRIPTS: Readonly<Record<Disaster, string>> = {
+  'wipe-all': DAMAGE.logs,
+  outdate: DAMAGE.logs,
+  revert: DAMAGE.logs,
+  'revert-idle': DAMAGE.logs,
+  'revert-all': DAMAGE.logs,
+  unsnap: DAMAGE.noSnapshots,
+  'unsnap-all': DAMAGE.noSnapshots,
+  corrupt: DAMAGE.lastLog,
+  'corrupt-all': DAMAGE.lastLog,
+  erase: DAMAGE.emptied,
+};
 
-function realEnvironment(name: string): DrillEnvironment {
+async function injectDisaster(
+  name: string,
+  disaster: Disaster,
+  victims: readonly Member[],
+  spared: Member | undefined,
+): Promise<void> {
+  const containers = victims.map(({ container }) => container);
+  const others = spared ? [spared.container] : [];
+  if (disaster === 'outdate') {
+    await docker('stop', '--time', '0', ...others);
+    await waitForQuorum();
+    await writeMuch();
+    await sleep(2000);
+  }
+  // zkd can only notice the loss of writes that were made before it last saw the ensemble.
+  await stopWriters();
+  await run(['cluster', disaster === 'wipe-all' ? 'stop' : 'status', name]);
+  await docker('stop', '--time', '0', ...containers, ...others);
+  await changeFiles(DISASTER_SCRIPTS[disaster], ...containers);
+  if (disaster.startsWith('revert')) {
+    await docker('start', ...containers);
+    await waitForQuorum();
+  }
+  if (disaster !== 'revert-idle') startWriters();
+}
+
+const waitForQuorum = (): Promise<void> =>
+  vi.waitFor(() => inSession((session) => session.sync('/')), { timeout: 60_000 });
+
+function realEnvironment(name: string, lock: Lock): DrillEnvironment {
   const cuts: (() => Promise<unknown>)[] = [];
   const backupFile = fileOf('drill.tar.gz');
   const childrenOf = async (session: ZooKeeperSession): Promise<readonly string[]> =>
@@ -105,12 +174,21 @@ function realEnvironment(name: string): DrillEnvironment {
     name,
     acknowledged,
     backupFile,
+    lock,
+    searchVolumes,
+    async consumeBackup(file) {
+      const znodes = await znodesIn(file);
+      await rm(file);
+      return znodes;
+    },
     async zkd(verb, ...args) {
-      const timeout = ['up', 'restart', 'start'].includes(verb) ? ['--timeout', '15s'] : [];
+      const mayFail = ['up', 'restart', 'start'].includes(verb) && !args.includes('--accept-data-loss');
+      const timeout = mayFail ? ['--timeout', '15s'] : [];
       const result = await run(['cluster', verb, ...args, ...timeout]);
       if (verb !== 'status') return result;
-      addresses = (result.document as StatusDocument).cluster.members.map(({ address }) => address);
-      for (const address of addresses) if (!writers.has(address)) writers.set(address, keepWriting(address));
+      const { cluster, healthy } = result.document as StatusDocument;
+      addresses = cluster.members.map(({ address }) => address);
+      if (healthy || !isIdle) startWriters();
       return result;
     },
     async injectFault(fault, member, all) {
@@ -129,7 +207,6 @@ function realEnvironment(name: string): DrillEnvironment {
         case 'unlink':
           return changeFiles(DAMAGE.logs, container);
         case 'unlink-all':
-        case 'wipe':
           return changeFiles(DAMAGE.logs, ...all.map((other) => other.container));
         case 'diverge':
           return divergeLeader(member, all);
@@ -139,6 +216,7 @@ function realEnvironment(name: string): DrillEnvironment {
           return damage(fault === 'gap' ? DAMAGE.gap : DAMAGE.emptied, container);
       }
     },
+    injectDisaster: (...args) => injectDisaster(name, ...args),
     async heal() {
       for (const undo of cuts.splice(0)) await undo();
     },
@@ -160,7 +238,8 @@ function realEnvironment(name: string): DrillEnvironment {
 }
 
 it('no mix of faults and commands makes zkd report a false state or lose a write', async () => {
-  const environment = realEnvironment(ensembles.name());
+  const lock = new Lock({ addresses: () => addresses, highestZxid: () => highestZxid });
+  const environment = realEnvironment(ensembles.name(), lock);
   // Frequent snapshots and small logs simulate an ensemble that has run for a long time.
   const files = ['snapCount=1000', 'preAllocSize=512', 'autopurge.snapRetainCount=30'].flatMap((setting) => [
     '--set',
@@ -176,16 +255,23 @@ it('no mix of faults and commands makes zkd report a false state or lose a write
     '500ms',
     ...WITHOUT_SYNC,
     ...files,
+    '--set',
+    `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
   );
   await environment.zkd('status', environment.name);
   onTestFinished(async () => {
-    addresses = [];
-    await Promise.all(writers.values());
+    lock.stop();
+    await stopWriters();
   });
   const endsAt = Date.now() + Number(process.env['ZKD_DRILL_MINUTES'] ?? 20) * 60_000;
   const firstSeed = process.env['ZKD_SEED'] ?? 1;
-  for (let seed = firstSeed === 'random' ? Date.now() % 1e9 : Number(firstSeed); Date.now() < endsAt; seed += 1)
-    process.stderr.write(
-      `Round ${seed}, after ${acknowledged.size} writes\n${(await drill(environment, seed)).join('\n')}\n`,
-    );
+  const allRecoveries: string[] = [];
+  for (let seed = firstSeed === 'random' ? Date.now() % 1e9 : Number(firstSeed); Date.now() < endsAt; seed += 1) {
+    const heading = `Round ${seed}, after ${acknowledged.size} writes`;
+    const { transcript, recoveries } = await drill(environment, seed);
+    process.stderr.write(`${[heading, ...transcript].join('\n')}\n`);
+    allRecoveries.push(...recoveries);
+  }
+  for (const kind of new Set(allRecoveries))
+    process.stderr.write(`Recoveries with ${kind}: ${allRecoveries.filter((other) => other === kind).length}\n`);
 });

@@ -9,6 +9,9 @@ const overwrite = (files: string, at: number): string =>
 export const DAMAGE = {
   emptied: 'rm -f /data/version-2/* /datalog/version-2/*',
   log: overwrite('/datalog/version-2/log.*', 40),
+  /** Damages the last log after its first few transactions. */
+  lastLog: overwrite('$(ls -t /datalog/version-2/log.* | sed 1q)', 400),
+  noSnapshots: 'rm -f /data/version-2/snapshot.*',
   snapshots: overwrite('/data/version-2/snapshot.*', 0),
   epoch: 'echo -n 0 >/data/version-2/currentEpoch',
   logs: 'rm -f /datalog/version-2/log.*',

@@ -1,11 +1,18 @@
 /**
  * Runs random rounds of faults and commands on one ensemble, real or fake. Each round ends with the commands that zkd
  * suggests. It checks that "healthy" is true, that a backup has all earlier writes, that no command removes writes from
- * an undamaged member, and that only a confirmed command loses any.
+ * an undamaged member, that only a recovery loses any, and that each recovery follows the rules in docs/repair.md.
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import type { Member, StatusDocument } from '../scenario.js';
+import type { FailureDocument, Member, StatusDocument } from '../scenario.js';
+import {
+  RecoveryCheck,
+  searchMembers,
+  type CommandResult,
+  type MemberWrites,
+  type WriteStore,
+} from './drill-recovery.js';
 
 /** `lag`: the member is stopped, and falls so far behind that it gets a snapshot. */
 const OUTAGES = ['kill', 'pause', 'partition', 'lag'] as const;
@@ -16,31 +23,67 @@ const LOSSES = ['empty', 'damage', 'unlink'] as const;
  * some old writes; after `diverge` it also leads. `unlink-all` affects all running servers.
  */
 const SPREADING = ['gap', 'diverge', 'unlink-all'] as const;
+/**
+ * These leave no quorum with all writes. They affect all members but one, or all of them if the name ends with `all`.
+ * - `wipe-all` removes the logs of a stopped ensemble.
+ * - `outdate` removes logs, and the remaining member has stopped earlier.
+ * - `revert` removes logs and restarts the members, which elect a higher epoch. The remaining member stays stopped.
+ *   After `revert-idle`, nobody writes in that epoch.
+ * - `unsnap` removes the snapshots, `corrupt` damages the last log, and `erase` removes all files.
+ */
+const DISASTERS = [
+  'wipe-all',
+  'outdate',
+  'revert',
+  'revert-idle',
+  'revert-all',
+  'unsnap',
+  'unsnap-all',
+  'corrupt',
+  'corrupt-all',
+  'erase',
+] as const;
 const COMMANDS = ['up', 'restart', 'settings', 'resize', 'stop', 'start', 'down', 'backup'] as const;
+/** The recovery that the user tries first. With `advice`, the user follows the first suggestion. */
+const WAYS = ['advice', 'rescue', 'accept', 'restore'] as const;
 const MAX_FIXES = 12;
+/** The faults that remove no files, and after which ZooKeeper keeps the data of the member. */
+const HARMLESS: readonly Fault[] = ['kill', 'pause', 'lag'];
+const CHOICE = /^To keep the data of members? (\d+).*?: (.*)$/;
 
-/** `wipe` removes the logs of all members of a stopped ensemble, after a backup. */
-export type Fault = (typeof OUTAGES | typeof LOSSES | typeof SPREADING)[number] | 'wipe';
+export type Disaster = (typeof DISASTERS)[number];
+export type Fault = (typeof OUTAGES | typeof LOSSES | typeof SPREADING)[number];
+type Way = (typeof WAYS)[number];
 type Command = (typeof COMMANDS)[number];
 
 /** Additional checks that accompany one round. */
 export interface RoundAudit {
+  /** Whether `end` restores a backup. */
+  readonly replaces: boolean;
   start(): Promise<void>;
   deleteTree(): Promise<void>;
   end(wasReset: boolean): Promise<string[]>;
 }
 
-export interface DrillEnvironment {
+/** What has to have happened to the holder's session. It is `unknown` if servers may have lost it with their files. */
+export type LockExpectation = 'kept' | 'ended' | 'unknown';
+
+export interface LockCheck {
+  /** Checks the lock of a healthy ensemble, takes it if it is free, and returns a line for the transcript. */
+  check(expected: LockExpectation): Promise<string>;
+}
+
+export interface DrillEnvironment extends WriteStore {
   readonly name: string;
-  /** Names of the znodes whose creation was acknowledged. */
-  readonly acknowledged: Set<string>;
   /** The faults that this environment cannot produce. */
-  readonly without?: readonly Fault[];
-  /** The file that `backUp` writes. */
+  readonly without?: readonly (Fault | Disaster)[];
+  /** The file that `backUp` writes, if it can be restored. */
   readonly backupFile?: string;
+  readonly lock: LockCheck;
   /** Runs `zkd cluster VERB ... --json`. */
-  zkd(verb: string, ...args: string[]): Promise<{ readonly exitCode: number; readonly document: unknown }>;
+  zkd(verb: string, ...args: string[]): Promise<CommandResult>;
   injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void>;
+  injectDisaster(disaster: Disaster, victims: readonly Member[], spared: Member | undefined): Promise<void>;
   /** Ends all partitions. */
   heal(): Promise<void>;
   /** Gives the servers and the writers some time. */
@@ -57,52 +100,82 @@ export interface DrillEnvironment {
 const step = <Kind extends string>(kinds: readonly Kind[]) => fc.tuple(fc.constantFrom(...kinds), fc.nat(14));
 const steps = <Kind extends string>(kinds: readonly Kind[], minLength: number, maxLength: number) =>
   fc.array(step(kinds), { minLength, maxLength });
-const faults: fc.Arbitrary<[Fault, number][]> = fc.oneof(
-  { weight: 6, arbitrary: steps([...OUTAGES, ...LOSSES], 1, 2) },
-  { weight: 5, arbitrary: fc.tuple(step(SPREADING), steps(OUTAGES, 0, 1)).map(([first, rest]) => [first, ...rest]) },
-  { weight: 1, arbitrary: steps(['wipe'] as const, 1, 1) },
+const faults: fc.Arbitrary<[Fault | Disaster, number][]> = fc.oneof(
+  { weight: 4, arbitrary: steps([...OUTAGES, ...LOSSES], 1, 2) },
+  { weight: 3, arbitrary: fc.tuple(step(SPREADING), steps(OUTAGES, 0, 1)).map(([first, rest]) => [first, ...rest]) },
+  { weight: 5, arbitrary: steps(DISASTERS, 1, 1) },
+  // Only this one makes histories diverge.
+  { weight: 1, arbitrary: steps(['revert'] as const, 1, 1) },
 );
 
+const isDisaster = (fault: Fault | Disaster): fault is Disaster => DISASTERS.some((disaster) => disaster === fault);
+
+const errorOf = ({ document }: CommandResult): FailureDocument | undefined =>
+  (document as { error?: FailureDocument }).error;
+const suggestionsOf = (result: CommandResult): readonly string[] => errorOf(result)?.suggestions ?? [];
+
+export interface RoundResult {
+  readonly transcript: readonly string[];
+  /** The commands that have recovered the ensemble, without their values. */
+  readonly recoveries: readonly string[];
+}
+
 /** Runs one round, which starts and ends with a healthy ensemble. A failure lists all steps of the round. */
-export async function drill(environment: DrillEnvironment, seed: number): Promise<string[]> {
+export async function drill(environment: DrillEnvironment, seed: number): Promise<RoundResult> {
   const round = new Round(environment);
   try {
     await round.play(seed);
-    return round.transcript;
+    return round;
   } catch (cause) {
     throw new Error([`Round ${seed}:`, ...round.transcript].join('\n'), { cause });
   }
 }
 
-class Round {
+class Round implements RoundResult {
   readonly transcript: string[] = [];
+  readonly recoveries: string[] = [];
+  #members: readonly Member[] = [];
   /** The writes that all members had when the round started. */
   #everywhere: readonly string[] = [];
   /** The members that may be missing some of those writes through no fault of zkd. */
   readonly #damaged = new Set<number>();
-  /** The writes in the backup that was made before all logs were removed. */
+  readonly #faults: (Fault | Disaster)[] = [];
+  /** The writes in the last backup. */
   #backedUp: readonly string[] | undefined;
-  #wasReset = false;
+  #way: Way = 'advice';
+  /** Selects the member whose data is kept, if zkd leaves that to the user. */
+  #side = 0;
+  /** The recoveries since the ensemble was last healthy. */
+  #recovery: RecoveryCheck | undefined;
 
   constructor(readonly environment: DrillEnvironment) {}
+
+  get #hasDisaster(): boolean {
+    return this.#faults.some(isDisaster);
+  }
 
   async play(seed: number): Promise<void> {
     const { environment } = this;
     const possible = faults.filter((all) => all.every(([fault]) => !environment.without?.includes(fault)));
-    const [[chosenFaults, commands] = [[], []]] = fc.sample(fc.tuple(possible, steps(COMMANDS, 1, 2)), {
-      seed,
-      numRuns: 1,
-      unbiased: true,
-    });
+    const ways = WAYS.filter((way) => way !== 'restore' || environment.backupFile !== undefined);
+    const plans = fc.tuple(possible, steps(COMMANDS, 1, 2), step(ways));
+    const [plan] = fc.sample(plans, { seed, numRuns: 1, unbiased: true });
+    if (!plan) throw new Error('No round was generated');
+    const [chosenFaults, commands, [way, side]] = plan;
+    this.#way = way;
+    this.#side = side;
     const audit = environment.audit?.(seed);
     await audit?.start();
     const earlier = [...environment.acknowledged];
     const { members } = (await this.#status()).cluster;
     this.#everywhere = earlier;
+    await environment.lock.check('kept');
     const pick = (number: number): Member => members[number % members.length] as Member;
     for (const [fault, number] of chosenFaults) {
+      if (isDisaster(fault)) await this.#injectDisaster(fault, pick(number));
       // Of members with the same zxid, the one with the highest id is elected.
-      await this.#injectFault(fault, pick(fault === 'diverge' ? members.length - 1 : number), members);
+      else await this.#injectFault(fault, pick(fault === 'diverge' ? members.length - 1 : number), members);
+      this.#faults.push(fault);
       await this.#status();
     }
     await audit?.deleteTree();
@@ -113,18 +186,34 @@ class Round {
     }
     await environment.heal();
     await this.#repair();
-    this.transcript.push(...((await audit?.end(this.#wasReset)) ?? []));
+    const wasRecovered = this.recoveries.length > 0;
+    if (!wasRecovered) await this.#checkLock(this.#mayLoseSessions() ? 'unknown' : 'kept');
+    this.transcript.push(...((await audit?.end(wasRecovered)) ?? []));
+    if (audit?.replaces) await this.#checkLock('ended');
+  }
+
+  #mayLoseSessions(): boolean {
+    return this.#hasDisaster || this.#faults.includes('gap') || this.#faults.includes('diverge');
+  }
+
+  async #checkLock(expected: LockExpectation): Promise<void> {
+    this.transcript.push(await this.environment.lock.check(expected));
   }
 
   async #injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
     this.transcript.push(`${fault} ${member.mode} ${member.id}`);
-    if (fault === 'wipe') {
-      this.#backedUp = await this.environment.backUp();
-      await this.#run('stop', this.environment.name);
-    }
     // After a partition, ZooKeeper may sync a member with any leader.
-    if (!['kill', 'pause', 'lag', 'unlink-all', 'wipe'].includes(fault)) this.#damaged.add(member.id);
+    if (!HARMLESS.includes(fault) && fault !== 'unlink-all') this.#damaged.add(member.id);
     await this.environment.injectFault(fault, member, all);
+  }
+
+  async #injectDisaster(disaster: Disaster, member: Member): Promise<void> {
+    const spared = disaster.endsWith('-all') ? undefined : member;
+    const victims = this.#members.filter(({ id }) => id !== spared?.id);
+    if (this.#way === 'restore') await this.#backUp();
+    this.transcript.push(`${disaster} ${victims.map(({ id }) => id).join()}`);
+    for (const { id } of victims) this.#damaged.add(id);
+    await this.environment.injectDisaster(disaster, victims, spared);
   }
 
   #command(command: Command, member: Member, size: number, seed: number): Promise<unknown> {
@@ -145,52 +234,93 @@ class Round {
 
   async #repair(): Promise<void> {
     for (let tries = 0; ; tries += 1) {
-      const { healthy, suggestions, cluster } = await this.#status();
+      const { healthy, suggestions } = await this.#status();
       if (healthy) return;
       expect(tries, 'suggestions that did not help').toBeLessThan(MAX_FIXES);
-      if (!(await this.#decide(suggestions, cluster.members)))
-        for (const suggestion of suggestions) await this.#decide(await this.#follow(suggestion), cluster.members);
+      if (!(await this.#decide(suggestions)))
+        for (const suggestion of suggestions) await this.#decide(await this.#follow(suggestion));
       await this.environment.pass();
     }
   }
 
-  /** Follows the suggestion that needs the user's consent and loses the least. Returns false if there is none. */
-  async #decide(suggestions: readonly string[], members: readonly Member[]): Promise<boolean> {
+  /** Starts a recovery if one is suggested. Returns false if none is. */
+  async #decide(suggestions: readonly string[]): Promise<boolean> {
     const { name, backupFile = '' } = this.environment;
-    const choice = await this.#choose(suggestions, members);
-    if (choice !== undefined) await this.#follow(choice);
-    else if (suggestions.includes(`zkd cluster rescue ${name}`))
-      await this.#reset(this.#everywhere, 'rescue', name, '--yes');
-    else if (suggestions.some((text) => text.includes('zkd cluster restore FILE'))) {
-      expect(this.#backedUp, 'zkd suggests a backup, although the members had all writes').toBeDefined();
-      await this.#reset(this.#backedUp ?? [], 'restore', backupFile, name, '--replace', '--accept-data-loss');
-    } else return false;
+    const rescue = `zkd cluster rescue ${name}`;
+    const accept = `zkd cluster up ${name} --accept-data-loss`;
+    const offered = suggestions.find((text) => text === rescue || text === accept);
+    if (offered === undefined && !suggestions.some((text) => CHOICE.test(text))) return false;
+    if (offered === accept) expect(this.#hasDisaster, 'zkd reports a loss, but a quorum had all writes').toBe(true);
+    const way = this.#way;
+    this.#way = 'advice';
+    if (way === 'restore' && this.#backedUp) {
+      const restore = `zkd cluster restore ${backupFile} ${name} --replace --accept-data-loss`;
+      await this.#recover(restore, () => this.#backedUp ?? []);
+    } else if (offered === undefined) await this.#choose(suggestions);
+    else {
+      const command = { advice: offered, restore: offered, rescue, accept }[way];
+      await this.#choose(await this.#recover(command, (files) => this.#selectBestWrites(files)));
+    }
     return true;
   }
 
-  /** Runs a command that may lose all earlier writes but the `kept` ones. */
-  async #reset(kept: readonly string[], verb: string, ...args: string[]): Promise<void> {
-    const { acknowledged } = this.environment;
-    const earlier = [...acknowledged];
-    await this.#run(verb, ...args);
-    const staying = new Set(kept);
-    for (const znode of earlier) if (!staying.has(znode)) acknowledged.delete(znode);
-    this.#wasReset = true;
+  /** Returns the writes that zkd has to keep if it chooses the source: those that a server could certainly load. */
+  #selectBestWrites(files: readonly MemberWrites[]): string[] {
+    const inSnapshots = this.#hasDisaster ? files.flatMap((member) => member.inSnapshots) : [];
+    return [...inSnapshots, ...this.#selectUndamagedWrites(files)];
   }
 
-  /** If zkd leaves it to the user whose data to keep, returns the command that keeps a member with all writes. */
-  async #choose(suggestions: readonly string[], members: readonly Member[]): Promise<string | undefined> {
+  #selectUndamagedWrites(files: readonly MemberWrites[]): string[] {
+    const undamaged = files.filter(({ id }) => !this.#damaged.has(id) && !this.#faults.includes('unlink-all'));
+    return undamaged.flatMap(({ inSnapshots, inLogs }) => [...inSnapshots, ...inLogs]);
+  }
+
+  /** If zkd leaves it to the user whose data to keep, keeps that of any member that it offers. */
+  async #choose(suggestions: readonly string[]): Promise<void> {
     const choices = suggestions.flatMap((text) => {
-      const [, id, command = ''] = /^To keep the data of members? (\d+).*?: (.*)$/.exec(text) ?? [];
-      return members.filter((member) => member.id === Number(id)).map((member) => ({ member, command }));
+      const [, id, command = ''] = CHOICE.exec(text) ?? [];
+      return this.#members.filter((member) => member.id === Number(id)).map((member) => ({ member, command }));
     });
-    if (choices.length === 0) return undefined;
+    const choice = choices[this.#side % choices.length];
+    if (!choice) return;
+    if (!this.#hasDisaster && !this.#recovery) await this.#expectCompleteMember(choices.map(({ member }) => member));
+    const { member, command } = choice;
+    const served = member.mode === null ? undefined : await this.environment.read(member);
+    await this.#recover(
+      command,
+      (files) => served ?? this.#selectUndamagedWrites(files.filter(({ id }) => id === member.id)),
+    );
+  }
+
+  async #expectCompleteMember(members: readonly Member[]): Promise<void> {
     const earlier = [...this.environment.acknowledged];
-    for (const { member, command } of choices) {
+    for (const member of members) {
       const found = new Set(await this.environment.writeAndRead(member));
-      if (earlier.every((znode) => found.has(znode))) return command;
+      if (earlier.every((znode) => found.has(znode))) return;
     }
     throw new Error('No member that zkd offers to keep has all writes');
+  }
+
+  /** Runs a command that may recover the ensemble, and returns its suggestions if it fails. */
+  async #recover(
+    command: string,
+    selectRequired: (files: readonly MemberWrites[]) => readonly string[],
+  ): Promise<readonly string[]> {
+    const { environment } = this;
+    const [, , verb = '', ...args] = command.split(' ');
+    const earlier = [...environment.acknowledged];
+    const ids = this.#members.map(({ id }) => id);
+    const files = await searchMembers(environment, environment.name, ids);
+    const result = await this.#execute(verb, verb === 'rescue' ? [...args, '--yes'] : args);
+    const warnings = result.stderr.split('\n').filter((line) => line.startsWith('Warning'));
+    this.transcript.push(...warnings.map((line) => `  ${line}`));
+    const hasRecovered = verb === 'restore' ? result.exitCode === 0 : result.stderr.includes('ends all sessions');
+    if (!hasRecovered) return suggestionsOf(result);
+    this.recoveries.push([verb, ...args.filter((arg) => arg.startsWith('--'))].join(' '));
+    this.#everywhere = [];
+    this.#recovery ??= new RecoveryCheck(environment, earlier, files);
+    await this.#recovery.add(result, selectRequired(files));
+    return [];
   }
 
   async #follow(suggestion: string): Promise<readonly string[]> {
@@ -201,13 +331,15 @@ class Round {
 
   /** Runs a command, and returns its suggestions if it fails. */
   async #run(verb: string, ...args: string[]): Promise<readonly string[]> {
-    const { exitCode, document } = await this.environment.zkd(verb, ...args);
-    const { error } = document as { error?: { message: string; suggestions: string[] } };
-    this.transcript.push(
-      `${verb} ${args.slice(1).join(' ')}: ${exitCode} ${error?.message.replace(/\n +\|.*/g, '') ?? ''}`,
-    );
-    expect([1, 2], 'a failure that zkd has not foreseen').not.toContain(exitCode);
-    return error?.suggestions ?? [];
+    return suggestionsOf(await this.#execute(verb, args));
+  }
+
+  async #execute(verb: string, args: readonly string[]): Promise<CommandResult> {
+    const result = await this.environment.zkd(verb, ...args);
+    const message = errorOf(result)?.message.replace(/\n +\|.*/g, '') ?? '';
+    this.transcript.push(`${verb} ${args.slice(1).join(' ')}: ${result.exitCode} ${message}`);
+    expect([1, 2], 'a failure that zkd has not foreseen').not.toContain(result.exitCode);
+    return result;
   }
 
   async #status(): Promise<StatusDocument> {
@@ -216,21 +348,34 @@ class Round {
       `  ${status.causes.map(({ member, cause }) => `${member}: ${cause}`).join('; ') || 'healthy'}`,
     );
     const { members } = status.cluster;
-    if (status.healthy)
+    this.#members = members;
+    if (status.healthy) {
+      await this.#settleRecovery();
       for (const member of members)
         await this.#expectAll(`member ${member.id}`, () => this.environment.writeAndRead(member));
-    else
+    } else
       for (const member of members.filter(({ id, mode }) => mode !== null && !this.#damaged.has(id)))
         await this.#expectAll(`undamaged member ${member.id}`, () => this.environment.read(member), this.#everywhere);
     return status;
   }
 
+  async #settleRecovery(): Promise<void> {
+    const [member] = this.#members;
+    if (!this.#recovery || !member) return;
+    await this.#checkLock('ended');
+    const earlier = [...this.environment.acknowledged];
+    this.transcript.push(this.#recovery.settle(earlier, await this.environment.writeAndRead(member)));
+    this.#recovery = undefined;
+  }
+
   #backUp(): Promise<void> {
-    return this.#expectAll('the backup', async () => {
+    const read = async (): Promise<readonly string[] | undefined> => {
       const znodes = await this.environment.backUp();
       this.transcript.push(`backup: ${znodes?.length ?? 'failed'}`);
+      this.#backedUp = znodes ?? this.#backedUp;
       return znodes;
-    });
+    };
+    return this.#expectAll('the backup', read, this.#hasDisaster ? [] : undefined);
   }
 
   async #expectAll(
