@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listClusters } from '../../src/cluster/index.js';
-import { DRILL_LABEL } from '../../src/cluster/model/names.js';
+import { lockLabel } from '../../src/cluster/model/names.js';
 import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
@@ -54,7 +54,9 @@ describe.each(RELEASES.slice(2))('what %s has left:', (release) => {
   it('the owner of a killed drill counts as exited', async () => {
     const { engine } = createWorld();
     const { labels } = JSON.parse(readSample(`${release}/drill.json`, await ownerReplacements(engine))) as Labelled;
-    expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);
+    expect(await isCertainlyDead(labels[lockLabel('drill')] ?? '', await describeCurrentProcess(engine), engine)).toBe(
+      true,
+    );
   });
 
   it('cluster status reports a partition that it has started', async () => {

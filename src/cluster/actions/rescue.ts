@@ -6,6 +6,7 @@ import { ZkdError } from '../../errors.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatHex } from '../../zookeeper/index.js';
+import { withRecoveryLock } from '../apply/process-lock.js';
 import { recover } from '../apply/recover.js';
 import { saveRecord } from '../apply/save-record.js';
 import { stopImmediately } from '../apply/stop-container.js';
@@ -61,6 +62,16 @@ export async function rescueEnsemble(request: RescueRequest, context: UpContext)
     return (await bringUp(up, context)).cluster;
   };
   const resume = async (): Promise<RescueOutcome> => ({ cluster: await finish(), lost, survivors: [], from: null });
+  const rescue = async (current: PreparedRecovery, confirmed: Recovery): Promise<RescueOutcome> => {
+    try {
+      const applied = await keepOneMember(current, yes ? undefined : confirmed, context);
+      return { cluster: await finish(), lost, ...describeChoice(applied) };
+    } catch (error) {
+      throw unfinishedError(error, `The rescue of ensemble "${name}" is not finished`, {
+        suggestions: ['Run the same command again to finish the work'],
+      });
+    }
+  };
   const planChange = (confirmed: PreparedRecovery): ChangePlan<RescueOutcome> => ({
     questions: buildMemberQuestions(name, [describeConsequence(confirmed.planned)]),
     preview() {
@@ -69,14 +80,7 @@ export async function rescueEnsemble(request: RescueRequest, context: UpContext)
     },
     async apply() {
       const current = yes ? confirmed : await planAfterPrompt(request, confirmed, context);
-      try {
-        const applied = await keepOneMember(current, yes ? undefined : confirmed.planned, context);
-        return { cluster: await finish(), lost, ...describeChoice(applied) };
-      } catch (error) {
-        throw unfinishedError(error, `The rescue of ensemble "${name}" is not finished`, {
-          suggestions: ['Run the same command again to finish the work'],
-        });
-      }
+      return withRecoveryLock(context.engine, name, () => rescue(current, confirmed.planned));
     },
   });
   const change = recovery ? planChange(recovery) : { preview: resume, apply: resume };

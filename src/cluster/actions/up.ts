@@ -7,6 +7,7 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
+import { withRecoveryLock } from '../apply/process-lock.js';
 import { recover } from '../apply/recover.js';
 import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { setAsideUnusableData } from '../apply/unusable-data.js';
@@ -100,7 +101,9 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
   const apply = async (): Promise<UpOutcome> => {
     const mayBeStale = questions.length > 0 && !request.yes;
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
-    return applyConfirmedPlan({ preparation, plan, observed, current }, request, context);
+    const work = (): Promise<UpOutcome> =>
+      applyConfirmedPlan({ preparation, plan, observed, current }, request, context);
+    return preparation.recovery ? withRecoveryLock(context.engine, request.name, work) : work();
   };
   return executeChange({ steps, questions, preview, apply }, changeOptionsOf(request, context));
 }

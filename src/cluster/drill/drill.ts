@@ -7,10 +7,10 @@ import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
 import { requirePerl } from '../faults/partition.js';
 import type { FaultContext } from '../faults/targets.js';
-import { DRILL_LABEL, drillVolumeName, LABEL } from '../model/names.js';
+import { lockVolumeName } from '../model/names.js';
 import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
-import { describeCurrentProcess, isCertainlyDead } from '../observe/process-owner.js';
+import { acquireLock, rejectOtherOwner } from '../apply/process-lock.js';
 import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
 import { runScenario, type DrillSetup } from './run-scenario.js';
 import { hasHadFault, notRunResult, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
@@ -56,7 +56,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   const { engine } = context;
   const observed = await observeForFault(engine, name);
   assertReachable(engine, observed);
-  await rejectOtherDrill(engine, name);
+  await rejectOtherOwner(engine, name, 'drill');
   await checkStart(observed, [], context);
   const impact = `A drill makes members of ensemble "${name}" unavailable, and its clients may lose their sessions`;
   const question = {
@@ -89,8 +89,9 @@ async function runDrill(request: DrillRequest, context: DrillContext): Promise<D
 async function runScenarios(request: DrillRequest, context: DrillContext, defer: Defer): Promise<ScenarioResult[]> {
   const { engine, observer } = context;
   const warn = (error: unknown): void => observer.warn(messageOf(error));
-  await acquireDrillLock(engine, request.name);
-  defer(() => engine.removeVolume(drillVolumeName(request.name)).catch(warn));
+  // Two drills would heal each other's faults.
+  await acquireLock(engine, request.name, 'drill');
+  defer(() => engine.removeVolume(lockVolumeName(request.name, 'drill')).catch(warn));
   await heal(request, context);
   const setup = await prepareSetup(request, context);
   await setup.writers.clear();
@@ -181,35 +182,3 @@ async function tryScenario(
     return notRunResult(scenario, messageOf(error));
   }
 }
-
-/**
- * Takes the lock that prevents two drills from healing each other's faults. The lock is a volume whose label names the
- * owning process. Creating a volume that already exists does not change its labels, so only the first drill reads its
- * own name back.
- */
-async function acquireDrillLock(engine: Engine, name: string): Promise<void> {
-  const self = JSON.stringify(await describeCurrentProcess(engine));
-  const isAbandoned = await rejectOtherDrill(engine, name);
-  if (isAbandoned) await engine.removeVolume(drillVolumeName(name));
-  await engine.createVolume(drillVolumeName(name), { [LABEL.cluster]: name, [DRILL_LABEL]: self });
-  if ((await readLockOwner(engine, name)) !== self) throw otherDrillError(name);
-}
-
-/** Rejects if another drill may be running. Returns whether a drill that is no longer running has left its lock. */
-async function rejectOtherDrill(engine: Engine, name: string): Promise<boolean> {
-  const owner = await readLockOwner(engine, name);
-  if (owner === undefined) return false;
-  if (await isCertainlyDead(owner, await describeCurrentProcess(engine), engine)) return true;
-  throw otherDrillError(name);
-}
-
-async function readLockOwner(engine: Engine, name: string): Promise<string | undefined> {
-  const [volume] = await engine.listVolumes({ names: [drillVolumeName(name)] });
-  return volume?.labels[DRILL_LABEL];
-}
-
-const otherDrillError = (name: string): ZkdError =>
-  new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
-    suggestions: [advice`If it is no longer running: ${cmd`docker volume rm ${drillVolumeName(name)}`}`],
-    details: { cluster: name, reason: 'claimed' },
-  });

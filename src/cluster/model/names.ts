@@ -151,6 +151,8 @@ export const imageReaderName = (cluster: string, imageId: string): string =>
 export const OLD_FILES_LABEL = 'zkd.old-files';
 /** Returns the name of the sidecar that partitions a member. The dot prevents a collision with any ensemble's names. */
 export const partitionContainerName = (container: string): string => `${container}.cut`;
-/** Returns the name of the empty volume that exists during a drill. Its label identifies the drill's process. */
-export const drillVolumeName = (cluster: string): string => `zkd-${cluster}.drill`;
-export const DRILL_LABEL = 'zkd.drill';
+export const LOCK_KINDS = ['drill', 'recovery'] as const;
+export type LockKind = (typeof LOCK_KINDS)[number];
+/** Returns the name of the empty volume that exists during a drill or a recovery. Its label identifies the process. */
+export const lockVolumeName = (cluster: string, kind: LockKind): string => `zkd-${cluster}.${kind}`;
+export const lockLabel = (kind: LockKind): string => `zkd.${kind}`;

@@ -16,8 +16,9 @@ import { ignoredByFirstRelease } from '../model/ignored-settings.js';
 import type { Role } from '../model/members.js';
 import {
   containerName,
-  drillVolumeName,
   LABEL,
+  LOCK_KINDS,
+  lockVolumeName,
   networkName,
   OLD_FILES_LABEL,
   parseVolumeName,
@@ -75,7 +76,7 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   readonly restore: ObservedRestore | undefined;
   /**
    * Volumes that are no longer used: the anonymous volumes of removed ephemeral containers, and the marker volumes of
-   * restores and drills.
+   * restores, drills and recoveries.
    */
   readonly leftovers: readonly VolumeSummary[];
   /** Volumes and networks that do not belong to this ensemble, but whose names would conflict with its own. */
@@ -223,7 +224,7 @@ function observeRestore(
 }
 
 /**
- * Finds the ensemble's unused anonymous volumes, and the lock volume of a drill. The engine keeps anonymous volumes if
+ * Finds the ensemble's unused anonymous volumes, and its lock volumes. The engine keeps anonymous volumes if
  * something other than zkd removes their container.
  */
 function findLeftovers(
@@ -236,7 +237,7 @@ function findLeftovers(
     (volume) =>
       volume.labels[LABEL.cluster] === name &&
       !used.has(volume.name) &&
-      (isEphemeral(volume.labels) || volume.name === drillVolumeName(name)),
+      (isEphemeral(volume.labels) || LOCK_KINDS.some((kind) => volume.name === lockVolumeName(name, kind))),
   );
 }
 

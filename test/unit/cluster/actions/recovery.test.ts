@@ -1,6 +1,7 @@
 /** `up --accept-data-loss` on fakes. On real servers: test/e2e/cluster/recovery.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { bringUp, readStatus, UP_WITH_STORED_SETTINGS, type UpContext } from '../../../../src/cluster/index.js';
+import { describeCurrentProcess } from '../../../../src/cluster/observe/process-owner.js';
 import { dataOf, LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine } from '../../../fakes/intercepted-engine.js';
@@ -123,6 +124,21 @@ describe('an accepted loss', () => {
     await loseData(world, [3]);
     expect((await world.up(ACCEPT)).cluster?.epoch).toBeLessThan(10);
   });
+});
+
+it('a recovery changes nothing while another process is running one, and takes over from a killed one', async () => {
+  const world = await createWithoutSnapshots();
+  const self = await describeCurrentProcess(world.engine);
+  const lockFor = (pid: number): Promise<unknown> =>
+    world.engine.createVolume('zkd-zk.recovery', { 'zkd.recovery': JSON.stringify({ ...self, pid, startedAt: null }) });
+  await lockFor(process.ppid);
+  const before = await world.inventory();
+  expect(await failureOf(world.up(ACCEPT))).toMatchObject({ code: 'conflict' });
+  expect(await world.inventory()).toEqual(before);
+  await world.engine.removeVolume('zkd-zk.recovery');
+  await lockFor(2 ** 22 + 1);
+  await world.up(ACCEPT);
+  expect(await world.inventory()).not.toContain('volume zkd-zk.recovery');
 });
 
 describe('an interrupted recovery', () => {
