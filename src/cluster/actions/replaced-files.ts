@@ -62,15 +62,17 @@ export async function setAsideReplacedFiles(
   const locations = others.flatMap((id) => planSetAside(observed, id) ?? []);
   if (locations.length === 0) return;
   const stock = await tryTakingStock(observed, timeoutMs, context);
-  const saved = stock?.members.copies.find(({ id }) => id === backedUp[0]);
+  const saved = stock?.members.copies.find(({ id }) => id === covered[0]);
   for (const location of locations) {
     const copy = stock?.members.copies.find(({ id }) => id === location.id);
-    const writes = stock && copy ? describeOtherWrites(stock, saved, copy) : 'files that could not be read';
+    // A member that was running, but is not covered, may have had different data at the same zxid.
+    const mayDiffer = saved !== undefined && members.get(location.id)?.container.state === 'running';
+    const writes = stock && copy ? describeOtherWrites(stock, saved, copy, mayDiffer) : 'files that could not be read';
     if (writes === undefined) continue;
     await setAside(location, { ...(await observe(engine, record.cluster)), record }, context);
     const content = copy?.state && !saved ? describeState(copy.state) : writes;
     observer.warn(
-      advice`Member ${location.id} had ${content}, which no backup of the previous data contains. ${suggestOpening(record, copy, location)}`,
+      advice`Member ${location.id} had ${content}, which may be in no backup, so its files were set aside. ${suggestOpening(record, copy, location)}`,
     );
   }
 }
