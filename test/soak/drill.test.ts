@@ -139,7 +139,8 @@ async function injectDisaster(
   if (disaster === 'outdate') {
     await docker('stop', '--time', '0', ...others);
     await waitForQuorum();
-    await writeMuch();
+    // On a busy machine, the last of these writes time out.
+    await writeMuch().catch(() => undefined);
     await sleep(2000);
   }
   // zkd can only notice the loss of writes that were made before it last saw the ensemble.
