@@ -49,6 +49,7 @@ export async function backUpCurrentData(
     const { manifest, member: source } = await backUpMember(request, write, context);
     const finalCopy: FinalCopy = {
       source,
+      followsLoss: manifest.unacceptedLoss !== undefined,
       async copy(member) {
         const verify = await hasNewSnapshot(member, manifest, context);
         await backUp({ name, verify, since, members: [member] }, write, context);

@@ -30,6 +30,8 @@ import { step } from '../../runtime/step-observer.js';
 export interface FinalCopy {
   /** The member to copy, which is one of those from {@link findVotingSources}. */
   readonly source: BackupMember;
+  /** Whether the ensemble has lost data. Its members may then have older files with writes that they do not serve. */
+  readonly followsLoss: boolean;
   /** Copies the files. `member.containerId` is a container in which they can be read. */
   readonly copy: (member: BackupMember) => Promise<void>;
   /** Throws unless the restore may continue after this failure. */
@@ -83,7 +85,7 @@ export async function takeFinalCopy(
     const placement = placementOf(engine, source.record.settings);
     await setRestoreMark(engine, placement, name, { ...mark, id: randomBytes(4).toString('hex'), stopped });
     await stopAndCopy(target, stopped, finalCopy, context);
-    return [source.id, ...peers];
+    return finalCopy.followsLoss ? [] : [source.id, ...peers];
   };
   const continueWithoutCopy = (error: unknown): number[] => {
     finalCopy.onFailure(error);

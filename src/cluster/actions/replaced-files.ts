@@ -5,10 +5,8 @@ import { describeState } from '../../zookeeper/files/index.js';
 import { setAside } from '../apply/set-aside.js';
 import { takeStock } from '../gather/stock.js';
 import type { UpContext } from '../gather/up-context.js';
-import { readProgress } from '../health/checks/late-starters.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { memberIds } from '../model/members.js';
-import { needsRecovery } from '../model/progress.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside } from '../plan/plan-set-aside.js';
 import { describeOtherWrites, suggestOpening } from '../plan/recovery-loss.js';
@@ -53,19 +51,17 @@ export async function setAsideReplacedFiles(
   const { engine, observer } = context;
   const { record, members } = observed;
   if (!record) return;
-  // After a loss, a member may still have files from before it followed a leader with less data.
-  const covered = needsRecovery(await readProgress(engine, record)) ? [] : backedUp;
   const hasRestoredData = (id: number): boolean => members.get(id)?.container.state === 'created' && !!observed.restore;
   const others = memberIds(record).filter(
-    (id) => !covered.includes(id) && !hasRestoredData(id) && !isHostGone(observed, id),
+    (id) => !backedUp.includes(id) && !hasRestoredData(id) && !isHostGone(observed, id),
   );
   const locations = others.flatMap((id) => planSetAside(observed, id) ?? []);
   if (locations.length === 0) return;
   const stock = await tryTakingStock(observed, timeoutMs, context);
-  const saved = stock?.members.copies.find(({ id }) => id === covered[0]);
+  const saved = stock?.members.copies.find(({ id }) => id === backedUp[0]);
   for (const location of locations) {
     const copy = stock?.members.copies.find(({ id }) => id === location.id);
-    // A member that was running, but is not covered, may have had different data at the same zxid.
+    // A member that was running, but was not verified, may have had different data at the same zxid.
     const mayDiffer = saved !== undefined && members.get(location.id)?.container.state === 'running';
     const writes = stock && copy ? describeOtherWrites(stock, saved, copy, mayDiffer) : 'files that could not be read';
     if (writes === undefined) continue;

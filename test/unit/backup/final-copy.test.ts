@@ -122,3 +122,31 @@ describe('a restore that replaces data', () => {
     },
   );
 });
+
+describe('the files that a restore replaces', () => {
+  const setAsideIn = async (world: BackupWorld): Promise<string[]> =>
+    (await world.inventory()).flatMap((line) => /^volume zkd-zk-(\d)-old-/.exec(line)?.[1] ?? []);
+
+  it('are removed if the backup of the previous data has their writes, even those of a stopped member', async () => {
+    const world = await createBackupWorld();
+    await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
+    await replace(world);
+    expect(await setAsideIn(world)).toEqual([]);
+  });
+
+  it('are set aside if a stopped member has other writes', async () => {
+    const world = await createBackupWorld();
+    await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
+    world.put('zkd-zk-1', '/datalog/version-2/log.1', logOf(0x1_0000_0001n, 20));
+    await replace(world);
+    expect(await setAsideIn(world)).toEqual(['1']);
+    expect(world.progressLines.join('\n')).toMatch(/Member 1 had other writes, up to 0x100000014.*zkd-zk-1-old-/);
+  });
+
+  it('are all set aside if no backup can be made', async () => {
+    const world = await createBackupWorld();
+    await world.down();
+    await replace(world, true);
+    expect(await setAsideIn(world)).toEqual(['1', '2', '3']);
+  });
+});
