@@ -30,6 +30,7 @@ import { withoutOneTimeOptions, type Stage, type UpPlan } from '../plan/stages.j
 import type { UpRequest } from '../plan/up-request.js';
 import { buildMemberQuestions, buildResizeQuestions } from './questions.js';
 import { waitUntilIdle } from './wait-until-idle.js';
+import { watchEphemeralVoter } from './ephemeral-epoch.js';
 import { endNetworkFault } from './heal.js';
 import { reconcileMembers } from './reconcile-members.js';
 import { resizeEnsemble } from './resize.js';
@@ -101,9 +102,14 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOu
   const apply = async (): Promise<UpOutcome> => {
     const mayBeStale = questions.length > 0 && !request.yes;
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
+    const wasDiscarded = await watchEphemeralVoter(request, current, preparation.running?.progress, context);
     const work = (): Promise<UpOutcome> =>
       applyConfirmedPlan({ preparation, plan, observed, current }, request, context);
-    return preparation.recovery ? withRecoveryLock(context.engine, request.name, work) : work();
+    const outcome = await (preparation.recovery ? withRecoveryLock(context.engine, request.name, work) : work());
+    if (!preparation.postponesRecovery && !(await wasDiscarded())) return outcome;
+    const recovery = { ...withoutOneTimeOptions(request), isRecoveryDue: true };
+    const recovered = await bringUpOnce(recovery, withConfirmed(context, consequencesOf(plan)));
+    return { ...recovered, changed: true, plan: [...outcome.plan, ...recovered.plan], outages: outcome.outages };
   };
   return executeChange({ steps, questions, preview, apply }, changeOptionsOf(request, context));
 }
@@ -147,10 +153,7 @@ async function applyConfirmedPlan(
   // A postponed recovery needs the quorum that the stages create.
   const wait = request.wait || postponesRecovery === true;
   const outcome = await continueAfterPreparation(plan, { ...request, wait }, confirmedContext);
-  const steps = [...preparationSteps, ...outcome.plan];
-  if (!postponesRecovery) return { ...outcome, changed: true, plan: steps };
-  const recovered = await bringUpOnce(withoutOneTimeOptions(request), confirmedContext);
-  return { ...recovered, changed: true, plan: [...steps, ...recovered.plan] };
+  return { ...outcome, changed: true, plan: [...preparationSteps, ...outcome.plan] };
 }
 
 /** Observes the ensemble, and corrects its membership to match what the servers report. */

@@ -70,7 +70,7 @@ const markRecovery = (record: EnsembleRecord, { progress, epoch }: EnsembleStock
   writeProgress(record, progress && withRecovery(progress, epoch), context);
 
 /** Writes the progress record to all containers, including those that are stopped. */
-async function writeProgress(
+export async function writeProgress(
   record: EnsembleRecord,
   progress: Progress | undefined,
   { engine }: UpContext,

@@ -15,7 +15,7 @@ export async function planPreparation(
   context: UpContext,
 ): Promise<Preparation> {
   if (request.mode === 'run') return { removals: [] };
-  const { dryRun, acceptDataLoss, fromMember, timeoutMs } = request;
+  const { dryRun, acceptDataLoss, fromMember, isRecoveryDue = false, timeoutMs } = request;
   const { record } = observed;
   const partition = activePartition(observed);
   if (!record) {
@@ -24,7 +24,7 @@ export async function planPreparation(
   }
   const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss };
   const data = await checkMemberData(observed, context, options);
-  const isRequested = acceptDataLoss && (data.needsRecovery || fromMember !== undefined);
+  const isRequested = acceptDataLoss && (data.needsRecovery || isRecoveryDue || fromMember !== undefined);
   const rebuild = await planRebuild(request, observed, context, isRequested);
   if (data.needsRecovery && !acceptDataLoss) throw await explainDataLoss(data, context);
   const isRecovery = isRequested || (rebuild !== undefined && rebuild.sources === undefined);

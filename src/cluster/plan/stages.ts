@@ -43,6 +43,7 @@ export const withoutOneTimeOptions = (request: UpRequest): UpRequest => ({
   pull: 'missing',
   rebuild: undefined,
   fromMember: undefined,
+  isRecoveryDue: false,
   replaceHost: undefined,
 });
 

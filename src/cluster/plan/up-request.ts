@@ -26,6 +26,8 @@ export interface UpRequest {
   readonly rebuild?: readonly number[] | undefined;
   /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */
   readonly fromMember?: number | undefined;
+  /** Whether an earlier stage has gone back to less data, so that a recovery has to follow. */
+  readonly isRecoveryDue?: boolean;
   /** Whether a secure ensemble keeps accepting plain clients. */
   readonly allowPlain?: boolean | undefined;
   /** Whether the image may have an older minor release than the one that wrote the data. */

@@ -4,7 +4,6 @@
  */
 import { counterOf, epochOf, isTransaction } from '../four-letter-words.js';
 import { maxZxid, rangesOf, zxidsOf, type Inventory } from './inventory.js';
-import { isNewBeginning } from './restore-log.js';
 
 /** What is known about an ensemble's history besides its files. */
 export interface KnownHistory {
@@ -33,7 +32,7 @@ export class Lineage {
     for (const inventory of inventories) this.#addStarts(inventory);
     const known = [...committed, ...inventories.flatMap(zxidsOf)].filter(isTransaction);
     const forks = Array.from(this.#starts, ([epoch, from]): Fork => ({ epoch, from }))
-      .filter(({ epoch, from }) => !this.#isVerified(epoch) && !isNewBeginning(epochOf(from), epoch))
+      .filter(({ epoch }) => !this.#isVerified(epoch))
       .filter(({ epoch, from }) => known.some((zxid) => zxid > from && epochOf(zxid) < epoch))
       .sort((a, b) => b.epoch - a.epoch);
     const nextEpoch = epochOf(maxZxid(committed)) + 1;

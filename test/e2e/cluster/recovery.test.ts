@@ -188,6 +188,12 @@ for (const settings of [
     expect(await recover(holder, ...accept())).toContain('continues with an empty tree');
   });
 
+itInSoak('tokens keep growing each time that an ephemeral server is replaced', async () => {
+  const cluster = await start('--size', '1', '--ephemeral');
+  for (const heap of ['72m', '80m']) await recover(await takeLock(cluster), ...accept('--heap', heap, '--yes'));
+  expect(await listRoot()).toEqual([]);
+});
+
 itInSoak('a secure ensemble keeps its keys if the member with the data has lost its own copy', async () => {
   name = ensembles.name();
   await up(name, ...SETTINGS, '--secure');

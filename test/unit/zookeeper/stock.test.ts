@@ -122,6 +122,12 @@ describe('after members have restarted empty and elected a higher epoch', () => 
   });
 });
 
+it('files from before a restore have diverged from the restored data if they have later writes', async () => {
+  const restored = { ...EMPTY, ...log(zxid(1, 1), 10), ...log(zxid(1001, 1), 5) };
+  expect(await bestOf([restored, FIRST_EPOCH])).toHaveLength(2);
+  expect(await bestOf([restored, { ...EMPTY, ...log(zxid(1, 1), 10) }])).toEqual([[1, zxid(1001, 5)]]);
+});
+
 describe('a member whose data differed from that of the majority', () => {
   it('is not chosen over one that is as recent', async () => {
     expect(await bestOf([[FIRST_EPOCH, { isSuspect: true }], FIRST_EPOCH])).toEqual([[2, zxid(1, 50)]]);

@@ -118,6 +118,14 @@ describe('an accepted loss', () => {
     expect(warningsOf(world)).toContain('Member 1 has other writes, up to 0x100000005');
   });
 
+  it('raises the epoch if it lets the only copy of ephemeral data be replaced', async () => {
+    const world = createWorld();
+    await world.up({ explicitSettings: { size: 1, ephemeral: true } });
+    expect(await world.up(ACCEPT)).toMatchObject({ changed: false });
+    await world.up({ ...ACCEPT, explicitSettings: { heapBytes: 128 * 1024 ** 2 } });
+    expect(Number(filesOf(world, 1).get('/data/version-2/currentEpoch')?.content)).toBeGreaterThan(1000);
+  });
+
   it('keeps the sessions if a quorum still has all data', async () => {
     const world = createWorld();
     await world.up();
