@@ -91,7 +91,7 @@ export abstract class TargetCommand extends OutputCommand {
     for (const text of this.#renderWarning(warning)) this.printInfo(text);
   }
 
-  /** Prints a warning even with `--quiet`. It is for a loss of data, which an unattended job must not hide. */
+  /** Prints a warning even with `--quiet`. It is for data at risk, which an unattended job must not hide. */
   protected printUrgentWarning(warning: Suggestion): void {
     for (const text of this.#renderWarning(warning)) this.printDespiteQuiet(text);
   }

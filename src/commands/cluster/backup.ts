@@ -113,7 +113,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     );
     if (!names?.includes(file)) return;
     const command = cmd`zkd cluster backup --cluster ${file}`;
-    this.printWarning(
+    this.printUrgentWarning(
       advice`"${file}" is the name of an ensemble, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
     );
   }

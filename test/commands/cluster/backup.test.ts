@@ -181,9 +181,9 @@ describe('a backup', () => {
     );
   });
 
-  it('warns if FILE is the name of an ensemble', async () => {
+  it('warns if FILE is the name of an ensemble, even with --quiet', async () => {
     const warningsOf = async (file: string): Promise<string> =>
-      (await runCommand('cluster:backup', [file, '--dry-run'], world)).stderr;
+      (await runCommand('cluster:backup', [file, '--dry-run', '--quiet'], world)).stderr;
     expect(await warningsOf('zk')).toMatch(/"zk" is the name of an ensemble.*zkd cluster backup --cluster zk/);
     for (const file of ['./zk', 'other']) expect(await warningsOf(file)).not.toContain('Warning');
   });
