@@ -33,7 +33,7 @@ import { removeUnusedSource } from './save-source.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
-import { requireConsent } from '../runtime/consent.js';
+import { USE_YES, requireConsent } from '../runtime/consent.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { step, warnOnce } from '../runtime/step-observer.js';
 import type { ActionContext } from '../action-context.js';
@@ -117,15 +117,20 @@ async function executeRestore(
 
 /**
  * Asks before the data of another ensemble replaces that of one which only `ZKD_CLUSTER` names, because the variable
- * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose.
+ * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose. A
+ * backup on stdin rules out a prompt even on a terminal, so it requires the name or `--yes`.
  */
 async function confirmOtherEnsemble(
-  { name, isNameFromVariable, warnUrgently, dryRun, yes }: NamedRequest,
+  { name, from, isNameFromVariable, warnUrgently, dryRun, yes }: NamedRequest,
   source: string,
   { confirm, observer }: UpContext,
 ): Promise<void> {
   if (!isNameFromVariable || source === name) return;
   const finding = `ZKD_CLUSTER selects ensemble "${name}", so its data will be replaced with that of ensemble "${source}"`;
+  if ('stdin' in from && !yes && !dryRun)
+    throw new ZkdError('usage', `${finding}. zkd cannot ask for confirmation, because the backup is on stdin`, {
+      suggestions: [`Run the same command with the target's name after "-"`, USE_YES],
+    });
   const warn = warnUrgently ?? ((text: string): void => observer.warn(text));
   if (confirm && !yes && !dryRun) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
   else warn(`${finding}. To choose the target explicitly, pass its name as an argument`);

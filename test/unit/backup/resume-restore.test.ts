@@ -111,6 +111,18 @@ describe('a target that only ZKD_CLUSTER names', () => {
     expect(await world.inventory()).toEqual(before);
   });
 
+  it('requires --yes for the data of another ensemble on stdin', async () => {
+    const world = await createBackupWorld();
+    await world.restore({ file, name: 'prod' });
+    const before = await world.inventory();
+    const request = { file, name: 'prod', isNameFromVariable: true, replace: true, acceptDataLoss: true };
+    const restorePipe = (yes: boolean) =>
+      world.restore({ ...request, from: { file: '-', stdin: createReadStream(file) }, yes });
+    expect(await failureOf(restorePipe(false))).toMatchObject({ code: 'usage' });
+    expect(await world.inventory()).toEqual(before);
+    expect(await restorePipe(true)).toMatchObject({ changed: true });
+  });
+
   it.each([
     ['prod', true, true],
     ['prod', false, false],
