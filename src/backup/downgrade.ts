@@ -1,11 +1,18 @@
 /** Protects data that goes to an older release of ZooKeeper. */
 import { join } from 'node:path';
 import type { ActionContext } from '../action-context.js';
-import { checkDowngrade, compareVersions, imageVersion, type UpRequest } from '../cluster/index.js';
+import {
+  checkDowngrade,
+  imageVersion,
+  skipsCreate2,
+  suggestStartBeforeDowngrade,
+  type Downgrade,
+  type UpRequest,
+} from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { step } from '../runtime/step-observer.js';
-import { advice, cmd } from '../runtime/text/suggestion.js';
+import { advice, type Suggestion } from '../runtime/text/suggestion.js';
 import { formatHex } from '../zookeeper/index.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
@@ -16,7 +23,7 @@ import type { RestoreRequest } from './restore-request.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type EnsembleFacts } from './sources/open-data.js';
 
-type DowngradeRequest = Pick<UpRequest, 'name' | 'acceptDataLoss'>;
+type DowngradeRequest = Pick<UpRequest, 'name' | 'acceptDataLoss'> & Pick<Downgrade, 'wayBack'>;
 
 /** Rejects with `refused` if the image must not get the restored data. Does nothing if its version is unknown. */
 export async function checkRestoredImage(
@@ -48,7 +55,8 @@ export async function checkEnsembleLogs(request: DowngradeRequest, to: string, c
   const zxid = await requireStep('checked', request, context, () =>
     step(context, `check that ZooKeeper ${to} can read the logs`, search),
   );
-  if (zxid !== undefined) throw skippedTransactionError(to, zxid);
+  if (zxid !== undefined)
+    throw skippedTransactionError(to, zxid, [advice`To keep the newer release: ${request.wayBack}`]);
 }
 
 /** Writes a verified backup, and returns its path. Returns undefined if that fails and the user accepts the risk. */
@@ -67,7 +75,7 @@ export function backUpBeforeDowngrade(
 /** Runs a precaution. If it fails, rejects with `refused`, or only warns if the user accepts a loss of data. */
 async function requireStep<Result>(
   participle: string,
-  { name, acceptDataLoss }: DowngradeRequest,
+  { name, acceptDataLoss, wayBack }: DowngradeRequest,
   { observer, signal }: ActionContext,
   precaution: () => Promise<Result>,
 ): Promise<Result | undefined> {
@@ -80,25 +88,17 @@ async function requireStep<Result>(
       observer.warn(message);
       return undefined;
     }
-    const start = advice`Start the ensemble with its current image first: ${cmd`zkd cluster up ${name}`}`;
     throw new ZkdError('refused', message, {
       cause: error,
       suggestions: [
-        ...(error.code === 'zookeeper-unavailable' ? [start] : []),
+        error.code === 'zookeeper-unavailable'
+          ? suggestStartBeforeDowngrade(wayBack)
+          : advice`To keep the newer release: ${wayBack}`,
         'To continue without this step, run the same command with --accept-data-loss',
       ],
       details: { cluster: name, override: '--accept-data-loss' },
     });
   }
-}
-
-/**
- * Returns whether a release silently skips the rest of a logged multi once it meets a `create2` operation. Servers log
- * that operation since 3.7.2, 3.8.2 and 3.9.0 (ZOOKEEPER-4026).
- */
-function skipsCreate2(version: string): boolean {
-  const fixedIn = compareVersions(version, '3.8') < 0 ? '3.7.2' : '3.8.2';
-  return compareVersions(version, fixedIn) < 0;
 }
 
 async function findCreate2InMulti(source: DataSource, signal: AbortSignal): Promise<bigint | undefined> {
@@ -119,10 +119,10 @@ function isMultiWithCreate2({ type, body }: Transaction): boolean {
   return false;
 }
 
-function skippedTransactionError(to: string, zxid: bigint): ZkdError {
+function skippedTransactionError(to: string, zxid: bigint, alternatives: readonly Suggestion[] = []): ZkdError {
   const reason = 'it is a multi with a create2 operation';
   return new ZkdError('refused', `ZooKeeper ${to} would silently skip transaction ${formatHex(zxid)}: ${reason}`, {
-    suggestions: ['Use an image of ZooKeeper 3.7.2, or of 3.8.2 or later'],
+    suggestions: [...alternatives, 'Use an image of ZooKeeper 3.7.2, or of 3.8.2 or later'],
     details: { to, zxid: formatHex(zxid), override: '--image' },
   });
 }

@@ -54,7 +54,9 @@ export {
   compareVersions,
   imageVersion,
   isMinorDowngrade,
-  type VersionChange,
+  skipsCreate2,
+  suggestStartBeforeDowngrade,
+  type Downgrade,
 } from './model/image-version.js';
 export { CHARSET_PROPERTY, isSwitchedOn, temporaryServerOptions, valueOfSetting } from './model/file-settings.js';
 export {

@@ -1,13 +1,17 @@
 /** `up --adopt-volumes`: gives volumes that were copied from another machine their labels back, and runs `up`. */
 import { ZkdError } from '../../errors.js';
+import type { ImageChoice } from '../../images/index.js';
 import { executeChange } from '../../runtime/change.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { adoptVolumes } from '../apply/adopt-volumes.js';
 import { findImage, resolveImage } from '../gather/image.js';
+import { checkAdoptedImage } from '../gather/image-change.js';
 import type { UpContext } from '../gather/up-context.js';
 import { adoptionVolumeName } from '../model/adoption.js';
+import { findDifferences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { checkSettings, mergeSettings } from '../model/settings.js';
 import {
   listAdoptionVolumes,
   readCopiedFiles,
@@ -16,6 +20,7 @@ import {
 } from '../observe/files/copied-volumes.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { refuseImmutableChanges } from '../plan/change.js';
 import {
   checkMissingVolumes,
   chooseRecord,
@@ -102,20 +107,22 @@ async function prepareAdoption(
   if (files.volumes.length === 0) return () => engine.removeVolume(adoptionVolumeName(request.name));
   const stored = chooseRecord(observed, files);
   refuseUsedVolumes(request.name, [...files.volumes, ...found.settingsCopies], await engine.listContainers({}));
-  const record = await withAvailableImage(stored, observed, request, context);
+  refuseImmutableChanges(request.name, findDifferences(request.explicitSettings, stored));
+  checkSettings(mergeSettings(stored.settings, request.explicitSettings));
+  const requested = await resolveImage(stored, { ...observed, record: stored }, context, request);
+  await checkAdoptedImage(request, { stored: stored.image, requested }, engine);
+  const record = await withAvailableImage(stored, requested, context);
   for (const warning of checkMissingVolumes(record, observed, files)) observer.warn(warning);
   return () => adoptVolumes({ ...files, record, settingsCopies: found.settingsCopies }, context);
 }
 
-/** Replaces the recorded image if this engine does not have it. Pulls the replacement, unless this is a dry run. */
+/** Replaces the recorded image if this engine does not have it. */
 async function withAvailableImage(
   record: EnsembleRecord,
-  observed: ObservedEnsemble,
-  request: UpRequest,
+  image: ImageChoice,
   context: UpContext,
 ): Promise<EnsembleRecord> {
   if (await context.engine.findImage(record.image.id)) return record;
-  const image = await resolveImage(record, { ...observed, record }, context, request);
   if (image.id !== record.image.id) {
     const change = `This engine does not have the image that ensemble "${record.cluster}" ran as ${record.image.used}`;
     context.observer.warn(`${change}. zkd uses ${image.used}, and cannot check that its ZooKeeper is at least as new`);

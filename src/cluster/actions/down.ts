@@ -11,6 +11,7 @@ import {
   removeNetworks,
   type ExternalContainer,
 } from '../apply/remove-networks.js';
+import { cancelDowngrade } from '../apply/cancel-downgrade.js';
 import { ensureRecordSaved } from '../apply/save-record.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { saveProgress } from '../health/checks/check-progress.js';
@@ -75,7 +76,10 @@ async function removeAll(
   const { engine } = context;
   const allMembers = [...observed.members.values(), ...observed.orphans];
   const scope = request.volumes ? observed : withoutDataVolumes(observed);
-  if (!request.volumes) await ensureRecordSaved(engine, observed);
+  if (!request.volumes) {
+    await ensureRecordSaved(engine, observed);
+    await cancelDowngrade(observed, context);
+  }
   await endPartitions(engine, observed.partitionContainers);
   const removal = removeMembers(allMembers, observed.networks, context);
   const networkRemoval = removal.allDetached.then((allDetached) =>

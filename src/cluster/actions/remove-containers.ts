@@ -8,6 +8,7 @@ import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { findExternalContainers, NO_NETWORKS, removeNetworks } from '../apply/remove-networks.js';
+import { cancelDowngrade } from '../apply/cancel-downgrade.js';
 import { ensureRecordSaved } from '../apply/save-record.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
@@ -52,7 +53,10 @@ export async function removeContainers(
   const check = await checkRemoval(request, observed, chosen, context);
   const apply = async (): Promise<RemovalResult> => {
     await saveProgress(engine, check);
-    if (!request.volumes) await ensureRecordSaved(engine, observed);
+    if (!request.volumes) {
+      await ensureRecordSaved(engine, observed);
+      await cancelDowngrade(observed, context);
+    }
     await endPartitions(engine, observed.partitionContainers);
     const members = await removeMembers(chosen, [], context).members;
     const hasFailed = members.some(({ error }) => error !== null);

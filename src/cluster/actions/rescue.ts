@@ -6,6 +6,7 @@ import { ZkdError } from '../../errors.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatHex } from '../../zookeeper/index.js';
+import { cancelDowngrade } from '../apply/cancel-downgrade.js';
 import { withRecoveryLock } from '../apply/process-lock.js';
 import { recover } from '../apply/recover.js';
 import { saveRecord } from '../apply/save-record.js';
@@ -79,7 +80,8 @@ export async function rescueEnsemble(request: RescueRequest, context: UpContext)
       return { cluster: null, lost, ...describeChoice(confirmed.planned) };
     },
     async apply() {
-      const current = yes ? confirmed : await planAfterPrompt(request, confirmed, context);
+      const isRecordChanged = await cancelDowngrade(await observe(context.engine, name), context);
+      const current = yes && !isRecordChanged ? confirmed : await planAfterPrompt(request, confirmed, context);
       return withRecoveryLock(context.engine, name, () => rescue(current, confirmed.planned));
     },
   });

@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
-import { checkDowngrade, compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
-import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
+import { imageVersion } from '../model/image-version.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
 import { activePartition } from '../observe/faults.js';
 import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
@@ -13,9 +13,9 @@ import type { EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, checkSettings, mergeSettings } from '../model/settings.js';
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
-import type { EnsembleView } from '../health/view.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
+import { checkImageChange } from './image-change.js';
 import { planSecurity } from './security.js';
 import type { UpContext } from './up-context.js';
 
@@ -56,31 +56,6 @@ function readHealth(
 }
 
 /**
- * Rejects an image that cannot take over the ensemble's data, also if only the volumes are left. Returns what the user
- * has to confirm before the members are replaced.
- */
-async function checkImageChange(
-  { name, allowDowngrade = false }: UpRequest,
-  { imageId, view }: { readonly imageId: string; readonly view: EnsembleView | undefined },
-  observed: ObservedEnsemble,
-  { engine, planDowngrade }: UpContext,
-): Promise<string[]> {
-  const { record, restore } = observed;
-  if (!record || record.image.id === imageId) return [];
-  // A restore checks the data that it brings.
-  const keepsData = (!restore || restore.isFilled) && !isNeverStarted(observed);
-  if (!keepsData) return [];
-  const [oldImage, newImage] = await Promise.all([engine.findImage(record.image.id), engine.findImage(imageId)]);
-  const from = (view && runningVersion(view)) ?? imageVersion(oldImage);
-  const to = imageVersion(newImage);
-  if (from !== null && to !== null && compareVersions(to, from) < 0) {
-    checkDowngrade(`The data of ensemble "${name}"`, { from, to }, allowDowngrade);
-    await planDowngrade?.({ from, to });
-  }
-  return upgradeQuestions(from, to);
-}
-
-/**
  * Warns about requested zoo.cfg settings that this version of ZooKeeper does not support. If the image changes, also
  * warns about the stored ones.
  */
@@ -105,12 +80,6 @@ const withImage = (request: UpRequest, { image }: EnsembleRecord): UpRequest => 
   ...request,
   explicitSettings: { image: image.wanted, ...request.explicitSettings },
 });
-
-/** Returns the newest version that any member runs. Versions may differ if a rolling restart stopped halfway. */
-function runningVersion({ members }: EnsembleView): string | null {
-  const versions = members.flatMap(({ health }) => health.status?.version ?? []);
-  return versions.sort(compareVersions).at(-1) ?? null;
-}
 
 /** Collects the plan's input. Chooses an image and ports only for a new ensemble, or if they are to be changed. */
 async function gatherPlanRequest(

@@ -3,7 +3,7 @@ import type { ActionContext } from '../../action-context.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
-import type { VersionChange } from '../model/image-version.js';
+import type { Downgrade } from '../model/image-version.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
 import type { Consequence } from '../plan/consequence.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -31,8 +31,11 @@ export interface UpContext extends ActionContext {
    * change.
    */
   readonly plannedImage?: ImageChoice | undefined;
-  /** Called while `up` plans a change to an older release. Rejects if that release cannot read the data. */
-  readonly planDowngrade?: (change: VersionChange) => Promise<void>;
+  /**
+   * Called while `up` plans a change to an older release. Rejects if that release cannot read the data. A command
+   * without it cannot finish an interrupted downgrade.
+   */
+  readonly planDowngrade?: (downgrade: Downgrade) => Promise<void>;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
   readonly beforeChange?: () => Promise<void>;
   /**

@@ -2,7 +2,7 @@
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { IMAGE_VERSION_LABEL } from '../../images/index.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
 
@@ -15,11 +15,15 @@ export function imageVersion(image: ImageSummary | undefined): string | null {
   if (!image) return null;
   const folder = /apache-zookeeper-(\d[\d.]*)/.exec(`${image.env?.['PATH']} ${image.env?.['DISTRO_NAME']}`)?.[1];
   const tags = image.references
-    .map((reference) => /:(\d+\.\d+[^:@]*)$/.exec(reference)?.[1] ?? '')
+    .map((reference) => versionOfTag(reference) ?? '')
     .sort((a, b) => partsOf(b).length - partsOf(a).length);
   const version = [image.labels[IMAGE_VERSION_LABEL], folder, ...tags].find((text) => LEADING_NUMBERS.test(text ?? ''));
   return LEADING_NUMBERS.exec(version ?? '')?.[0] ?? null;
 }
+
+/** Reads the version from the tag of an image's name. */
+export const versionOfTag = (reference: string): string | null =>
+  /:(\d+\.\d+(?:\.\d+)?)[^:@]*$/.exec(reference)?.[1] ?? null;
 
 const partsOf = (version: string): number[] =>
   (LEADING_NUMBERS.exec(version) ?? [])
@@ -50,6 +54,24 @@ export interface VersionChange {
   readonly to: string;
 }
 
+/** A change of an ensemble to an older release. */
+export interface Downgrade extends VersionChange {
+  /** The command that runs the ensemble with the newer release, and so cancels the downgrade. */
+  readonly wayBack: ReturnType<typeof cmd>;
+}
+
+export const suggestStartBeforeDowngrade = (start: Downgrade['wayBack']): Suggestion =>
+  advice`A downgrade requires a running ensemble, so first start it with the newer release: ${start}`;
+
+/**
+ * Returns whether a release silently skips the rest of a logged multi once it meets a `create2` operation. Servers log
+ * that operation since 3.7.2, 3.8.2 and 3.9.0 (ZOOKEEPER-4026).
+ */
+export function skipsCreate2(version: string): boolean {
+  const fixedIn = compareVersions(version, '3.8') < 0 ? '3.7.2' : '3.8.2';
+  return compareVersions(version, fixedIn) < 0;
+}
+
 export const isMinorDowngrade = ({ from, to }: VersionChange): boolean =>
   compareVersions(minorOf(to), minorOf(from)) < 0;
 
@@ -61,9 +83,15 @@ const COMPATIBLE_RELEASES = { oldest: '3.6', newest: '3.9' };
 
 /**
  * Throws `refused` if data must not go to an older release. An older patch release is accepted. An older minor release
- * requires `--allow-downgrade`, and formats that are known to be the same. `subject` names the data.
+ * requires `--allow-downgrade`, and formats that are known to be the same. `subject` names the data. `start` is
+ * the command that has to run first if the ensemble is stopped.
  */
-export function checkDowngrade(subject: string, change: VersionChange, isAllowed: boolean): void {
+export function checkDowngrade(
+  subject: string,
+  change: VersionChange,
+  isAllowed: boolean,
+  start?: Downgrade['wayBack'],
+): void {
   if (!isMinorDowngrade(change)) return;
   const { from, to } = change;
   const finding = `${subject} is from ZooKeeper ${from}, and ${to} is older`;
@@ -78,7 +106,9 @@ export function checkDowngrade(subject: string, change: VersionChange, isAllowed
     });
   if (isAllowed) return;
   throw new ZkdError('refused', `${finding}. A downgrade to another minor release requires --allow-downgrade`, {
-    suggestions: ['Run the same command with --allow-downgrade'],
+    suggestions: start
+      ? [suggestStartBeforeDowngrade(start), 'Then run the same command with --allow-downgrade']
+      : ['Run the same command with --allow-downgrade'],
     details: { from, to, override: '--allow-downgrade' },
   });
 }

@@ -7,10 +7,10 @@ import {
   adoptAndBringUp,
   bringUp,
   isMinorDowngrade,
+  type Downgrade,
   type UpContext,
   type UpRequest,
   type UpResult,
-  type VersionChange,
 } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { Lazy } from '../../runtime/async/lazy.js';
@@ -79,20 +79,21 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
   protected override async applyRequest(request: UpRequest, context: UpContext): Promise<ClusterUpResult> {
     const folder = process.cwd();
     const backup = new Lazy<string | undefined>();
-    const downgrade: { needsBackup?: boolean; saved?: string | undefined } = {};
-    const planDowngrade = async (change: VersionChange): Promise<void> => {
+    const downgrade: { minor?: Downgrade | undefined; saved?: string | undefined } = {};
+    const planDowngrade = async (change: Downgrade): Promise<void> => {
       const { checkEnsembleLogs } = await loadBackupModule();
-      await checkEnsembleLogs(request, change.to, context);
-      downgrade.needsBackup = isMinorDowngrade(change);
+      await checkEnsembleLogs({ ...request, ...change }, change.to, context);
+      downgrade.minor = isMinorDowngrade(change) ? change : undefined;
     };
     const beforeChange = async (): Promise<void> => {
-      if (!downgrade.needsBackup) return;
+      const { minor } = downgrade;
+      if (!minor) return;
       const { backUpBeforeDowngrade } = await loadBackupModule();
-      downgrade.saved = await backup.get(() => backUpBeforeDowngrade({ ...request, folder }, context));
+      downgrade.saved = await backup.get(() => backUpBeforeDowngrade({ ...request, ...minor, folder }, context));
     };
     const result = await this.#action(request, { ...context, planDowngrade, beforeChange });
-    const { needsBackup, saved } = downgrade;
-    if (!needsBackup) return result;
+    const { minor, saved } = downgrade;
+    if (!minor) return result;
     const plan = [`back up ensemble "${request.name}" into ${folder}`, ...result.plan];
     return { ...result, plan, ...(saved !== undefined && { saved }) };
   }

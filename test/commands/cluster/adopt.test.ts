@@ -229,3 +229,23 @@ describe('cluster up --adopt-volumes', () => {
     await expectRejected(world, { exitCode: 4, details: { containers: ['untar'] } });
   });
 });
+
+describe('an adoption with other settings', () => {
+  it.each([[[]], [['--allow-downgrade']]])('changes nothing for an older minor release with %j', async (flags) => {
+    const files = await filesOfEnsemble(1);
+    const world = await createNewMachine(files);
+    world.engine.addImage('zoo:3.8.4', { env: { ZOO_CONF_DIR: '/conf' }, volumes: ['/data', '/datalog', '/logs'] });
+    const { exitCode, stderr } = await runCommand('cluster:up', [...ADOPT, '--image', 'zoo:3.8.4', ...flags], world);
+    expect(exitCode).toBe(12);
+    expect((await observe(world.engine, 'zk')).record).toBeUndefined();
+    expect(stderr).toContain(`zkd cluster up zk --adopt-volumes --image ${TEST_IMAGE}`);
+    await runCommand('cluster:up', [...ADOPT, '--image', TEST_IMAGE], world);
+    await expectAdopted(world, files);
+  });
+
+  it('changes nothing if a setting cannot be changed', async () => {
+    const world = await createNewMachine(await filesOfEnsemble(1));
+    await expectRejected(world, { code: 'refused' }, [...ADOPT, '--ephemeral']);
+    expect((await observe(world.engine, 'zk')).record).toBeUndefined();
+  });
+});

@@ -4,6 +4,9 @@
 import { describe, expect, it } from 'vitest';
 import { LogReader } from '../../../../src/zookeeper/files/transaction-log.js';
 import type { RescueRequest } from '../../../../src/cluster/actions/plan-rescue.js';
+import { saveRecord } from '../../../../src/cluster/apply/save-record.js';
+import { observe } from '../../../../src/cluster/observe/observe.js';
+import { withImage } from '../../../../src/cluster/plan/plan-adoption.js';
 import { readStatus, rescueEnsemble, type RescueResult } from '../../../../src/cluster/index.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
 import { EPOCH_LOG, OPEN_SESSION_ID } from '../../../fakes/fake-epoch.js';
@@ -241,4 +244,15 @@ describe('a rescue', () => {
       expect(await world.up(TIMEOUT), label).toMatchObject({ changed: false });
     }
   });
+});
+
+it('a rescue cancels an unfinished downgrade', async () => {
+  const world = await createLossy({ 2: 32 });
+  const used = 'zoo:3.8.0';
+  world.engine.addImage(used, { env: { ZOO_CONF_DIR: '/conf' }, volumes: ['/data', '/datalog', '/logs'] });
+  const id = (await world.engine.findImage(used))?.id ?? '';
+  const { record } = await observe(world.engine, 'zk');
+  if (record) await saveRecord(world.engine, withImage(record, { wanted: used, used, id }));
+  expect((await rescueIn(world)).cluster?.image).toBe('zookeeper:3.9');
+  expect(world.progressLines.join('\n')).toContain('to zoo:3.8.0 was cancelled');
 });
