@@ -16,8 +16,6 @@ export interface RestoreRequest {
   readonly name: string | undefined;
   /** Whether only `ZKD_CLUSTER` has set the name. */
   readonly isNameFromVariable?: boolean;
-  /** Prints a warning that `--quiet` does not hide. By default, the observer gets it. */
-  readonly warnUrgently?: (text: string) => void;
   /** The command's flags besides `--from-*` and `--replace`. `status` shows them if the restore is interrupted. */
   readonly flags?: readonly string[];
   /** Throws if the ensemble must not have this name, which may be the one in the backup. */

@@ -121,7 +121,7 @@ async function executeRestore(
  * backup on stdin rules out a prompt even on a terminal, so it requires the name or `--yes`.
  */
 async function confirmOtherEnsemble(
-  { name, from, isNameFromVariable, warnUrgently, dryRun, yes }: NamedRequest,
+  { name, from, isNameFromVariable, dryRun, yes }: NamedRequest,
   source: string,
   { confirm, observer }: UpContext,
 ): Promise<void> {
@@ -131,9 +131,8 @@ async function confirmOtherEnsemble(
     throw new ZkdError('usage', `${finding}. zkd cannot ask for confirmation, because the backup is on stdin`, {
       suggestions: [`Run the same command with the target's name after "-"`, USE_YES],
     });
-  const warn = warnUrgently ?? ((text: string): void => observer.warn(text));
   if (confirm && !yes && !dryRun) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
-  else warn(`${finding}. To choose the target explicitly, pass its name as an argument`);
+  else observer.warn(`${finding}. To choose the target explicitly, pass its name as an argument`, 'urgent');
 }
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */

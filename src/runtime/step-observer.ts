@@ -17,8 +17,8 @@ export interface StepObserver {
   end(step: string, outcome: 'done' | 'failed', note?: string): void;
   /** Reports what a running step is waiting for. */
   update(step: string, note: string): void;
-  /** Reports a warning. */
-  warn(text: Suggestion): void;
+  /** Reports a warning. An urgent one is about lost data, so `--quiet` does not hide it. */
+  warn(text: Suggestion, urgency?: 'urgent'): void;
 }
 
 interface StepOptions<T> extends StepSummary {
@@ -56,8 +56,8 @@ export function warnOnce(observer: StepObserver): StepObserver {
     start: (name, summary) => observer.start(name, summary),
     end: (name, outcome, note) => observer.end(name, outcome, note),
     update: (name, note) => observer.update(name, note),
-    warn(text) {
-      if (!reported.has(String(text))) observer.warn(text);
+    warn(text, urgency) {
+      if (!reported.has(String(text))) observer.warn(text, urgency);
       reported.add(String(text));
     },
   };

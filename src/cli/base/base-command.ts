@@ -237,7 +237,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
       start: (step, summary) => progress.start(step, summary),
       end: (step, outcome, note) => progress.end(step, outcome, note),
       update: (step, note) => progress.update(step, note),
-      warn: (text) => this.printWarning(text),
+      warn: (text, urgency) => (urgency ? this.printUrgentWarning(text) : this.printWarning(text)),
     };
   }
 

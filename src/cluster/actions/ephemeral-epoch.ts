@@ -25,7 +25,11 @@ export async function watchEphemeralVoter(
   return async () => {
     const current = await observe(context.engine, request.name);
     if (current.members.get(voter.id)?.container.id === members.get(voter.id)?.container.id) return false;
-    await writeProgress(record, withRecovery(emptyProgress(record.ensemble, progress?.revision ?? 0), epoch), context);
+    await writeProgress(
+      record,
+      withRecovery(emptyProgress(record.ensemble, progress?.revision ?? 0), { epoch }),
+      context,
+    );
     return true;
   };
 }

@@ -1,6 +1,7 @@
 /** Finds out whether an ensemble can be rescued, and with whose data. Changes nothing. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { rejectOtherRecovery } from '../apply/process-lock.js';
 import { warnAboutRecordProblem } from '../gather/recover-record.js';
 import { prepareRecovery } from '../gather/recovery.js';
 import { checkMemberData } from '../gather/unusable-data.js';
@@ -49,6 +50,7 @@ export async function planRescue(
   warnAboutRecordProblem(observed, observer);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
+  await rejectOtherRecovery(engine, observed);
   refuseUnfinishedRestore(observed);
   const check = await checkMemberData(observed, context, { isThorough: true, mayCreate: true });
   const voters = desiredMembers(record).filter(({ role }) => role === 'participant');

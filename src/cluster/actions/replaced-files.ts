@@ -69,6 +69,7 @@ export async function setAsideReplacedFiles(
     const content = copy?.state && !saved ? describeState(copy.state) : writes;
     observer.warn(
       advice`Member ${location.id} had ${content}, which may be in no backup, so its files were set aside. ${suggestOpening(record, copy, location)}`,
+      'urgent',
     );
   }
 }

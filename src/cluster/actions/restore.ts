@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { rejectOtherRecovery } from '../apply/process-lock.js';
 import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { firstPort } from '../model/members.js';
 import type { EnsembleRecord, RestoreMark } from '../model/record.js';
@@ -64,8 +65,11 @@ const settingsToKeep = (record: EnsembleRecord): ExplicitSettings =>
  * Observes the ensemble that is to be restored. Unlike `up`, this accepts a secure ensemble that has lost its record,
  * because a restore must work even when `up` cannot.
  */
-const observeTarget = async (engine: Engine, name: string, networkName?: string): Promise<ObservedEnsemble> =>
-  keepSecure(await observe(engine, name, { networkName, readsVolumes: true }));
+async function observeTarget(engine: Engine, name: string, networkName?: string): Promise<ObservedEnsemble> {
+  const observed = await observe(engine, name, { networkName, readsVolumes: true });
+  await rejectOtherRecovery(engine, observed);
+  return keepSecure(observed);
+}
 
 /** Finds out what currently exists under the name of the ensemble. */
 export async function findRestoreTarget(engine: Engine, name: string): Promise<RestoreTarget> {

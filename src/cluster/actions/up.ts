@@ -7,7 +7,7 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
-import { withRecoveryLock } from '../apply/process-lock.js';
+import { rejectOtherRecovery, withRecoveryLock } from '../apply/process-lock.js';
 import { recover } from '../apply/recover.js';
 import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { setAsideUnusableData } from '../apply/unusable-data.js';
@@ -25,6 +25,7 @@ import { planUp } from '../gather/up.js';
 import { formatConsequence, type Consequence } from '../plan/consequence.js';
 import { refuseUnreachableChange } from '../plan/reachability-guards.js';
 import { refuseUnsavedRoll } from '../plan/unsaved-guards.js';
+import { RESTART_FOR_GROWTH } from '../plan/resize-stage.js';
 import { previewRecovery } from '../plan/recovery-loss.js';
 import { withoutOneTimeOptions, type Stage, type UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -133,7 +134,9 @@ async function applyConfirmedPlan(
   context: UpContext,
 ): Promise<UpOutcome> {
   const { engine } = context;
-  const confirmedContext = withConfirmed(context, consequencesOf(plan));
+  // A recovery is an outage in itself, and its plan cannot see that a stopped server will have to restart.
+  const implied = preparation.recovery ? [RESTART_FOR_GROWTH] : [];
+  const confirmedContext = withConfirmed(context, [...consequencesOf(plan), ...implied]);
   const preparationSteps = formatPreparation(preparation);
   await context.beforeChange?.();
   await ensureRecordSaved(engine, current);
@@ -173,6 +176,7 @@ async function observeEnsemble(
   const found = waitsUntilIdle
     ? await waitUntilIdle(observeOnce, { name, timeoutMs, observer, signal })
     : await observeOnce();
+  await rejectOtherRecovery(engine, found);
   if (!data) refuseUnfinishedRestore(found);
   const recovered = await recoverRecord(found, request, context, observeOnce);
   return correctMembership(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });

@@ -8,6 +8,7 @@ import { ZkdError } from '../../errors.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { LABEL, lockLabel, lockVolumeName, type LockKind } from '../model/names.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeCurrentProcess, isCertainlyDead } from '../observe/process-owner.js';
 
 export async function acquireLock(engine: Engine, name: string, kind: LockKind): Promise<void> {
@@ -39,6 +40,15 @@ export async function withRecoveryLock<T>(engine: Engine, name: string, work: ()
     run: () => engine.removeVolume(volume),
     suggestions: [cmd`docker volume rm ${volume}`],
   });
+}
+
+/** Rejects while another process is recovering the ensemble. Calls the engine only if the lock exists. */
+export async function rejectOtherRecovery(engine: Engine, { name, leftovers }: ObservedEnsemble): Promise<void> {
+  const owner = leftovers.find((volume) => volume.name === lockVolumeName(name, 'recovery'))?.labels[
+    lockLabel('recovery')
+  ];
+  if (owner === undefined || owner === JSON.stringify(await describeCurrentProcess(engine))) return;
+  await rejectOtherOwner(engine, name, 'recovery');
 }
 
 async function readOwner(engine: Engine, name: string, kind: LockKind): Promise<string | undefined> {

@@ -20,7 +20,6 @@ import { placementOf } from '../placement/placement-of.js';
 import { formatCopy, planSetAside } from '../plan/plan-set-aside.js';
 import { describeOutcome, findBetterFiles, suggestOpening } from '../plan/recovery-loss.js';
 import { planRecovery, type PreparedRecovery, type Recovery } from '../plan/recovery.js';
-import type { EnsembleStock } from '../plan/stock.js';
 import { isHostGone } from '../topology/lost-hosts.js';
 import { topologyOf } from '../topology/topology-of.js';
 import { ensureContainer, ensureContainers } from './ensure-containers.js';
@@ -42,7 +41,7 @@ export async function recover(
   const { record, planned, unsaved, timeoutMs } = request;
   const { engine } = context;
   if (unsaved.length > 0) await forceSnapshots(unsaved, { name: record.cluster, timeoutMs }, context);
-  await markRecovery(record, planned.stock, context);
+  await markRecovery(record, planned, context);
   await stopAll(record, planned.source?.id, context);
   const recovery = await planAgain(request, context);
   checkPlan?.(recovery);
@@ -59,15 +58,20 @@ export async function recover(
   await step(context, `start epoch ${epoch} on member ${id}, which ends all sessions`, () =>
     startEpoch(engine, target, epoch, loaded.sessions),
   );
-  if (recovery.choice.command === 'up') await provideVoter(record, target.member, recovery.stock, context);
+  if (recovery.choice.command === 'up') await provideVoter(record, target.member, recovery, context);
   const { progress } = recovery.stock;
-  await writeProgress(record, progress && afterRecovery(progress), context);
+  // If `up` still has to form a quorum, the mark stays until a member serves in the new epoch.
+  const awaitsQuorum = recovery.choice.command === 'up' && record.settings.size > 1;
+  if (!awaitsQuorum) await writeProgress(record, progress && afterRecovery(progress), context);
   return { recovery, member: target.member };
 }
 
-/** Notes in the progress record that a recovery has started. */
-const markRecovery = (record: EnsembleRecord, { progress, epoch }: EnsembleStock, context: UpContext): Promise<void> =>
-  writeProgress(record, progress && withRecovery(progress, epoch), context);
+/** Notes in the progress record that a recovery has started, and which source the user has chosen. */
+function markRecovery(record: EnsembleRecord, { stock, source, isNamed }: Recovery, context: UpContext): Promise<void> {
+  const { progress, epoch } = stock;
+  const mark = { epoch, source: isNamed ? source?.id : undefined };
+  return writeProgress(record, progress && withRecovery(progress, mark), context);
+}
 
 /** Writes the progress record to all containers, including those that are stopped. */
 export async function writeProgress(
@@ -111,9 +115,10 @@ async function planAgain(
 /** Leaves the source with only the chosen state. If no data is left, a new voter with an empty tree is the source. */
 async function prepareSource(
   { record, timeoutMs }: PreparedRecovery,
-  { source, sourceBackup, trim, stock }: Recovery,
+  recovery: Recovery,
   context: UpContext,
 ): Promise<ScriptTarget> {
+  const { source, sourceBackup, trim } = recovery;
   const { engine } = context;
   if (!source) await setAsideOthers(record, undefined, context);
   const observed = await observe(engine, record.cluster);
@@ -122,7 +127,7 @@ async function prepareSource(
     await step(context, formatCopy(sourceBackup), () => placement.preserveData(sourceBackup, observed));
   }
   const member = await ensureContainer(record, source?.id ?? chooseVoter(record, observed), context);
-  if (!observed.members.has(member.id)) await markRecovery(record, stock, context);
+  if (!observed.members.has(member.id)) await markRecovery(record, recovery, context);
   if (source?.logsFrom !== undefined)
     await copyFiles(record, { from: source.logsFrom, to: source.id, only: 'logs' }, context);
   const target = { record, member, timeoutMs };
@@ -142,10 +147,10 @@ function chooseVoter(record: EnsembleRecord, observed: ObservedEnsemble): number
 async function provideVoter(
   record: EnsembleRecord,
   source: ObservedMember,
-  stock: EnsembleStock,
+  recovery: Recovery,
   context: UpContext,
 ): Promise<void> {
-  const { container } = source.role === 'observer' ? await copyToVoter(record, source, stock, context) : source;
+  const { container } = source.role === 'observer' ? await copyToVoter(record, source, recovery, context) : source;
   // `up` replaces a container that was never started, and the volumes of an ephemeral member go with its container.
   if (record.settings.ephemeral && container.state === 'created') await context.engine.startContainer(container.id);
 }
@@ -153,12 +158,12 @@ async function provideVoter(
 async function copyToVoter(
   record: EnsembleRecord,
   source: ObservedMember,
-  stock: EnsembleStock,
+  recovery: Recovery,
   context: UpContext,
 ): Promise<ObservedMember> {
   const { engine } = context;
   const voter = await ensureContainer(record, chooseVoter(record, await observe(engine, record.cluster)), context);
-  await markRecovery(record, stock, context);
+  await markRecovery(record, recovery, context);
   await copyFiles(record, { from: source.id, to: voter.id }, context);
   return voter;
 }
@@ -189,9 +194,10 @@ async function copyFiles(
 
 /** Warns about what the recovery loses. For the files that have the lost writes, it says how to open them. */
 function reportLosses(record: EnsembleRecord, recovery: Recovery, { observer }: UpContext): void {
-  observer.warn(describeOutcome(`Ensemble "${record.cluster}" ends all sessions, and continues`, recovery).join('. '));
-  for (const { copy, location, writes } of findBetterFiles(recovery))
-    observer.warn(
-      advice`Member ${copy.id} has ${writes}, so its files are set aside. ${suggestOpening(record, copy, location, copy === recovery.source)}`,
-    );
+  const outcome = describeOutcome(`Ensemble "${record.cluster}" ends all sessions, and continues`, recovery);
+  observer.warn(outcome.join('. '), 'urgent');
+  for (const { copy, location, writes } of findBetterFiles(recovery)) {
+    const opening = suggestOpening(record, copy, location, copy.id === recovery.source?.id);
+    observer.warn(advice`Member ${copy.id} has ${writes}, so its files are set aside. ${opening}`, 'urgent');
+  }
 }

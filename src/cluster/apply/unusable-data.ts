@@ -11,6 +11,7 @@ import type { Preparation } from '../plan/preparation.js';
 import { checkMemberData, explainDataLoss } from '../gather/unusable-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
+import { rejectOtherRecovery } from './process-lock.js';
 import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
 import { formatMemberIds } from '../model/members.js';
@@ -53,6 +54,7 @@ export async function setAsideUnusableData(
  */
 export async function refuseEmptiedMembers(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
   const { name } = observed;
+  await rejectOtherRecovery(context.engine, observed);
   const check = await checkMemberData(observed, context);
   const ids = check.emptied.map(({ id }) => id);
   // Members without volumes are not started, so they cannot outvote the others.

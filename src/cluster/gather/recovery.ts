@@ -28,8 +28,9 @@ export async function prepareRecovery(
   requireAvailableHosts(record, observed.hosts ?? []);
   assertReachable(context.engine, observed);
   if (hasDataOnlyInMemory(check)) throw unsavedError(record.cluster, running.unsaved);
-  const stock = await takeStock({ record, view, progress: running.progress, timeoutMs }, context);
   const unsaved = chooseUnsaved(check, choice);
+  const request = { record, view, progress: running.progress, unsaved: unsaved.map(({ id }) => id), timeoutMs };
+  const stock = await takeStock(request, context);
   const planned = planRecovery(observed, stock, choice);
   const needsCopy = choice.command === 'up' && planned.source?.isVoter === false;
   if (needsCopy && !topologyOf(record.settings).hasFileAccess) throw observerError(record.cluster, planned.source.id);

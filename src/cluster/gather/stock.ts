@@ -27,6 +27,8 @@ export interface StockRequest {
   readonly view: EnsembleView;
   /** The progress that the running members show, which may not have been saved yet. */
   readonly progress: Progress | undefined;
+  /** The members whose files will have all their data only after they have saved it. */
+  readonly unsaved?: readonly number[];
   /** How long a temporary server may take to load the data of a member on a swarm. */
   readonly timeoutMs: number;
 }
@@ -39,9 +41,12 @@ export function takeStock(request: StockRequest, context: ActionContext): Promis
   const members = view.members.filter(({ change }) => !change);
   const { hasFileAccess } = topologyOf(record.settings);
   const read = hasFileAccess ? readThroughEngine : loadOnHosts;
-  return step(context, 'take stock of the files of all members', async () =>
-    buildStock(record, members, await read(members, request, context), progress),
-  );
+  return step(context, 'take stock of the files of all members', async () => {
+    const files = new Map(await read(members, request, context));
+    for (const id of request.unsaved ?? [])
+      files.set(id, { ...NOTHING, ...files.get(id), inventory: NO_FILES, isUnread: true });
+    return buildStock(record, members, files, progress);
+  });
 }
 
 type FilesByMember = ReadonlyMap<number, MemberFiles>;

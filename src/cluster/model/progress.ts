@@ -31,6 +31,14 @@ export interface Loss {
   readonly zxid: string | null;
 }
 
+/** Shows that a recovery is not finished. Data in a new epoch supersedes it. */
+interface RecoveryMark {
+  /** The highest epoch that was known at its start. */
+  readonly epoch: number;
+  /** The member that the user has chosen, if any. */
+  readonly source?: number | undefined;
+}
+
 export interface Progress {
   readonly version: number;
   readonly ensemble: string;
@@ -41,8 +49,7 @@ export interface Progress {
   readonly members: Readonly<Record<number, MemberProgress>>;
   /** A data loss, which stays in the record until the user accepts it. */
   readonly loss?: Loss | undefined;
-  /** Set while a recovery has not started its new epoch yet. `epoch` is the highest one that was known at its start. */
-  readonly recovery?: { readonly epoch: number } | undefined;
+  readonly recovery?: RecoveryMark | undefined;
   /**
    * The last zxid at which all voters had the same data, in hex. A member that has received a snapshot from a leader
    * since then does not count toward a majority when the members' data is compared.
@@ -123,10 +130,10 @@ export const isSuperseded = (progress: Progress, epoch: number): boolean =>
   isNewBeginning(lastEpochOf(progress), epoch);
 
 /** Returns the next revision, which shows that a recovery has started. */
-export const withRecovery = (progress: Progress, epoch: number): Progress => ({
+export const withRecovery = (progress: Progress, recovery: RecoveryMark): Progress => ({
   ...progress,
   revision: progress.revision + 1,
-  recovery: { epoch },
+  recovery,
 });
 
 /**

@@ -75,7 +75,7 @@ export function prepareCopyFromMemory({ fromMember, rebuild = [] }: UpRequest, d
   const unusable = keepsIntact
     ? others.filter((id) => rebuild.includes(id) || emptied.some((member) => member.id === id))
     : others;
-  const marked = running.progress && withRecovery(running.progress, lastEpochOf(running.progress));
+  const marked = running.progress && withRecovery(running.progress, { epoch: lastEpochOf(running.progress) });
   return {
     removals: unusable.flatMap((id) => planSetAside(view.observed, id) ?? []),
     running: { ...running, progress: marked },

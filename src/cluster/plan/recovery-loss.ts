@@ -36,7 +36,7 @@ function describeLostWrites({ source, isProvisional, stock: { members, progress 
   // A single server that has restarted with less data uses the lost zxids again.
   const hasReusedZxids = progress?.loss !== undefined && members.copies.length === 1;
   const isBehind = !state || hasReusedZxids || !members.includes({ ...state, hasOwnGap: false }, committed);
-  if (committed === 0n || isProvisional || !isBehind)
+  if (committed === 0n || isProvisional || source?.isUnread || !isBehind)
     return 'Any acknowledged writes that are not in this data are lost';
   return `Acknowledged writes are lost, at least up to ${formatHex(committed)}`;
 }

@@ -35,6 +35,8 @@ export interface Recovery {
   readonly choice: SourceChoice;
   /** The member whose data continues, or undefined if no data is left. */
   readonly source: MemberCopy | undefined;
+  /** Whether the user has chosen the source, with this command or with an interrupted one. */
+  readonly isNamed: boolean;
   /** Whether the source may still change, because some members have not been read yet. */
   readonly isProvisional: boolean;
   readonly trim: Trim;
@@ -57,7 +59,10 @@ export interface PreparedRecovery {
 /** Chooses the source. Throws `refused` if histories have diverged, or if the named member has no usable data. */
 export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, choice: SourceChoice): Recovery {
   const { copies } = stock.members;
-  const candidates = selectCandidates(observed, copies, choice);
+  const isNamedNow = choice.fromMember !== undefined || Boolean(choice.rebuild?.length);
+  const namedEarlier = copies.filter((copy) => copy.id === stock.progress?.recovery?.source && isLoadable(copy));
+  const keepsEarlierChoice = !isNamedNow && namedEarlier.length > 0;
+  const candidates = keepsEarlierChoice ? namedEarlier : selectCandidates(observed, copies, choice);
   const unread = candidates.filter(({ isUnread }) => isUnread);
   const best = findBestSources(stock, candidates);
   if (best.length > 1) throw divergedError(observed.name, stock, best, choice);
@@ -70,6 +75,7 @@ export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, c
     stock,
     choice,
     source,
+    isNamed: isNamedNow || keepsEarlierChoice,
     isProvisional: unread.length > 0 && best.length + unread.length > 1,
     trim,
     sourceBackup: source && isChanged ? planSetAside(observed, source.id, identifyFiles(stock, source.id)) : undefined,

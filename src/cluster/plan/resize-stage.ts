@@ -40,12 +40,14 @@ export function findListedIds({ members }: EnsembleView): ReadonlySet<number> | 
   return first?.health.servers ? new Set(first.health.servers.keys()) : undefined;
 }
 
+export const RESTART_FOR_GROWTH = 'an outage of a few seconds: its only voter restarts, so that new members can join';
+
 function describeConsequences({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
   const ids = removed.map(({ id }) => id);
   return [
     ...(ids.length > 0
       ? [`that ${formatMemberIds(ids)} ${pluralize(ids.length, 'leaves', 'leave')} the ensemble`]
       : []),
-    ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that new members can join'] : []),
+    ...(restarted ? [RESTART_FOR_GROWTH] : []),
   ];
 }

@@ -19,7 +19,7 @@ export interface MemberFiles {
   /** The highest epoch that the member knows. */
   readonly epoch: number;
   readonly progressCopy?: Buffer | undefined;
-  /** Set for a member on a swarm whose volumes can be read only after its container has been created. */
+  /** Set if the member first has to save the data in its memory or, on a swarm, needs a container. */
   readonly isUnread?: true;
   /** Why a server on a swarm cannot load the files. */
   readonly loadError?: string;
@@ -82,7 +82,8 @@ function toSource(member: MemberView, files: MemberFiles, progress: Progress): M
 
 /** Describes what a member has. The text completes "member 1: ...". */
 export function describeMemberCopy(copy: MemberCopy): string {
-  if (copy.isUnread) return 'not read yet, because it has no container';
+  if (copy.isUnread)
+    return copy.isServing ? 'data that is not on disk yet' : 'not read yet, because it has no container';
   return copy.loadError === undefined ? describeCopy(copy) : `files that a server cannot load (${copy.loadError})`;
 }
 

@@ -121,7 +121,6 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
         from,
         name,
         isNameFromVariable: name !== undefined && argument === undefined && !this.isExplicit('cluster'),
-        warnUrgently: (text) => this.printUrgentWarning(text),
         flags: repeatableFlags(raw),
         checkName: (chosen) => this.rejectRemote(chosen),
         before: flags.before,

@@ -126,6 +126,14 @@ describe('an accepted loss', () => {
     expect(Number(filesOf(world, 1).get('/data/version-2/currentEpoch')?.content)).toBeGreaterThan(1000);
   });
 
+  it('lets a single server grow in the same command, without another question', async () => {
+    const world = createWorld();
+    await world.up({ explicitSettings: { size: 1 } });
+    await world.stop();
+    filesOf(world, 1).delete(SNAPSHOT);
+    expect((await world.up({ ...ACCEPT, yes: false, explicitSettings: { size: 3 } })).cluster?.size).toBe(3);
+  });
+
   it('keeps the sessions if a quorum still has all data', async () => {
     const world = createWorld();
     await world.up();
@@ -138,10 +146,14 @@ it('a recovery changes nothing while another process is running one, and takes o
   const world = await createWithoutSnapshots();
   const self = await describeCurrentProcess(world.engine);
   const lockFor = (pid: number): Promise<unknown> =>
-    world.engine.createVolume('zkd-zk.recovery', { 'zkd.recovery': JSON.stringify({ ...self, pid, startedAt: null }) });
+    world.engine.createVolume('zkd-zk.recovery', {
+      'zkd.cluster': 'zk',
+      'zkd.recovery': JSON.stringify({ ...self, pid, startedAt: null }),
+    });
   await lockFor(process.ppid);
   const before = await world.inventory();
-  expect(await failureOf(world.up(ACCEPT))).toMatchObject({ code: 'conflict' });
+  for (const command of [() => world.up(ACCEPT), () => world.up(), () => world.start()])
+    expect(await failureOf(command())).toMatchObject({ code: 'conflict' });
   expect(await world.inventory()).toEqual(before);
   await world.engine.removeVolume('zkd-zk.recovery');
   await lockFor(2 ** 22 + 1);
@@ -163,16 +175,37 @@ describe('an interrupted recovery', () => {
     );
   });
 
+  /** Fails at the first call of this method that mentions the text. */
+  const failingAt = (world: World, failingMethod: string, text: string): UpContext => ({
+    ...contextOf(world),
+    engine: interceptEngine(world.engine, ({ method, args }) => {
+      if (method === failingMethod && JSON.stringify(args).includes(text)) throw new Error('interrupted');
+    }),
+  });
+
+  it('keeps the source that the user has named, even if the next command names none', async () => {
+    const world = await createWithoutSnapshots();
+    const context = failingAt(world, 'createVolume', 'zkd-zk-3-old');
+    await expect(bringUp({ ...ACCEPT, fromMember: 1 }, context)).rejects.toThrow('interrupted');
+    await world.up(ACCEPT);
+    expect(znodesOf(world, 3)).toEqual(['old']);
+  });
+
+  it('is named by status until the members have formed a quorum', async () => {
+    const world = await createWithoutSnapshots();
+    await expect(bringUp(ACCEPT, failingAt(world, 'createContainer', '"zkd.member"'))).rejects.toThrow('interrupted');
+    const { unfinished, suggestions } = await statusOf(world);
+    expect(unfinished).toMatchObject([{ kind: 'recovery' }]);
+    expect(suggestions.map(String)).toContain('zkd cluster up zk --accept-data-loss');
+  });
+
   it('keeps other commands from starting files that look complete again, and status names it', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
     world.zooKeeper.write('zk', 'old');
     await world.stop();
     filesOf(world, 1).delete(SNAPSHOT);
-    const engine = interceptEngine(world.engine, ({ method, args }) => {
-      if (method === 'exec' && JSON.stringify(args).includes('write-epoch')) throw new Error('interrupted');
-    });
-    await expect(bringUp(ACCEPT, { ...contextOf(world), engine })).rejects.toThrow('interrupted');
+    await expect(bringUp(ACCEPT, failingAt(world, 'exec', 'write-epoch'))).rejects.toThrow('interrupted');
     for (const failure of [await failureOf(world.up()), await failureOf(world.start())])
       expect(failure.message).toContain('A recovery of ensemble "zk" is not finished');
     expect((await statusOf(world)).unfinished).toMatchObject([{ kind: 'recovery' }]);
