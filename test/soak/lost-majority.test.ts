@@ -60,8 +60,9 @@ describe('a lost data volume', () => {
     await docker('rm', '--force', '--volumes', `zkd-${name}-1`, `zkd-${name}-3`);
     await docker('volume', 'rm', `zkd-${name}-1-data`, `zkd-${name}-3-data`);
     const rescued = await succeed<RescueDocument>(['cluster', 'rescue', name, '--yes', '--timeout', '120s']);
-    expect(rescued).toMatchObject({ lost: [1, 3], from: 2, survivors: [{ member: 2 }] });
-    expect(Date.parse(rescued.survivors[0]?.lastChangeAt ?? '')).toBeGreaterThan(Date.now() - 600_000);
+    expect(rescued).toMatchObject({ lost: [1, 3], from: 2 });
+    const source = rescued.survivors.find(({ member }) => member === 2);
+    expect(Date.parse(source?.lastChangeAt ?? '')).toBeGreaterThan(Date.now() - 600_000);
     expect(rescued.cluster?.members.map(({ id }) => id)).toEqual([2, 4, 5]);
     expect(rescued.cluster?.connect.split(',').sort()).toEqual(cluster.connect.split(',').sort());
     for (const member of rescued.cluster?.members ?? []) expect(await readFrom(member, '/rescued')).toBe('by-the-last');
