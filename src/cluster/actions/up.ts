@@ -8,6 +8,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
 import { rejectOtherRecovery, withRecoveryLock } from '../apply/process-lock.js';
+import { withAvailableImage } from '../gather/recovery.js';
 import { recover } from '../apply/recover.js';
 import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { setAsideUnusableData } from '../apply/unusable-data.js';
@@ -150,7 +151,7 @@ async function applyConfirmedPlan(
   if (preparationSteps.length === 0) return applyStages(plan, request, observed, confirmedContext);
   await saveUnsavedData(preparation.unsaved ?? [], request, withRebuild(request, context));
   const { recovery, reinstalledHost, postponesRecovery } = preparation;
-  if (recovery) await recover(recovery, context);
+  if (recovery) await recover(await withAvailableImage(engine, recovery, plan.stages[0].plan.record), context);
   else await setAsideUnusableData(preparation, request, current, context);
   if (reinstalledHost) await saveRecord(engine, reinstalledHost.record);
   // A postponed recovery needs the quorum that the stages create.

@@ -1,5 +1,6 @@
 /** Collects what a recovery needs, and plans it. Changes nothing. */
 import type { ActionContext } from '../../action-context.js';
+import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UnsavedMember } from '../health/checks/check-progress.js';
@@ -35,6 +36,16 @@ export async function prepareRecovery(
   const needsCopy = choice.command === 'up' && planned.source?.isVoter === false;
   if (needsCopy && !topologyOf(record.settings).hasFileAccess) throw observerError(record.cluster, planned.source.id);
   return { record, view, planned, unsaved, timeoutMs };
+}
+
+/** Returns the recovery with the image that `up` has chosen, if the ensemble's own image has been removed. */
+export async function withAvailableImage(
+  engine: Engine,
+  recovery: PreparedRecovery,
+  { image }: EnsembleRecord,
+): Promise<PreparedRecovery> {
+  const { record } = recovery;
+  return (await engine.findImage(record.image.id)) ? recovery : { ...recovery, record: { ...record, image } };
 }
 
 /** Returns the members that have to save their data before they stop, because no other member has it on disk. */

@@ -134,6 +134,18 @@ describe('an accepted loss', () => {
     expect((await world.up({ ...ACCEPT, yes: false, explicitSettings: { size: 3 } })).cluster?.size).toBe(3);
   });
 
+  it('uses the image that is pulled in place of a removed one', async () => {
+    const world = createWorld();
+    await world.up();
+    world.zooKeeper.write('zk', 'old');
+    await loseData(world, [2, 3]);
+    await world.down();
+    world.engine.removeImages();
+    world.engine.onPull = () => ({ env: { ZOO_CONF_DIR: '/conf' }, files: { '/conf/logback.xml': 'newer' } });
+    await world.up(ACCEPT);
+    expect(znodesOf(world, 3)).toEqual(['old']);
+  });
+
   it('keeps the sessions if a quorum still has all data', async () => {
     const world = createWorld();
     await world.up();
