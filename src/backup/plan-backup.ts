@@ -68,9 +68,9 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
     },
     async apply() {
       if (folder !== undefined) await createFolder(folder);
-      await sources.recordProgress();
       if (file !== null && replaced) await setBackupAside(file, replaced.file);
-      const { sizeBytes, backup } = await writeBackup(file, { name, verify, createdAt }, sources, context);
+      const written = writeBackup(file, { name, verify, createdAt }, sources, context);
+      const [{ sizeBytes, backup }] = await Promise.all([written, sources.recordProgress()]);
       const { removed, kept } = hasLimit ? await applyRetention({ file, backup, keep }, context.signal) : NO_RETENTION;
       return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept] };
     },
