@@ -326,7 +326,10 @@ class Round implements RoundResult {
   async #follow(suggestion: string): Promise<readonly string[]> {
     const [, , verb = '', ...args] = suggestion.split(' ');
     expect(suggestion).toMatch(/^zkd cluster (up|stop|restart|logs) /);
-    return verb === 'logs' ? [] : this.#run(verb, ...args);
+    if (verb === 'logs') return [];
+    // After `down`, only `up` can see a loss. Its error names only the flag to add.
+    const next = await this.#run(verb, ...args);
+    return next.map((text) => text.replace(/^Run the same command with(?= --accept-data-loss$)/, suggestion));
   }
 
   /** Runs a command, and returns its suggestions if it fails. */
