@@ -107,7 +107,9 @@ export class Lock implements LockCheck {
     // This comes first, because the sessions that a recovery has missed expire after a while.
     const next = await this.#acquire();
     const answers = holder ? await this.#resumeEverywhere(holder) : ['expired'];
-    if (next || expected === 'ended') expect(answers, 'the session of the previous holder').toEqual(['expired']);
+    // A leader with outdated data can expire a former holder, which deletes the current holder's znode on all members.
+    const mustHaveExpired = expected === 'ended' || (expected === 'kept' && next !== undefined);
+    if (mustHaveExpired) expect(answers, 'the session of the previous holder').toEqual(['expired']);
     if (holder && !next) {
       expect(expected, 'the lock is still taken after a recovery').not.toBe('ended');
       holder.longestOutageMs = 0;
