@@ -60,13 +60,13 @@ it('rejects a missing token, another site, a large request, and writes without -
     return answer.statusCode;
   };
   expect(await send('tab', own)).toBe(200);
-  for (const headers of [
+  const rejectedHeaders: Record<string, string>[] = [
     {},
     { authorization: own.authorization.slice(0, -1) + '!' },
     { ...own, host: 'example.test' },
     { ...own, origin: 'http://127.0.0.1:1' },
-  ])
-    expect(await send('tab', headers)).toBe(403);
+  ];
+  for (const headers of rejectedHeaders) expect(await send('tab', headers)).toBe(403);
   expect(await send('set', { ...own, 'content-length': '5000000' })).toBe(413);
   await put('/kept', 'old');
   const body = JSON.stringify({ path: '/kept', text: 'new', ...(await session.exists('/kept')) });

@@ -78,7 +78,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
     expect(await readFile(file, 'utf8')).toBe(`BEFORE=1\n${entries.join('')}`);
   });
 
-  it.each([{}, { GITHUB_ENV: '' }])(
+  it.each<Record<string, string>>([{}, { GITHUB_ENV: '' }])(
     'exits with 2 for --format github without GITHUB_ENV, before it contacts the engine: %j',
     async (env) => {
       expect(await runCommand('cluster:env', ['--format', 'github'], world, { env })).toMatchObject({

@@ -470,7 +470,7 @@ describe('a repeated containers run', () => {
   it.each([undefined, 'not JSON', '7'])(
     'reports a conflict with a container that it did not create (%s), and creates nothing',
     async (label) => {
-      const labels = label === undefined ? {} : { 'zkd.run': label };
+      const labels: Record<string, string> = label === undefined ? {} : { 'zkd.run': label };
       await world.engine.createContainer({ name: 'web-2', image: 'web:1', labels });
       const { exitCode, stderr } = await run(['--replicas', '3', 'web:1']);
       expect([exitCode, stderr]).toEqual([

@@ -43,7 +43,11 @@ describe('a remote', () => {
     const { run } = await worldWith('prod --connect zk1 --auth-file auth', 'open --connect zk2');
     const used = async (line: string, env: Record<string, string>) =>
       (await run('znode:ls', line, { env })).sessions.map(credentialsOf);
-    for (const env of [{ ZKD_AUTH: 'digest:variable:secret' }, { ZKD_AUTH_FILE: 'other-auth' }]) {
+    const variables: Record<string, string>[] = [
+      { ZKD_AUTH: 'digest:variable:secret' },
+      { ZKD_AUTH_FILE: 'other-auth' },
+    ];
+    for (const env of variables) {
       expect(await used('--cluster prod', env)).toEqual([['remote:secret']]);
       expect(await used('', { ...env, ZKD_CLUSTER: 'open' })).toEqual([[]]);
     }

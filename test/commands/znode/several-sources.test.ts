@@ -98,7 +98,7 @@ it('the history is that of the best server, even if only logs are passed', async
 });
 
 describe('a single server', () => {
-  it.each([{}, { 'snapshot.0': flipped(formatEmptySnapshot(), 300) }])(
+  it.each<Record<string, Buffer>>([{}, { 'snapshot.0': flipped(formatEmptySnapshot(), 300) }])(
     'needs no intact snapshot if its logs start with the first transaction (%#)',
     async (snapshots) => {
       expect(await restore(await flagsOf({ ...snapshots, ...logs(5) }))).toMatchObject({ zxid: '0x100000005' });

@@ -305,13 +305,14 @@ describe('settings of a balancer', () => {
     const labels = balancerLabels(creation);
     expect(Object.keys(labels).sort()).toEqual(['zkd.balancer', 'zkd.role', 'zkd.schema']);
     expect(readCreationSettings({ labels })).toEqual(creation);
-    for (const other of [
+    const otherLabels: Record<string, string>[] = [
       { 'zkd.schema': '2' },
       { 'zkd.role': 'participant' },
       { 'zkd.balancer': '{}' },
       { 'zkd.balancer': 'x' },
       { 'zkd.balancer': 'null' },
-    ]) {
+    ];
+    for (const other of otherLabels) {
       expect(readCreationSettings({ labels: { ...labels, ...other } })).toBeUndefined();
     }
   });

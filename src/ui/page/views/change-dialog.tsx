@@ -95,7 +95,7 @@ function ChangeDialog({ initial, onClosed }: { readonly initial: ChangeRequest; 
         </h2>
       </header>
       <form onSubmit={submit}>
-        {'problem' in state && <Alert {...state.problem} />}
+        {'problem' in state && state.problem && <Alert {...state.problem} />}
         {step === 'form' && <ChangeForm request={request} onInput={setRequest} />}
         <StepContent state={state} />
         {isConfirming && <ConfirmName value={confirmation} onInput={setConfirmation} />}
