@@ -1,6 +1,22 @@
 /** Enforces the import rules of docs/architecture.md, forbids cycles, and limits which files may import a library. */
-const anyModule =
-  '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|images|recipes|remotes|sessions|top|znodes)/';
+const MODULES = [
+  'backup',
+  'balancer',
+  'cluster',
+  'configuration',
+  'connection',
+  'deployment',
+  'doctor',
+  'health',
+  'images',
+  'recipes',
+  'registry',
+  'remotes',
+  'server-log',
+  'sessions',
+  'top',
+  'znodes',
+].join('|');
 const only = (library, file) => ({
   name: `only-${library}`,
   comment: `${library} has one importer, so that it can be replaced and loads late`,
@@ -75,7 +91,7 @@ module.exports = {
     {
       name: 'modules-know-no-terminal',
       severity: 'error',
-      from: { path: anyModule },
+      from: { path: `^src/(${MODULES})/` },
       to: { path: '^src/(cli|commands|hooks|ui)/' },
     },
     {
@@ -85,9 +101,16 @@ module.exports = {
       // An index would bring Node's modules into the browser.
       from: { path: '^src/([^/]+)/', pathNot: '^src/ui/page/' },
       to: {
-        path: '^src/(backup|cluster|connection|deployment|doctor|engine|zookeeper|registry|balancer|configuration|images|recipes|remotes|sessions|top|znodes)/',
+        path: `^src/(${MODULES}|engine|zookeeper)/`,
         pathNot: ['^src/$1/', '/index\\.ts$'],
       },
+    },
+    {
+      name: 'any-zookeeper-knows-no-cluster',
+      comment: 'cluster is only for the ensembles that zkd manages',
+      severity: 'error',
+      from: { path: '^src/(connection|health|server-log)/' },
+      to: { path: '^src/cluster/' },
     },
     {
       name: 'nothing-imports-commands',

@@ -1,14 +1,8 @@
 /** Recognises a restore that was interrupted, and finishes one whose members have already started. */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
-import {
-  bringUp,
-  Redactor,
-  UP_WITH_STORED_SETTINGS,
-  type RestoreMark,
-  type UpContext,
-  type UpResult,
-} from '../cluster/index.js';
+import { bringUp, UP_WITH_STORED_SETTINGS, type RestoreMark, type UpContext, type UpResult } from '../cluster/index.js';
+import { Redactor } from '../runtime/text/redact.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { ignoreError } from '../runtime/ignore-error.js';

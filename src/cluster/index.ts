@@ -22,7 +22,7 @@ export { listClusterNames, listClusters, listMemberStates, type ClusterSummary }
 export { listMembers } from './health/status/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
-export { firstPort, memberIds, formatMemberIds } from './model/members.js';
+export { firstPort, memberIds } from './model/members.js';
 export {
   DEFAULT_CLUSTER,
   InvalidClusterNameError,
@@ -93,12 +93,9 @@ export { listUsers, type User, type UserChange } from './actions/users.js';
 export { isInRecord, isRemoval, type UserState } from './observe/security/user-states.js';
 export { parseUserName } from './model/security.js';
 export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
-export { Redactor } from './model/redact.js';
 export type { RestoreMark } from './model/record.js';
-export { hasTimedOut } from './health/member-view.js';
+export { hasTimedOut, type MemberView } from './health/member-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';
-export { analyzeLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './health/log/analyze.js';
-export type { MemberView } from './health/member-view.js';
 export { identifyLearners } from './observe/servers/identify-learners.js';
 export { readLearnerCounts, type LearnerCounts } from './observe/servers/learners.js';
 export {
@@ -119,4 +116,3 @@ export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
 export { traceSavedLogs } from './logs/trace-saved.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { suggestRenewal } from './model/renewal.js';
-export { describeSavedLog, readSavedLog } from './logs/saved-log.js';

@@ -1,5 +1,6 @@
 /** Reads the log of a server's container, and finds known problems in it. */
-import { analyzeLog, type LogAnalysis, type MemberView } from '../cluster/index.js';
+import type { MemberView } from '../cluster/index.js';
+import { analyzeLog, type LogAnalysis } from '../server-log/index.js';
 import type { InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails, LogLine } from '../engine/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';

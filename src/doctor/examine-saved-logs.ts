@@ -1,5 +1,5 @@
 /** Reads logs that the user has saved, and finds known problems in them. */
-import { analyzeLog, describeSavedLog, readSavedLog, type LogAnalysis, type LogFinding } from '../cluster/index.js';
+import { describeSavedLog, readSavedLog, analyzeLog, type LogAnalysis, type LogFinding } from '../server-log/index.js';
 import { ZkdError } from '../errors.js';
 import type { InputChunks } from '../runtime/streams/open-input.js';
 

@@ -1,5 +1,6 @@
 /** Opens the data that a command names. */
-import { findBackupMembers, firstPort, memberIds, formatMemberIds, type BackupMember } from '../../cluster/index.js';
+import { findBackupMembers, firstPort, memberIds, type BackupMember } from '../../cluster/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { Engine } from '../../engine/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';

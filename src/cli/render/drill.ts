@@ -1,6 +1,6 @@
 /** Formats faults, drills and traces. */
 import type { DrillResult, FaultResult, ScenarioResult, TraceEvent } from '../../cluster/index.js';
-import { formatMemberIds } from '../../cluster/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { escapeCharacter, escapeLine } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';

@@ -1,5 +1,6 @@
 /** Renders the users of a secure ensemble. */
-import { formatMemberIds, type UserState } from '../../cluster/index.js';
+import type { UserState } from '../../cluster/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 

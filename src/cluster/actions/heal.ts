@@ -1,7 +1,7 @@
 /** `heal`: ends every fault of an ensemble, and waits until it is ready. */
 import { clearRoutes, endPartitions } from '../apply/partition.js';
 import { describePartition } from '../model/fault.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { activePartition, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';

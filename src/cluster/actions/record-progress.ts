@@ -5,7 +5,8 @@
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { formatMemberIds, quorumOf } from '../model/members.js';
+import { quorumOf } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import { describeCluster } from '../health/status/describe.js';
 import { isVoter } from '../health/member-view.js';

@@ -9,7 +9,7 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import {
   checkProgress,
   saveProgress,

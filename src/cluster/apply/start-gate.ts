@@ -2,7 +2,7 @@
  * Delays the start of some members until a quorum of the other members has shown that its leader has the right data.
  */
 import { Lazy } from '../../runtime/async/lazy.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';

@@ -1,6 +1,6 @@
 /** Shortens the operations of a plan for the progress summary. Pure. */
 import type { StepSummary } from '../../runtime/step-observer.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyRequest } from './apply-context.js';
 

@@ -14,7 +14,7 @@ import type { UpRequest } from '../plan/up-request.js';
 import { rejectOtherRecovery } from './process-lock.js';
 import { setAside } from './set-aside.js';
 import { stopImmediately } from './stop-container.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { needsRecovery } from '../model/progress.js';
 
 /**

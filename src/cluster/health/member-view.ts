@@ -1,7 +1,7 @@
 /** Defines the facts that zkd collects about one member. */
 import type { RoundTrip } from '../../zookeeper/index.js';
 import type { MemberHealth } from '../observe/servers/probe-member.js';
-import type { LogFinding } from './log/analyze.js';
+import type { LogFinding } from '../../server-log/index.js';
 import type { ObservedMember } from '../observe/observe.js';
 
 /** The facts from the log and files of an unhealthy member. They are read only when needed. */

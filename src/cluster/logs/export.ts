@@ -12,7 +12,7 @@ import { checkMembers } from '../observe/find-member.js';
 import { inBatches } from './log-merge.js';
 import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
-import { Redactor } from '../model/redact.js';
+import { Redactor } from '../../runtime/text/redact.js';
 import { readStatus } from '../health/status/status.js';
 import { describeUnreachable } from '../observe/reachability.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';

@@ -1,11 +1,16 @@
 /** `trace --log`: builds a timeline from saved logs. */
 import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
-import { formatMemberIds } from '../model/members.js';
-import type { LogEntry } from './log-entry.js';
-import { describeSavedLog, readSavedLog, type SavedLine, type SavedSource } from './saved-log.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import {
+  describeSavedLog,
+  readSavedLog,
+  ZabReader,
+  type LogEntry,
+  type SavedLine,
+  type SavedSource,
+} from '../../server-log/index.js';
 import { Timeline, type TimelineStep, type TraceOutput } from './trace.js';
-import { ZabReader } from './zab-reader.js';
 
 interface SavedTraceRequest {
   readonly files: readonly string[];

@@ -2,11 +2,10 @@
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { compare } from '../../runtime/compare.js';
 import { readEngineTime, readEngineLines, type EngineLine } from './engine-lines.js';
-import { parseLogEntry } from './log-entry.js';
+import { parseLogEntry, ZabReader, type ZabStep } from '../../server-log/index.js';
 import type { MemberLine } from './log-merge.js';
 import { readLogs, type LogsContext } from './logs.js';
 import { readExportedEvents, readExportedLogs } from './read-export.js';
-import { ZabReader, type ZabStep } from './zab-reader.js';
 
 export interface TraceEvent {
   readonly time: string;

@@ -1,6 +1,7 @@
 /** Validates the values that users pass directly to ZooKeeper and Java with `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
 import { isJavaProperty, findValueProblem } from './server-settings.js';
+import { SECRET_KEY } from '../../runtime/text/redact.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
 const MANAGED_KEYS: readonly (readonly [RegExp, string])[] = [
@@ -22,14 +23,6 @@ export const javaProperties = (set: Readonly<Record<string, string>>): string[] 
   Object.entries(set).flatMap(([key, value]) =>
     isJavaProperty(key) && findAlternative(key) === undefined ? [`-D${key}=${value}`] : [],
   );
-
-/**
- * Matches keys whose values are secrets. Keys such as `ssl.keyStore.passwordPath` name a file, so they do not match.
- */
-export const SECRET_KEY = /(password|passwd|secret|credential|token)(?!s?path)/i;
-
-/** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
-export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
 /**
  * Parses one `key=value` for zoo.cfg. Throws `usage` for a key that zkd manages, for the key of a secret, and for a

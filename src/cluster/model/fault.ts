@@ -1,6 +1,6 @@
 /** Defines injected faults, and the labels of the sidecar containers that maintain a network partition. Pure. */
 import type { Labels } from '../../engine/index.js';
-import { formatMemberIds } from './members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { LABEL, SCHEMA } from './names.js';
 
 export const MEMBER_FAULTS = ['pause', 'isolate', 'kill'] as const;

@@ -2,7 +2,6 @@
 import { ALIAS_PORT, hasAlias } from './alias.js';
 import { containerName } from './names.js';
 import type { Settings } from './settings.js';
-import { pluralize } from '../../runtime/text/plural.js';
 
 export type Role = 'participant' | 'observer';
 
@@ -151,10 +150,6 @@ export const serverName = ({ host, container }: Pick<DesiredMember, 'host' | 'co
  */
 export const initialServerList = (member: DesiredMember, members: readonly DesiredMember[]): readonly DesiredMember[] =>
   members.some(({ id }) => id === member.id) ? members : [...members, { ...member, role: 'observer' }];
-
-/** Formats ids as `member 1` or `members 1, 2`. */
-export const formatMemberIds = (ids: readonly number[]): string =>
-  `${pluralize(ids.length, 'member')} ${ids.join(', ')}`;
 
 /** Removes the client address, which follows the semicolon, from each line of a list of servers. */
 export const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

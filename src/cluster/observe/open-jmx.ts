@@ -1,7 +1,7 @@
 /** Finds members whose containers were created by an earlier release with an unintended JMX port. Pure. */
 import type { ContainerDetails } from '../../engine/index.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { MIB } from '../../runtime/bytes.js';

@@ -8,7 +8,7 @@ import type { ImageChoice } from '../../images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
 import { findMemberDifferences, zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
-import { isSecretKey } from '../model/custom-settings.js';
+import { isSecretKey } from '../../runtime/text/redact.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
 import { internalPortOf, membershipOf, type DesiredMember } from '../model/members.js';
 import type { Security } from '../model/security.js';

@@ -3,7 +3,8 @@
  * the leader's, and there is no way to know in advance whether it will.
  */
 import { ZkdError } from '../../errors.js';
-import { formatMemberIds, quorumOf } from '../model/members.js';
+import { quorumOf } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import { isVoter, type MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';

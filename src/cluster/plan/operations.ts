@@ -1,5 +1,6 @@
 /** Defines the operations of a plan. Each is one engine action or a wait. Pure. */
-import { formatMemberIds, type DesiredMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedMember } from '../observe/observe.js';
 

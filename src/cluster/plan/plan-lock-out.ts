@@ -1,5 +1,6 @@
 /** Plans the removal of users from an ensemble in which some members are unavailable. Pure. */
-import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
+import { quorumOf, type DesiredMember } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';

@@ -6,7 +6,7 @@ import { findLostVoters } from '../health/checks/diagnose.js';
 import { isVoter } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 
 export interface Rebuild {
   readonly ids: readonly number[];

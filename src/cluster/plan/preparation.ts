@@ -5,7 +5,7 @@
  */
 import { isUp } from '../../engine/index.js';
 import { describePartition, type Partition } from '../model/fault.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import { lastEpochOf, withRecovery } from '../model/progress.js';
 import type { ProgressCheck, UnsavedMember } from '../health/checks/check-progress.js';

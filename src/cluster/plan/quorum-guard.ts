@@ -5,7 +5,8 @@
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { formatMemberIds, quorumOf } from '../model/members.js';
+import { quorumOf } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { hasTimedOut, isVoter, type MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 

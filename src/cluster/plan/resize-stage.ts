@@ -1,7 +1,8 @@
 /** Plans the stage of `up` in which members join and leave. */
 import { findLeader } from '../health/leader.js';
 import type { EnsembleView } from '../health/view.js';
-import { formatMemberIds, type DesiredMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { refuseConflicts } from './plan-guards.js';
 import { planResize, type ResizePlan, type ResizeRequest } from './resize-plan.js';
 import type { UpRequest } from './up-request.js';

@@ -1,7 +1,7 @@
 /** Rejects changes that would stop a server whose data is only in its memory. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { formatMemberIds } from '../model/members.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { Preparation } from './preparation.js';
 import type { UpPlan } from './stages.js';
 

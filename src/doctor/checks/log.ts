@@ -1,5 +1,5 @@
 /** Checks the logs of the servers. Pure. */
-import { RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../cluster/index.js';
+import { RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../server-log/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';

@@ -1,7 +1,7 @@
 /** Logs that real servers wrote. `test/soak/log-samples.test.ts` records them with `provoke.sh`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LogInput } from '../../../src/cluster/health/log/entries.js';
+import type { LogInput } from '../../../src/server-log/entries.js';
 
 export const SAMPLES_FOLDER = join(import.meta.dirname, 'samples');
 

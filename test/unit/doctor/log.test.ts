@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { analyzeLog } from '../../../src/cluster/index.js';
+import { analyzeLog } from '../../../src/server-log/analyze.js';
 import { checkSavedLog, explainOutage, checkLog } from '../../../src/doctor/checks/log.js';
 import type { ServerFacts } from '../../../src/doctor/server-facts.js';
 import { readSample } from '../../support/logs/samples.js';

@@ -1,6 +1,7 @@
 /** Reads the status of servers that are known only by their addresses. It needs only `srvr` and a session. */
 import { describeBalancer, type Connection, type DistinctServer } from '../../../connection/index.js';
-import { formatMemberIds, type Role } from '../../model/members.js';
+import type { Role } from '../../model/members.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { describeExternal } from './describe-external.js';
 import {
   isConclusive,

@@ -1,6 +1,6 @@
 /** Suggests what to do if the members' data differs and no majority shows which version is correct. Pure. */
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
-import { formatMemberIds } from '../../model/members.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { usesTls } from '../../model/security.js';
 import type { Dispute } from '../problems/data-agreement.js';
 import { isVoter } from '../member-view.js';

@@ -1,17 +1,7 @@
+import type { LogRemedy } from '../../../server-log/index.js';
+
 /** What can be done about a member's problem. `suggest-fixes.ts` turns a remedy into commands. */
 export type Remedy =
-  | {
-      readonly action:
-        | 'up'
-        | 'restart'
-        | 'rebuild'
-        | 'other-leader'
-        | 'choice'
-        | 'free-space'
-        | 'heap'
-        | 'memory'
-        | 'logs'
-        | 'nothing';
-    }
-  | { readonly action: 'maxbuffer'; readonly bytes: number }
+  | LogRemedy
+  | { readonly action: 'up' | 'restart' | 'other-leader' | 'choice' | 'logs' | 'nothing' }
   | { readonly action: 'disconnect'; readonly networks: readonly string[] };

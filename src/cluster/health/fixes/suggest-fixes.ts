@@ -11,7 +11,7 @@ import { findLostMembers, findLostVoters } from '../checks/diagnose.js';
 import { activePartition } from '../../observe/faults.js';
 import { suggestLossRecovery } from '../problems/progress-problems.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
-import { bufferSizeFor } from '../log/pattern.js';
+import { bufferSizeFor } from '../../../server-log/index.js';
 import { isVoter } from '../member-view.js';
 import { isNeverStarted } from '../../observe/observe.js';
 import type { ReadinessResult } from '../readiness.js';

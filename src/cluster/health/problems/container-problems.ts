@@ -1,5 +1,5 @@
 /** Finds a member's problems from the state, the log and the files of its container. Pure. */
-import { isLoading } from '../log/load-crash.js';
+import { isLoading } from '../../../server-log/index.js';
 import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';

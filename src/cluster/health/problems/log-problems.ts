@@ -1,5 +1,5 @@
 /** Turns the findings of the log patterns into the problem of a member that zkd manages. Pure. */
-import { analyzeLog, type LogFinding } from '../log/analyze.js';
+import { analyzeLog, type LogFinding } from '../../../server-log/index.js';
 import type { Problem } from './problem.js';
 
 /** Returns the finding that explains why a server has exited, if these lines show one. */

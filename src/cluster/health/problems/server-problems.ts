@@ -1,5 +1,6 @@
 /** Finds out why a member is not in sync, based on how its server responds or fails to respond. Pure. */
-import { formatMemberIds, quorumOf, withoutClientPart } from '../../model/members.js';
+import { quorumOf, withoutClientPart } from '../../model/members.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
 import { findClaimedLeader, findLeader } from '../leader.js';

@@ -1,6 +1,6 @@
 /** Evaluates the TLS state, certificates and users of a secure ensemble. */
 import type { Engine } from '../../../engine/index.js';
-import { formatMemberIds } from '../../model/members.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { readRecord } from '../../model/record.js';
 import { findUnfinishedRenewals, suggestRenewal } from '../../model/renewal.js';
 import { DAY_MS, isRenewalDue, isTlsOnly, type User } from '../../model/security.js';

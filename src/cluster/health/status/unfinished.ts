@@ -1,7 +1,8 @@
 /** Finds the changes that are still running or were interrupted. Reads only labels, so it costs no request. Pure. */
 import { advice, cmd, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { findMemberDifferences } from '../../model/differences.js';
-import { formatMemberIds, memberIds, membershipOf, type MemberEntry } from '../../model/members.js';
+import { memberIds, membershipOf, type MemberEntry } from '../../model/members.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { Progress } from '../../model/progress.js';
 import { readRecord, type EnsembleRecord } from '../../model/record.js';
 import { suggestRestoreAgain } from '../../model/restore-command.js';

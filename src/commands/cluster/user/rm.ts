@@ -5,7 +5,8 @@ import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
 import { advanced } from '../../../cli/flags/help-group.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
-import { formatMemberIds, parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
+import { parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 

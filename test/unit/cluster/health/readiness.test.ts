@@ -5,7 +5,7 @@ import {
   unprobedHealth,
   type MemberHealth,
 } from '../../../../src/cluster/observe/servers/probe-member.js';
-import { analyzeLog } from '../../../../src/cluster/health/log/analyze.js';
+import { analyzeLog } from '../../../../src/server-log/analyze.js';
 import { readSample } from '../../../support/logs/samples.js';
 import { isCrashLoop, selectRelevantLog } from '../../../../src/cluster/health/problems/container-problems.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';

@@ -1,6 +1,5 @@
 /** Applies the log patterns to the log of one server, and returns the findings that are still current. Pure. */
-import { Redactor } from '../../model/redact.js';
-import type { Remedy } from '../fixes/remedy.js';
+import { Redactor } from '../runtime/text/redact.js';
 import {
   EXCEPTION_LINE,
   showsElection,
@@ -13,10 +12,10 @@ import {
   type LogInput,
   type ServerState,
 } from './entries.js';
-import { FATAL_PATTERNS } from './fatal-patterns.js';
-import { INCIDENT_PATTERNS } from './incident-patterns.js';
-import type { LogFix, LogKind, LogPattern, LogScope } from './pattern.js';
-import { PEER_PATTERNS } from './peer-patterns.js';
+import { FATAL_PATTERNS } from './patterns/fatal-patterns.js';
+import { INCIDENT_PATTERNS } from './patterns/incident-patterns.js';
+import type { LogFix, LogKind, LogPattern, LogScope, LogRemedy } from './patterns/pattern.js';
+import { PEER_PATTERNS } from './patterns/peer-patterns.js';
 import { findSeries, type MatchSeries } from './series.js';
 
 export const LOG_PATTERNS: readonly LogPattern[] = [...FATAL_PATTERNS, ...PEER_PATTERNS, ...INCIDENT_PATTERNS];
@@ -27,7 +26,7 @@ export interface LogFinding {
   /** The text that completes "member 1: ...". It may quote the log, with secrets redacted. */
   readonly cause: string;
   readonly fix: LogFix;
-  readonly remedy: Remedy | undefined;
+  readonly remedy: LogRemedy | undefined;
   /** Whether this finding is the reason why the server does not serve requests. */
   readonly explainsOutage: boolean;
   /** The id of the other member that the finding concerns, if any. */

@@ -2,8 +2,8 @@
 import { ZkdError } from '../../errors.js';
 import { openInput, type InputChunks } from '../../runtime/streams/open-input.js';
 import { unwrapLine } from './line-prefix.js';
-import { isServerLine, parseLogEntry, type LogEntry } from './log-entry.js';
-import { chooseTime, parseLogTime } from './log-time.js';
+import { isServerLine, parseLogEntry, type LogEntry } from '../log-entry.js';
+import { chooseTime, parseLogTime } from '../log-time.js';
 import { readTextLines } from './saved-text.js';
 import { MIB } from '../../runtime/bytes.js';
 

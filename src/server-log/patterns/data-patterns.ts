@@ -1,5 +1,5 @@
 /** The log patterns of a server that cannot load its data. */
-import { CRASH_LINE, hasCrashedWhileLoading } from './load-crash.js';
+import { CRASH_LINE, hasCrashedWhileLoading } from '../load-crash.js';
 import {
   formatDetail,
   isPlausibleLength,

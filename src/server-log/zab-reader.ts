@@ -1,6 +1,6 @@
 /** Reads elections and Zab phases from one member's log, in the format of ZooKeeper 3.8 and 3.9. Pure. */
-import { epochOf, formatHex } from '../../zookeeper/index.js';
-import { formatMemberIds } from '../model/members.js';
+import { epochOf, formatHex } from '../zookeeper/index.js';
+import { formatMemberIds } from '../runtime/text/member-ids.js';
 import type { LogEntry } from './log-entry.js';
 
 export interface ZabStep {

@@ -1,6 +1,5 @@
 /** Defines the structure of a log pattern, and the helpers that the pattern tables share. */
-import type { Remedy } from '../fixes/remedy.js';
-import { MIB } from '../../../runtime/bytes.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export type LogKind =
   | 'id-not-listed'
@@ -65,6 +64,11 @@ export interface LogFix {
   readonly flags?: readonly string[];
 }
 
+/** What can be done about a fault in an ensemble that zkd manages. */
+export type LogRemedy =
+  | { readonly action: 'rebuild' | 'free-space' | 'heap' | 'memory' }
+  | { readonly action: 'maxbuffer'; readonly bytes: number };
+
 /** The named groups of a match. `peer` is the id of another member, and `client` the address of a client. */
 export type Captures = Readonly<Partial<Record<string, string>>>;
 
@@ -79,7 +83,7 @@ export interface LogPattern {
   readonly cause: (captures: Captures) => string;
   readonly fix: (captures: Captures) => LogFix;
   /** Returns what `status` and `up` suggest for an ensemble that zkd manages. The default is to read the log. */
-  readonly remedy?: (captures: Captures) => Remedy;
+  readonly remedy?: (captures: Captures) => LogRemedy;
   /** Returns whether a match counts, based on its captured values. */
   readonly accepts?: (captures: Captures) => boolean;
   /** Returns whether a match counts, based on all lines since the server's start. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { analyzeLog, LOG_PATTERNS, RECENT_LOG_MS } from '../../../../src/cluster/health/log/analyze.js';
-import { splitEntries, type LogInput } from '../../../../src/cluster/health/log/entries.js';
-import { expectedKind, listSamples, readSample } from '../../../support/logs/samples.js';
+import { analyzeLog, LOG_PATTERNS, RECENT_LOG_MS } from '../../../src/server-log/analyze.js';
+import { splitEntries, type LogInput } from '../../../src/server-log/entries.js';
+import { expectedKind, listSamples, readSample } from '../../support/logs/samples.js';
 
 const START_MS = Date.parse('2030-01-01T00:00:00Z');
 const STARTED = readSample('healthy.rolling-restart-1');

@@ -2,8 +2,8 @@ import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { parseLogEntry } from '../../../../src/cluster/logs/log-entry.js';
-import { readSavedLog, type SavedSource } from '../../../../src/cluster/logs/saved-log.js';
+import { parseLogEntry } from '../../../src/server-log/log-entry.js';
+import { readSavedLog, type SavedSource } from '../../../src/server-log/saved/saved-log.js';
 
 const MESSAGE = 'Cannot open channel to 2 at election address zk-2/10.0.0.2:3888';
 const LOGGER = 'org.apache.zookeeper.server.quorum.QuorumCnxManager';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { REDACTED, Redactor } from '../../../../src/cluster/model/redact.js';
+import { REDACTED, Redactor } from '../../../src/runtime/text/redact.js';
 
 const CREDENTIAL = 'super:hVrPzYk3S0meth1ngL0ng';
 const redactor = new Redactor([`${CREDENTIAL}\n`, 'super:bYfGq0xR1dIgEsT=']);

@@ -2,9 +2,16 @@
  * Removes secrets from data that is shown or exported: values of keys that look secret, and known secrets anywhere.
  * Pure.
  */
-import { isSecretKey, SECRET_KEY } from './custom-settings.js';
 
 export const REDACTED = '<redacted>';
+
+/**
+ * Matches keys whose values are secrets. Keys such as `ssl.keyStore.passwordPath` name a file, so they do not match.
+ */
+export const SECRET_KEY = /(password|passwd|secret|credential|token)(?!s?path)/i;
+
+/** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
+export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
 /**
  * Matches `name=value` and `name: value` in any text, such as JVM flags or the users of a JAAS file. The match starts

@@ -1,6 +1,6 @@
 /** Matches patterns against the messages of a log, and counts the matches. Pure. */
 import type { LogEntry } from './entries.js';
-import type { Captures, LogPattern } from './pattern.js';
+import type { Captures, LogPattern } from './patterns/pattern.js';
 
 interface Match {
   readonly pattern: LogPattern;
