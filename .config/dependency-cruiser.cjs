@@ -12,6 +12,7 @@ const MODULES = [
   'recipes',
   'registry',
   'remotes',
+  'server-access',
   'server-log',
   'sessions',
   'top',
@@ -111,6 +112,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^src/(connection|health|server-log)/' },
       to: { path: '^src/cluster/' },
+    },
+    {
+      name: 'server-access-imports-no-module',
+      comment: 'every module that reads from a server can then use it',
+      severity: 'error',
+      from: { path: '^src/server-access/' },
+      to: { path: `^src/(${MODULES})/`, pathNot: '^src/server-access/' },
     },
     {
       name: 'nothing-imports-commands',

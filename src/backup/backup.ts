@@ -16,10 +16,10 @@ import { VerificationServer, unloadableError, type LoadedData } from './verifica
 import { findCoveringMember } from './covering-member.js';
 import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
 import { findMissingSettings } from './required-settings.js';
-import { ContainerShell } from './sources/container-shell.js';
+import { ContainerShell } from '../server-access/index.js';
 import { withProgress } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
-import { openMemberFiles } from './sources/shell-files.js';
+import { openMemberFiles } from './sources/member-files.js';
 import { removeAbandonedContainers } from './sources/temporary-containers.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 import type { ActionContext } from '../action-context.js';

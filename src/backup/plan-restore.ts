@@ -28,7 +28,7 @@ import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
 import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
 import { chooseTemporaryImage, removeAbandonedContainers } from './sources/temporary-containers.js';
-import { TemporaryStore } from './sources/temporary-store.js';
+import { TemporaryStore } from '../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../action-context.js';
 import { DEFAULT_IMAGE } from '../images/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';

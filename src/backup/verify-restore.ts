@@ -12,7 +12,7 @@ import { incompleteDataError, type LoadedState } from './load-data.js';
 import type { DataRequirements } from './required-settings.js';
 import { sourceOf, takeBytes, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
-import { TemporaryStore } from './sources/temporary-store.js';
+import { TemporaryStore } from '../runtime/streams/temporary-store.js';
 import { VerificationServer, type LoadedData } from './verification-server.js';
 
 /** The charsets that are tried for names that are not ASCII. Java before 18 uses the first if no locale is set. */

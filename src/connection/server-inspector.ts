@@ -14,8 +14,7 @@ import {
 import { AdminServer } from './admin-server.js';
 import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
 import type { Connection } from './connection.js';
-import READ_FACTS_SCRIPT from './read-inside.sh';
-import { findServerContainer } from './server-container.js';
+import { findServerContainer, READ_FACTS_SCRIPT } from '../server-access/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface InspectorOptions {

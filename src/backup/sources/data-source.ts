@@ -2,12 +2,10 @@
 import { posix } from 'node:path';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { formatSize } from '../../runtime/text/quantities.js';
+import type { DataLocation, Listing } from '../../server-access/index.js';
 import type { CommittedRange } from '../formats/committed-range.js';
 import { isDataFile, type Folder } from '../../zookeeper/files/index.js';
 import type { ActionContext } from '../../action-context.js';
-
-/** The sizes of files by their names. */
-export type Listing = ReadonlyMap<string, number>;
 
 export interface DataSource {
   readonly files: Readonly<Record<Folder, Listing>>;
@@ -31,13 +29,6 @@ export interface EnsembleLogs {
   readonly committed: CommittedRange;
   /** Names the members whose files cannot be read. It is added to the message about a gap. */
   readonly unread?: string | undefined;
-}
-
-/** A folder, a volume or a container that may contain the files of servers, at any depth. */
-export interface DataLocation {
-  /** The listing of each folder, by its path. */
-  readonly folders: ReadonlyMap<string, Listing>;
-  read(path: string, size: number): Bytes;
 }
 
 export interface LocatedFolder {

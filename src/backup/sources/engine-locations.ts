@@ -7,12 +7,11 @@ import type { PullPolicy } from '../../images/index.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { isAnyDataFile } from '../../zookeeper/files/index.js';
-import { ContainerShell } from './container-shell.js';
-import type { DataLocation, ReadContext } from './data-source.js';
-import { openThroughShell } from './shell-files.js';
+import { ContainerShell, openThroughShell, type DataLocation } from '../../server-access/index.js';
+import type { ReadContext } from './data-source.js';
 import { MAX_LIFETIME_MS, chooseTemporaryImage, temporaryLabels } from './temporary-containers.js';
-import { TemporaryStore } from './temporary-store.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface SourceContext extends ReadContext {

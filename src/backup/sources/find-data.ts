@@ -1,8 +1,9 @@
 /** Finds the snapshots and logs of external servers in the locations that the user names. */
 import { join, posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
+import type { DataLocation } from '../../server-access/index.js';
 import { FOLDERS, isDataFile, VERSION_FOLDER, type Folder } from '../../zookeeper/files/index.js';
-import { sourceOf, type DataLocation, type DataSource, type LocatedFolder, type ReadContext } from './data-source.js';
+import { sourceOf, type DataSource, type LocatedFolder, type ReadContext } from './data-source.js';
 import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
 import { groupLocations, isSingleServer, type LocationContent } from './group-locations.js';
 import { openFolder } from './local-files.js';

@@ -5,6 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
+import type { DataLocation } from '../../server-access/index.js';
 import {
   decompress,
   isAnyDataFile,
@@ -13,7 +14,7 @@ import {
   TreeDigest,
   VERSION_FOLDER,
 } from '../../zookeeper/files/index.js';
-import { takeBytes, type DataLocation, type DataSource } from './data-source.js';
+import { takeBytes, type DataSource } from './data-source.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const unreadableError = (path: string, cause: unknown): ZkdError =>

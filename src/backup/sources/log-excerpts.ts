@@ -1,7 +1,8 @@
 /** Presents the transactions that were replayed as log files, which a server can load. */
+import type { Listing } from '../../server-access/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { LOG_HEADER, startOf, zxidIn, type Transaction } from '../../zookeeper/files/index.js';
-import { takeBytes, type DataSource, type Listing } from './data-source.js';
+import { takeBytes, type DataSource } from './data-source.js';
 
 /** Consecutive records of one file. */
 interface Excerpt {

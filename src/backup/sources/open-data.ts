@@ -6,14 +6,14 @@ import type { Bytes } from '../../runtime/streams/tar.js';
 import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
 import { combineMembers } from './combine-members.js';
-import { ContainerShell } from './container-shell.js';
+import { ContainerShell } from '../../server-access/index.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
 import { findData, type NamedLocation } from './find-data.js';
 import { openSnapshotFile } from './local-files.js';
 import { copyIfPipe } from './piped-file.js';
 import { backupSource, readBackup } from './read-backup.js';
-import { openMemberFiles } from './shell-files.js';
+import { openMemberFiles } from './member-files.js';
 
 /**
  * Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. If

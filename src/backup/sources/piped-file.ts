@@ -6,7 +6,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import type { SourceContext } from './engine-locations.js';
-import { TemporaryStore } from './temporary-store.js';
+import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 
 /** Yields the copy from its start. */
 export type FileCopy = () => Bytes;

@@ -22,7 +22,6 @@ export {
 export { createRestoreLog, epochAfter, isNewBeginning } from './restore-log.js';
 export { readSnapshot, type Snapshot } from './snapshot.js';
 export {
-  isAllZeros,
   LOG_HEADER,
   LogReader,
   startOf,

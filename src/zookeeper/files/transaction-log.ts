@@ -4,6 +4,7 @@
  * the session (8), the session's counter (4), the zxid (8), the time (8) and the type (4). The rest of a file is zeros.
  * Pure.
  */
+import { isAllZeros } from '../../runtime/streams/zeros.js';
 import { OP, PacketReader, PacketWriter } from '../jute/index.js';
 import { adler32 } from './adler32.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -56,9 +57,6 @@ export const MAX_RECORD_BYTES = 256 * MIB;
 
 const damaged = (reason: string): LogEnd => ({ kind: 'damaged', reason });
 const WRONG_LENGTH = damaged('a record has an invalid length');
-
-export const isAllZeros = (bytes: Uint8Array): boolean =>
-  bytes.length === 0 || (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0);
 
 /**
  * Returns whether a transaction ends a session, and has a digest in place of the list of its ephemeral znodes. Servers

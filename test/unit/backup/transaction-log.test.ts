@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { adler32 } from '../../../src/zookeeper/files/adler32.js';
-import { isAllZeros, LogReader } from '../../../src/zookeeper/files/transaction-log.js';
+import { isAllZeros } from '../../../src/runtime/streams/zeros.js';
+import { LogReader } from '../../../src/zookeeper/files/transaction-log.js';
 import { flipped, inChunks, logOf, RESERVE_BYTES, stepsOf } from '../../support/data-files.js';
 
 function read(log: Buffer, chunkBytes: number) {

@@ -3,8 +3,8 @@
  * because an engine takes at least 50 ms for each exec and each archive.
  */
 import { randomBytes } from 'node:crypto';
-import type { AttachedExec, Engine, OutputChunk } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import type { AttachedExec, Engine, OutputChunk } from '../engine/index.js';
+import { ZkdError } from '../errors.js';
 
 const END_MARKER_BYTES = 32;
 

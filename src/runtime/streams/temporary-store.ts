@@ -3,10 +3,9 @@ import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
-import type { Defer } from '../../runtime/async/clean-up.js';
-import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { isAllZeros } from '../../zookeeper/files/index.js';
-import type { DataLocation } from './data-source.js';
+import type { Defer } from '../async/clean-up.js';
+import { joinChunks, type Bytes } from './tar.js';
+import { isAllZeros } from './zeros.js';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -17,7 +16,7 @@ function failToWrite(cause: unknown): never {
   });
 }
 
-export class TemporaryStore implements DataLocation {
+export class TemporaryStore {
   readonly folders = new Map<string, Map<string, number>>();
   readonly #starts = new Map<string, number>();
   #size = 0;

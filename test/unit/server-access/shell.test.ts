@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ContainerShell } from '../../../src/backup/sources/container-shell.js';
+import { ContainerShell } from '../../../src/server-access/shell.js';
 import { FakeExec, type FakeCommand } from '../../fakes/fake-exec.js';
 
 const open = (command: FakeCommand, signal = new AbortController().signal): Promise<ContainerShell> =>

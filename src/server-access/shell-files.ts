@@ -1,10 +1,9 @@
 /** Reads files from a running container through its shell, one at a time. */
-import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
-import { VERSION_FOLDER } from '../../zookeeper/files/index.js';
-import type { ContainerShell } from './container-shell.js';
-import { sourceOf, type DataLocation, type DataSource, type Listing } from './data-source.js';
-import { MIB } from '../../runtime/bytes.js';
+import { ZkdError } from '../errors.js';
+import { asShellWord } from '../runtime/text/encode-text.js';
+import type { ContainerShell } from './shell.js';
+import type { DataLocation, Listing } from './files.js';
+import { MIB } from '../runtime/bytes.js';
 
 /** The number of 1 MiB blocks per request. It limits how much is wasted if the caller stops reading early. */
 const MAX_BLOCKS_PER_READ = 8;
@@ -28,14 +27,6 @@ export async function openThroughShell(shell: ContainerShell, roots: readonly st
       }
     },
   };
-}
-
-/** Opens the snapshots and logs of an ensemble's member. */
-export async function openMemberFiles(shell: ContainerShell): Promise<DataSource> {
-  const data = `/data/${VERSION_FOLDER}`;
-  const datalog = `/datalog/${VERSION_FOLDER}`;
-  const location = await openThroughShell(shell, [data, datalog]);
-  return sourceOf({ data: { location, path: data }, datalog: { location, path: datalog } });
 }
 
 /** Parses the output of `ls -lnR` into the regular files of each folder. A folder starts with its path and a colon. */
