@@ -112,7 +112,6 @@ export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { generateRunName, withEnsemble } from './actions/run.js';
-export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
-export { traceSavedLogs } from './logs/trace-saved.js';
+export { traceEnsemble, traceFolder } from './logs/trace.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { suggestRenewal } from './model/renewal.js';

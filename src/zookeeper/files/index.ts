@@ -36,3 +36,4 @@ export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
 export { maxZxid, NO_FILES, readInventory, zxidsOf, type Inventory } from './inventory.js';
 export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy, type Source } from './stock.js';
+export { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';

@@ -1,7 +1,7 @@
 /** Cases that real servers show only by chance. */
 import { expect, it } from 'vitest';
 import { parseLogEntry } from '../../../src/server-log/log-entry.js';
-import { ZabReader } from '../../../src/server-log/zab-reader.js';
+import { ZabReader } from '../../../src/server-log/trace/zab-reader.js';
 
 function read(...messages: string[]): string[] {
   const reader = new ZabReader(1);

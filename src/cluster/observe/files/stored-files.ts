@@ -6,11 +6,16 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
-import { readInventory, type Inventory } from '../../../zookeeper/files/index.js';
+import {
+  readInventory,
+  includesZxid,
+  readZxidRanges,
+  type Inventory,
+  type ZxidRange,
+} from '../../../zookeeper/files/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
 import type { MemberProgress } from '../../model/progress.js';
-import { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
 
 /** What a server would load from its files. */
 export interface StoredData {

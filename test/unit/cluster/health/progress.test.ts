@@ -7,7 +7,7 @@ import {
   type MemberProgress,
   type Progress,
 } from '../../../../src/cluster/model/progress.js';
-import { readZxidRanges } from '../../../../src/cluster/observe/files/zxid-ranges.js';
+import { readZxidRanges } from '../../../../src/zookeeper/files/zxid-ranges.js';
 import { missingFiles, type RunningFiles } from '../../../../src/cluster/observe/files/running-files.js';
 import { readStatus } from '../../../../src/cluster/index.js';
 import { dataOf, LOG, SNAPSHOT } from '../../../fakes/fake-data.js';

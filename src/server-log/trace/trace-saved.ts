@@ -2,15 +2,10 @@
 import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
-import {
-  describeSavedLog,
-  readSavedLog,
-  ZabReader,
-  type LogEntry,
-  type SavedLine,
-  type SavedSource,
-} from '../../server-log/index.js';
-import { Timeline, type TimelineStep, type TraceOutput } from './trace.js';
+import type { LogEntry } from '../log-entry.js';
+import { describeSavedLog, readSavedLog, type SavedLine, type SavedSource } from '../saved/saved-log.js';
+import { ZabReader } from './zab-reader.js';
+import { Timeline, type TimelineStep, type TraceOutput } from './timeline.js';
 
 interface SavedTraceRequest {
   readonly files: readonly string[];

@@ -2,7 +2,7 @@
  * Determines which transactions a transaction log contains. Reads only their lengths and zxids, because the server
  * checks the rest when it loads the log.
  */
-import type { Bytes } from '../../../runtime/streams/tar.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
 
 /** A range of consecutive transactions. */
 export interface ZxidRange {

@@ -1,7 +1,7 @@
 /** Reads elections and Zab phases from one member's log, in the format of ZooKeeper 3.8 and 3.9. Pure. */
-import { epochOf, formatHex } from '../zookeeper/index.js';
-import { formatMemberIds } from '../runtime/text/member-ids.js';
-import type { LogEntry } from './log-entry.js';
+import { epochOf, formatHex } from '../../zookeeper/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import type { LogEntry } from '../log-entry.js';
 
 export interface ZabStep {
   readonly kind: 'lost' | 'election' | 'vote' | 'discovery' | 'synchronization' | 'epoch' | 'broadcast';
