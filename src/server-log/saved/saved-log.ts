@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { openInput, type InputChunks } from '../../runtime/streams/open-input.js';
 import { unwrapLine } from './line-prefix.js';
-import { isServerLine, parseLogEntry, type LogEntry } from '../log-entry.js';
+import { isServerLine, parseLineFields, type LineFields } from '../line-fields.js';
 import { chooseTime, parseLogTime } from '../log-time.js';
 import { readTextLines } from './saved-text.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -41,7 +41,7 @@ export interface SavedLogOptions {
   /** Whether to fill `lines`. Callers that need only `onLine` can turn it off. */
   readonly keepsLines?: boolean;
   /** Receives every line, including those that are not kept. `source` describes the log up to this line. */
-  readonly onLine?: (line: SavedLine, source: SavedSource, entry: LogEntry | undefined) => void;
+  readonly onLine?: (line: SavedLine, source: SavedSource, fields: LineFields | undefined) => void;
 }
 
 const MAX_SOURCES = 1000;
@@ -77,10 +77,10 @@ export async function readSavedLog(file: string, options: SavedLogOptions): Prom
       if (sources.size > MAX_SOURCES)
         throw new ZkdError('usage', `${label} has more than ${MAX_SOURCES} sources: save only the logs of ZooKeeper`);
       const text = detach(unwrapped.line);
-      const entry = parseLogEntry(text);
-      const line = source.add(text, unwrapped.timestamp, entry);
+      const fields = parseLineFields(text);
+      const line = source.add(text, unwrapped.timestamp, fields);
       source.limitSize(keepsLines ? Math.min(MAX_SOURCE_CHARS, MAX_FILE_CHARS / sources.size) : 0);
-      onLine?.(line, source, entry);
+      onLine?.(line, source, fields);
     }
   }
   if (sources.size === 0) throw new ZkdError('usage', `${label} is empty`);
@@ -101,14 +101,15 @@ class Source implements SavedSource {
     this.name = name;
   }
 
-  add(line: string, timestamp: string | undefined, entry: LogEntry | undefined): SavedLine {
-    const time = chooseTime(parseLogTime(timestamp), parseLogTime(entry?.timestamp));
+  add(line: string, timestamp: string | undefined, fields: LineFields | undefined): SavedLine {
+    const time = chooseTime(parseLogTime(timestamp), parseLogTime(fields?.timestamp));
     if (time !== undefined) {
       this.#time = detach(time.time);
       this.hasTimeZone &&= time.hasZone;
     }
-    this.isZooKeeper ||= isServerLine(line, entry);
-    if (entry?.memberId !== undefined && !this.memberIds.includes(entry.memberId)) this.memberIds.push(entry.memberId);
+    this.isZooKeeper ||= isServerLine(line, fields);
+    if (fields?.memberId !== undefined && !this.memberIds.includes(fields.memberId))
+      this.memberIds.push(fields.memberId);
     const added: SavedLine = { time: this.#time, line };
     this.lines.push(added);
     this.#size += sizeOf(added);

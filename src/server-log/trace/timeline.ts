@@ -1,6 +1,6 @@
 /** Builds one timeline of elections and Zab phases from the logs of several servers. */
 import { compare } from '../../runtime/compare.js';
-import { parseLogEntry } from '../log-entry.js';
+import { parseLineFields } from '../line-fields.js';
 import { ZabReader, type ZabStep } from './zab-reader.js';
 
 export interface TraceEvent {
@@ -45,7 +45,7 @@ export class Timeline {
   read(lines: readonly TracedLine[]): void {
     for (const { time, member, line } of lines) {
       const reader = this.#readers.get(member) ?? this.#startReader(member, time);
-      const step = reader.read(parseLogEntry(line));
+      const step = reader.read(parseLineFields(line));
       if (step) this.#steps.push({ time, member, ...step });
     }
   }

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
-import type { LogEntry } from '../log-entry.js';
+import type { LineFields } from '../line-fields.js';
 import { describeSavedLog, readSavedLog, type SavedLine, type SavedSource } from '../saved/saved-log.js';
 import { ZabReader } from './zab-reader.js';
 import { Timeline, type TimelineStep, type TraceOutput } from './timeline.js';
@@ -29,8 +29,8 @@ class ServerLog {
     this.source = source;
   }
 
-  read({ time }: SavedLine, entry: LogEntry | undefined): void {
-    const step = this.reader.read(entry);
+  read({ time }: SavedLine, fields: LineFields | undefined): void {
+    const step = this.reader.read(fields);
     if (time === undefined) return;
     this.firstTime ||= time;
     this.lastTime = time;
@@ -73,10 +73,10 @@ export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest,
 
 async function readServerLogs(file: string, stdin: InputChunks): Promise<ServerLog[]> {
   const logs = new Map<SavedSource, ServerLog>();
-  const onLine = (line: SavedLine, source: SavedSource, entry: LogEntry | undefined): void => {
+  const onLine = (line: SavedLine, source: SavedSource, fields: LineFields | undefined): void => {
     const log = logs.get(source) ?? new ServerLog(source);
     logs.set(source, log);
-    log.read(line, entry);
+    log.read(line, fields);
   };
   await readSavedLog(file, { stdin, onLine, keepsLines: false });
   const servers = [...logs.values()].filter(({ source }) => source.isZooKeeper);

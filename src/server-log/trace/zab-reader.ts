@@ -1,7 +1,7 @@
 /** Reads elections and Zab phases from one member's log, in the format of ZooKeeper 3.8 and 3.9. Pure. */
 import { epochOf, formatHex } from '../../zookeeper/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
-import type { LogEntry } from '../log-entry.js';
+import type { LineFields } from '../line-fields.js';
 
 export interface ZabStep {
   readonly kind: 'lost' | 'election' | 'vote' | 'discovery' | 'synchronization' | 'epoch' | 'broadcast';
@@ -129,9 +129,9 @@ export class ZabReader {
     this.#id = id;
   }
 
-  read(entry: LogEntry | undefined): ZabStep | undefined {
-    if (entry === undefined) return undefined;
-    const { level, thread, logger, message, memberId } = entry;
+  read(fields: LineFields | undefined): ZabStep | undefined {
+    if (fields === undefined) return undefined;
+    const { level, thread, logger, message, memberId } = fields;
     // Without a thread or a logger field, zkd cannot know where the message starts.
     this.#hasKnownLayout ||= thread !== '' || logger !== '';
     this.#hasInfo ||= level === 'INFO';

@@ -32,7 +32,7 @@ export interface LoggedRange {
   readonly end: number;
 }
 
-export interface LogEntry {
+export interface TransactionLogEntry {
   readonly name: string;
   /** The intact transactions. */
   readonly ranges: readonly LoggedRange[];
@@ -42,7 +42,7 @@ export interface LogEntry {
 /** The files of one server. Both lists start with the oldest file. */
 export interface Inventory {
   readonly snapshots: readonly SnapshotEntry[];
-  readonly logs: readonly LogEntry[];
+  readonly logs: readonly TransactionLogEntry[];
 }
 
 export const NO_FILES: Inventory = { snapshots: [], logs: [] };
@@ -52,7 +52,7 @@ export async function readInventory(
   files: AsyncIterable<{ readonly name: string; readonly content: Bytes }>,
 ): Promise<Inventory> {
   const snapshots: SnapshotEntry[] = [];
-  const logs: LogEntry[] = [];
+  const logs: TransactionLogEntry[] = [];
   for await (const { name, content } of files) {
     if (isDataFile('data', name)) snapshots.push(await readSnapshotEntry(name, content));
     if (isDataFile('datalog', name)) logs.push(await readLogEntry(name, content));
@@ -69,7 +69,7 @@ async function readSnapshotEntry(name: string, content: Bytes): Promise<Snapshot
   return { name, zxid, maxZxid: snapshot.maxZxid, lastChange: snapshot.lastChange, isIntact: true };
 }
 
-async function readLogEntry(name: string, content: Bytes): Promise<LogEntry> {
+async function readLogEntry(name: string, content: Bytes): Promise<TransactionLogEntry> {
   const reader = new LogReader(name);
   const ranges: LoggedRange[] = [];
   for await (const chunk of content) for (const transaction of reader.push(chunk)) addTransaction(ranges, transaction);

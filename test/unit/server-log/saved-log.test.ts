@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { parseLogEntry } from '../../../src/server-log/log-entry.js';
+import { parseLineFields } from '../../../src/server-log/line-fields.js';
 import { readSavedLog, type SavedSource } from '../../../src/server-log/saved/saved-log.js';
 
 const MESSAGE = 'Cannot open channel to 2 at election address zk-2/10.0.0.2:3888';
@@ -116,7 +116,7 @@ describe('a line of a log', () => {
     ['Pulsar', `2026-03-01T10:00:00,123+0000 [WorkerSender[myid=1]] WARN  ${LOGGER} - ${MESSAGE}`],
     ['Cloudera', `2026-03-01 10:00:00,123 WARN ${LOGGER}: ${MESSAGE}`],
   ])('is understood in the layout of %s', async (_, line) => {
-    expect(parseLogEntry(line)).toMatchObject({ level: 'WARN', message: MESSAGE });
+    expect(parseLineFields(line)).toMatchObject({ level: 'WARN', message: MESSAGE });
     expect(await read(line)).toMatchObject([{ name: 'stdin', isZooKeeper: true, lines: [{ time: LOGGED }] }]);
   });
 });

@@ -1,12 +1,12 @@
 /** Cases that real servers show only by chance. */
 import { expect, it } from 'vitest';
-import { parseLogEntry } from '../../../src/server-log/log-entry.js';
+import { parseLineFields } from '../../../src/server-log/line-fields.js';
 import { ZabReader } from '../../../src/server-log/trace/zab-reader.js';
 
 function read(...messages: string[]): string[] {
   const reader = new ZabReader(1);
   const head = '2026-01-01 10:00:00,000 [myid:] - INFO  [WorkerReceiver[myid=1]:o.a.z.s.q.FastLeaderElection@391] - ';
-  return messages.flatMap((message) => reader.read(parseLogEntry(head + message))?.text ?? []);
+  return messages.flatMap((message) => reader.read(parseLineFields(head + message))?.text ?? []);
 }
 
 const vote = (leader: number, { from = 1, round = 2, epoch = 1, zxid = 5 } = {}): string =>

@@ -1,7 +1,7 @@
 /** Splits a line of a server's log into its fields, in the layouts of the common distributions. Pure. */
 import { TIMESTAMP } from './log-time.js';
 
-export interface LogEntry {
+export interface LineFields {
   /** The timestamp as the server wrote it, or an empty string if the layout has none. */
   readonly timestamp: string;
   readonly level: string;
@@ -60,7 +60,7 @@ const ID_IN_MESSAGE = /^(?:New election\. My id = +|Starting quorum peer, myid=)
 /**
  * Parses a log line. Returns undefined if it has no known layout, like the lines of a stack trace or a start script.
  */
-export function parseLogEntry(line: string): LogEntry | undefined {
+export function parseLineFields(line: string): LineFields | undefined {
   for (const layout of LAYOUTS) {
     const fields = layout.pattern.exec(line);
     if (fields === null) continue;
@@ -82,7 +82,7 @@ const SERVER_CLASS =
   /^(?:Quorum|Leader|Learner|Follower|Observer|FastLeaderElection|ZooKeeperServer|N(?:IO|etty)ServerCnxn|File(?:Txn|Snap)|SessionTrackerImpl|(?:Prep|Sync|Final)RequestProcessor|DatadirCleanupManager|PurgeTxnLog)/;
 
 /** Returns whether a ZooKeeper server wrote the line. Lines of ZooKeeper's client library do not count. */
-export function isServerLine(line: string, entry: LogEntry | undefined): boolean {
-  if (entry === undefined || entry.logger === '') return SERVER_PACKAGE.test(line);
-  return SERVER_PACKAGE.test(entry.logger) || SERVER_CLASS.test(entry.logger);
+export function isServerLine(line: string, fields: LineFields | undefined): boolean {
+  if (fields === undefined || fields.logger === '') return SERVER_PACKAGE.test(line);
+  return SERVER_PACKAGE.test(fields.logger) || SERVER_CLASS.test(fields.logger);
 }
