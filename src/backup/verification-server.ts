@@ -22,6 +22,7 @@ import { MAX_LIFETIME_MS, temporaryLabels } from './sources/temporary-containers
 import { MIB } from '../runtime/bytes.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { formatCount } from '../runtime/text/plural.js';
+import { findLoadedDigest, showsMissingTransactions } from '../server-log/index.js';
 
 /**
  * The parent of both data folders. The image's volumes are not used for the data, because podman cannot unpack one
@@ -156,7 +157,7 @@ export class VerificationServer {
       znodes: Number(/^Node count: (\d+)/m.exec(status)?.[1] ?? 0),
       inconsistency: findInconsistency(log, hasWrongDigest),
       hasWrongDigest,
-      digest: log.map((line) => /Snapshot loaded in .* digest is (-?\d+)/.exec(line)?.[1]).find(Boolean) ?? null,
+      digest: findLoadedDigest(log) ?? null,
     };
   }
 
@@ -191,8 +192,7 @@ export class VerificationServer {
 }
 
 function findInconsistency(log: readonly string[], hasWrongDigest: boolean): string | undefined {
-  if (log.some((line) => line.includes('is not covering the snapshot digest')))
-    return 'the last transactions are missing';
+  if (showsMissingTransactions(log)) return 'the last transactions are missing';
   return hasWrongDigest ? 'the digest of the tree does not match the logs' : undefined;
 }
 

@@ -1,4 +1,5 @@
 /** Splits a server's log into entries, and determines from them when the server started, served and stopped. Pure. */
+import { SCRIPT_START_LINE, SERVER_START_LINE } from './startup.js';
 
 export interface LogInput {
   readonly line: string;
@@ -42,9 +43,6 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
   return entries;
 }
 
-/** The start script writes the first of these two lines. The server writes the second, at level INFO. */
-const SCRIPT_START_LINE = /^Using config: /;
-const SERVER_START_LINE = /Reading configuration from: /;
 /** A standalone server logs "Using checkIntervalMs" when it is ready, and so does a leader. */
 const SERVING_LINE =
   /Peer state changed: \w+ - broadcast|Learner received UPTODATE|Have quorum of supporters|Using checkIntervalMs=/;

@@ -1,7 +1,10 @@
 /** Reads what any ZooKeeper server logs. Every pattern for the messages of a server is in this module. */
 export { analyzeLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './analyze.js';
 export { describeSavedLog, readSavedLog } from './saved/saved-log.js';
-export { LOADING_FRAME, isLoading } from './load-crash.js';
+export { isLoading } from './load-crash.js';
 export { bufferSizeFor, type LogRemedy } from './patterns/pattern.js';
 export { Timeline, type TraceEvent, type TraceOutput } from './trace/timeline.js';
 export { traceSavedLogs } from './trace/trace-saved.js';
+export { findLoadedDigest, showsMissingTransactions, readStarts, type ServerStart } from './startup.js';
+export { isInformativeLine, parseExpiredSession, isEvidenceLine, parseSnapshotSync } from './single-lines.js';
+export { readUnlistedLearners } from './unlisted-learners.js';

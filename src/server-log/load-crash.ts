@@ -2,6 +2,7 @@
  * Determines from a server's log whether it crashed while loading its data. The decision depends on what the server was
  * doing when it exited, not on the text of its error. Pure.
  */
+import { LOAD_END_LINE, LOAD_START_LINE, SCRIPT_START_LINE } from './startup.js';
 
 /**
  * Matches the stack frame of the method in which a server reads its snapshots, logs and epoch files. The frame is
@@ -12,9 +13,6 @@ export const LOADING_FRAME = /^\s+at org\.apache\.zookeeper\.\S+\.loadDataBase\(
 /** Matches a line that the server logs when it crashes by itself. A kill or a reboot leaves no such line. */
 export const CRASH_LINE =
   /exiting abnormally|^Exception in thread "main"|A fatal error has been detected by the Java Runtime/;
-const SERVER_START_LINE = /^Using config: /;
-const LOAD_START_LINE = /Reading snapshot /;
-const LOAD_END_LINE = /Snapshot loaded in /;
 /** Matches errors that are caused by the image or by a Java property, regardless of the data. */
 const LINKAGE_ERROR = /ExceptionInInitializerError|NoClassDefFoundError|UnsatisfiedLinkError|NoSuchMethodError/;
 
@@ -24,7 +22,7 @@ const lastIndexOf = (lines: readonly string[], pattern: RegExp): number =>
 /** Returns whether the log ends while the server is loading its data. */
 export const isLoading = (lines: readonly string[]): boolean =>
   lastIndexOf(lines, LOAD_START_LINE) >
-  Math.max(lastIndexOf(lines, LOAD_END_LINE), lastIndexOf(lines, SERVER_START_LINE));
+  Math.max(lastIndexOf(lines, LOAD_END_LINE), lastIndexOf(lines, SCRIPT_START_LINE));
 
 /**
  * Returns whether the server's last crash happened while it was loading its data. Returns false if the server has

@@ -12,6 +12,7 @@ import { suggestChoosingSource } from '../plan/recovery.js';
 import type { CreatedResources } from './apply-context.js';
 import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-created.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { isInformativeLine } from '../../server-log/index.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
@@ -29,8 +30,6 @@ interface FailedRun {
 }
 
 const MAX_LOG_LINES = 8;
-/** Matches log lines without useful information: blank lines, stack frames, and the banner of zkServer.sh. */
-const NOISE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by default|Using config: )/;
 
 /**
  * Creates the error (exit code 7) for an ensemble that is not ready, with the cause and the last log lines of each
@@ -47,7 +46,7 @@ export function notReadyError(
   const members = readiness.causes.map(({ member, cause }) => {
     const view = ensemble.members.find(({ id }) => id === member);
     const tail = view ? selectRelevantLog(view) : [];
-    return { member, cause, log: tail.filter((line) => !NOISE_LINE.test(line)).slice(-MAX_LOG_LINES) };
+    return { member, cause, log: tail.filter(isInformativeLine).slice(-MAX_LOG_LINES) };
   });
   const memberLines = members.map(({ member, cause, log }) =>
     [`  member ${member}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),

@@ -23,6 +23,7 @@ import { parseDump } from '../../zookeeper/index.js';
 import { step } from '../../runtime/step-observer.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { pluralize } from '../../runtime/text/plural.js';
+import { parseExpiredSession } from '../../server-log/index.js';
 
 interface ExpireRequest {
   readonly name: string;
@@ -102,7 +103,7 @@ async function areExpiriesLogged(
   await Promise.all(
     activeMembers(observed).map(async ({ container }) => {
       for await (const { line } of engine.logs(container.id, { since, signal }))
-        pending.delete(/ - Expiring session (0x[0-9a-f]+),/.exec(line)?.[1] ?? '');
+        pending.delete(parseExpiredSession(line) ?? '');
     }),
   );
   return pending.size === 0;

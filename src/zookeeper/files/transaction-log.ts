@@ -47,6 +47,11 @@ export type LogEnd =
 /** The magic number, version 2, and an id that ZooKeeper does not use. */
 export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
 const RECORD_HEADER_BYTES = 12;
+/** The offsets of the transaction's length and of its zxid in a record. */
+const LENGTH_OFFSET = 8;
+const ZXID_OFFSET = RECORD_HEADER_BYTES + 12;
+/** The number of bytes that {@link peekRecord} needs. */
+export const PEEK_BYTES = ZXID_OFFSET + 8;
 export const TRANSACTION_HEADER_BYTES = 32;
 /** The digest of the tree after a transaction: the version number 2, followed by 8 bytes. */
 export const DIGEST_BYTES = 12;
@@ -69,6 +74,16 @@ export const isBareClose = (bytes: Buffer): boolean =>
 
 /** Returns where the record of a transaction starts in its file. */
 export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - RECORD_HEADER_BYTES;
+
+/**
+ * Returns the size and the zxid of the record at this offset, without verifying it. Returns undefined at the zeros that
+ * follow the last record.
+ */
+export function peekRecord(data: Buffer, at: number): { readonly bytes: number; readonly zxid: bigint } | undefined {
+  const length = data.readUInt32BE(at + LENGTH_OFFSET);
+  if (length === 0) return undefined;
+  return { bytes: RECORD_HEADER_BYTES + length + 1, zxid: data.readBigInt64BE(at + ZXID_OFFSET) };
+}
 
 /** Parses a log chunk by chunk, and buffers no more than one record. */
 export class LogReader {
@@ -152,7 +167,7 @@ export class LogReader {
     this.#bufferedBytes = rest.length;
     this.#neededBytes = RECORD_HEADER_BYTES;
     if (rest.length < RECORD_HEADER_BYTES) return;
-    const bytes = RECORD_HEADER_BYTES + rest.readUInt32BE(8) + 1;
+    const bytes = RECORD_HEADER_BYTES + rest.readUInt32BE(LENGTH_OFFSET) + 1;
     if (bytes > MAX_RECORD_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
     // The buffer grows in steps, so that a wrong length is detected before it fills the memory.
     else if (rest.length < bytes) this.#neededBytes = Math.min(bytes, 2 * rest.length);
@@ -173,7 +188,7 @@ export class LogReader {
 function completeRecordLength(data: Buffer, at: number): number {
   const start = at + RECORD_HEADER_BYTES;
   if (start > data.length) return 0;
-  const end = start + data.readUInt32BE(at + 8);
+  const end = start + data.readUInt32BE(at + LENGTH_OFFSET);
   if (end < start + TRANSACTION_HEADER_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
   const hasValidChecksum = data.readUInt32BE(at) === 0 && data.readUInt32BE(at + 4) === adler32(data, start, end);
   return hasValidChecksum ? end + 1 - at : 0;
@@ -219,7 +234,7 @@ export interface NewTransaction extends TransactionHeader {
 export function formatRecord(transaction: Buffer): Buffer {
   const header = Buffer.alloc(RECORD_HEADER_BYTES);
   header.writeUInt32BE(adler32(transaction, 0), 4);
-  header.writeUInt32BE(transaction.length, 8);
+  header.writeUInt32BE(transaction.length, LENGTH_OFFSET);
   return Buffer.concat([header, transaction, Buffer.of(END_OF_RECORD)]);
 }
 

@@ -3,6 +3,7 @@
  * checks the rest when it loads the log.
  */
 import type { Bytes } from '../../runtime/streams/tar.js';
+import { LOG_HEADER, PEEK_BYTES, peekRecord } from './transaction-log.js';
 
 /** A range of consecutive transactions. */
 export interface ZxidRange {
@@ -10,27 +11,19 @@ export interface ZxidRange {
   last: bigint;
 }
 
-const FILE_HEADER_BYTES = 16;
-/** A record has a checksum, a length, the transaction, and one closing byte. */
-const LENGTH_OFFSET = 8;
-const TRANSACTION_OFFSET = 12;
-const ZXID_OFFSET = 24;
-const RECORD_HEAD_BYTES = 32;
-
 /** Reads the log to its end, or stops as soon as it has reached `until`. */
 export async function readZxidRanges(content: Bytes, until?: bigint): Promise<ZxidRange[]> {
   const ranges: ZxidRange[] = [];
   let buffered: Buffer = Buffer.alloc(0);
   /** The offset of the next record, relative to the first buffered byte. */
-  let offset = FILE_HEADER_BYTES;
+  let offset = LOG_HEADER.length;
   for await (const chunk of content) {
     if (offset === Infinity) continue;
     const bytes = Buffer.concat([buffered, chunk]);
-    while (offset + RECORD_HEAD_BYTES <= bytes.length) {
-      const length = bytes.readUInt32BE(offset + LENGTH_OFFSET);
-      if (length > 0) addZxid(ranges, bytes.readBigInt64BE(offset + ZXID_OFFSET));
-      // A length of 0 marks the end, because the rest of a log is padded with zeros.
-      offset += length > 0 ? TRANSACTION_OFFSET + length + 1 : Infinity;
+    while (offset + PEEK_BYTES <= bytes.length) {
+      const record = peekRecord(bytes, offset);
+      if (record) addZxid(ranges, record.zxid);
+      offset += record?.bytes ?? Infinity;
     }
     if (until !== undefined && (offset === Infinity || includesZxid(ranges, until))) break;
     buffered = bytes.subarray(Math.min(offset, bytes.length));

@@ -19,7 +19,8 @@ import {
   type MemberProgress,
   type Progress,
 } from '../../model/progress.js';
-import { readLaterStarts, type ServerStart } from '../../observe/files/later-starts.js';
+import { readLaterStarts } from '../../observe/files/later-starts.js';
+import type { ServerStart } from '../../../server-log/index.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';

@@ -6,7 +6,7 @@ import type { Engine, LogLine } from '../../../engine/index.js';
 import { MYID_FILE } from '../../model/names.js';
 import { hasCrashedRecently } from '../problems/container-problems.js';
 import { findLogProblem } from '../problems/log-problems.js';
-import { analyzeLog, LOADING_FRAME } from '../../../server-log/index.js';
+import { analyzeLog, isEvidenceLine } from '../../../server-log/index.js';
 import { hasRoundTrip, type Evidence, type MemberView } from '../member-view.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
@@ -14,9 +14,6 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 
 const LOG_TAIL_LINES = 60;
 const MAX_LOG_LINES = 20_000;
-/** Matches stack frames and the lines caused by zkd's own queries, which would crowd out everything else. */
-const NOISE =
-  /^\s+at \S+\(|(?:ServerCnxn|FourLetterCommands)\b.*(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
 /** A rejected connection in the log may have been zkd's own connection if it is more recent than this. */
 const RECENT_REJECTION_MS = 10_000;
 /** The space that a server preallocates for each transaction log. */
@@ -83,7 +80,7 @@ async function readLog(engine: Engine, { container, details }: ObservedMember): 
   const since =
     details?.startedAt && !details.restarts ? { since: Math.floor(Date.parse(details.startedAt) / 1000) } : {};
   for await (const line of engine.logs(container.id, { tail: MAX_LOG_LINES, ...since }))
-    if (!NOISE.test(line.line) || LOADING_FRAME.test(line.line)) lines.push(line);
+    if (isEvidenceLine(line.line)) lines.push(line);
   return lines;
 }
 

@@ -7,8 +7,7 @@ import { readProgress } from './late-starters.js';
 import type { MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
-
-const SNAPSHOT_SYNC = /Getting a snapshot from leader (0x[\da-f]+)/;
+import { parseSnapshotSync } from '../../../server-log/index.js';
 
 export async function markFreshCopies(engine: Engine, view: EnsembleView): Promise<EnsembleView> {
   const { record } = view.observed;
@@ -23,11 +22,11 @@ export async function markFreshCopies(engine: Engine, view: EnsembleView): Promi
 
 /** Returns the zxid of the last snapshot that the server has received, as far as its log can be read. */
 async function findLastCopy(engine: Engine, container: string): Promise<bigint | undefined> {
-  let zxid: string | undefined;
+  let zxid: bigint | undefined;
   try {
-    for await (const { line } of engine.logs(container)) zxid = SNAPSHOT_SYNC.exec(line)?.[1] ?? zxid;
+    for await (const { line } of engine.logs(container)) zxid = parseSnapshotSync(line) ?? zxid;
   } catch (error) {
     logIgnoredError('Some logging drivers do not support reading', error);
   }
-  return zxid === undefined ? undefined : BigInt(zxid);
+  return zxid;
 }

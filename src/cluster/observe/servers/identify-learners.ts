@@ -6,6 +6,7 @@
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { QUORUM_PORT } from '../../model/members.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
+import { readUnlistedLearners } from '../../../server-log/index.js';
 
 /** The known facts about a server that follows the leader. */
 export interface Learner {
@@ -28,6 +29,7 @@ export interface LearnerSearch {
   readonly memberContainers?: readonly string[] | undefined;
 }
 
+const MAX_LOG_LINES = 20_000;
 const LESS_DETAIL = 'Servers that are not members are still reported, with less detail';
 
 /**
@@ -37,7 +39,9 @@ const LESS_DETAIL = 'Servers that are not members are still reported, with less 
 export async function identifyLearners(engine: Engine, search: LearnerSearch): Promise<Learner[]> {
   const { leader, count, memberIds, memberContainers } = search;
   const [logged, containers] = await Promise.all([
-    readUnlistedLearners(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: [] })),
+    readUnlistedLearners(engine.logs(leader, { tail: MAX_LOG_LINES })).catch(
+      ignoreError(LESS_DETAIL, { fallback: [] }),
+    ),
     listNeighbours(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: new Map<string, string>() })),
   ]);
   const withContainer = (learner: Learner): Learner => ({
@@ -62,26 +66,6 @@ async function listNeighbours(engine: Engine, container: string): Promise<Map<st
       .filter((network) => network.address !== '' && self?.networks.some(({ name }) => name === network.name))
       .map(({ address }) => address);
   return new Map(containers.flatMap((other) => addressesOf(other).map((address) => [address, other.name] as const)));
-}
-
-const MAX_LOG_LINES = 20_000;
-const NEW_LEADERSHIP = 'LEADING - LEADER ELECTION TOOK';
-const UNLISTED_LEARNER = /Follower sid: (\d+) not in the current config/;
-const END_OF_CONNECTION = '* GOODBYE ';
-/** The name of a connection's thread has the learner's address and port. A log format may leave it out. */
-const THREAD = /LearnerHandler-[\w.-]*\/([\d.]+):\d+/;
-
-/** Returns the learners that were not in the leader's list when they connected, and have not disconnected since. */
-async function readUnlistedLearners(engine: Engine, leader: string): Promise<Learner[]> {
-  const byThread = new Map<string, Learner>();
-  for await (const { line } of engine.logs(leader, { tail: MAX_LOG_LINES })) {
-    const [thread, address] = THREAD.exec(line) ?? [];
-    const id = UNLISTED_LEARNER.exec(line)?.[1];
-    if (id !== undefined) byThread.set(thread ?? id, { id: Number(id), address });
-    else if (thread !== undefined && line.includes(END_OF_CONNECTION)) byThread.delete(thread);
-    else if (line.includes(NEW_LEADERSHIP)) byThread.clear();
-  }
-  return [...byThread.values()];
 }
 
 /** Matches the local port and remote address of an established connection. Java maps its IPv4 sockets to IPv6. */
