@@ -18,7 +18,7 @@ const loadedByName = [
   // These modules find the programs that they start relative to their own folder.
   ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
   // The generators and the benchmarks import these.
-  'cli/help/index',
+  ...['cli/help/index', 'cli/command-table/create'],
   ...['zookeeper/files/adler32', 'zookeeper/files/transaction-log'],
   ...['exit-codes', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
 ];

@@ -1,4 +1,5 @@
 // A plugin for the bundler. It delays modules that every command imports, but few call, until their first use.
+import { basename } from 'node:path';
 
 /** Node's modules that take milliseconds to load. Only the imports of zkd and oclif are delayed. */
 const NODE_MODULES = [
@@ -11,13 +12,15 @@ const NODE_MODULES = [
 ];
 /** Libraries that oclif needs only for help texts, for plugins, or without a manifest. */
 const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyglobby'];
+/** The table of commands, which zkd needs only to print a suggestion. */
+const COMMAND_TABLE = './commands.json';
 
 const STUB_PREFIX = '\0first-use:';
 const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
-const fileOf = (library) => `library-${library}.js`;
+const fileOf = (id) => `library-${basename(id, '.json')}.js`;
 
 function isDelayed(id, importer) {
-  if (importer.endsWith('.ts')) return NODE_MODULES.includes(id);
+  if (importer.endsWith('.ts')) return NODE_MODULES.includes(id) || id === COMMAND_TABLE;
   return /node_modules[\\/]@oclif[\\/]core[\\/]/.test(importer);
 }
 
@@ -35,11 +38,11 @@ module.exports = new Proxy({}, {
 export const loadAtFirstUse = {
   name: 'load-at-first-use',
   resolveId: {
-    filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES]), /^\.\/library-/] },
+    filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/] },
     async handler(id, importer = '', { kind }) {
       if (importer.startsWith(STUB_PREFIX)) return { id, external: true };
       if (!isDelayed(id, importer)) return undefined;
-      if (OCLIF_LIBRARIES.includes(id)) {
+      if (!NODE_MODULES.includes(id)) {
         const library = await this.resolve(id, importer, { kind });
         this.emitFile({ type: 'chunk', id: library.id, fileName: `shared/${fileOf(id)}` });
       }
@@ -50,7 +53,8 @@ export const loadAtFirstUse = {
     filter: { id: /^\0first-use:/ },
     handler(stubId) {
       const id = stubId.slice(STUB_PREFIX.length);
-      return stubOf(NODE_MODULES.includes(id) ? `require('${id}')` : `require('./${fileOf(id)}')`);
+      const code = stubOf(NODE_MODULES.includes(id) ? `require('${id}')` : `require('./${fileOf(id)}')`);
+      return { code, moduleType: 'js' };
     },
   },
 };

@@ -1,11 +1,16 @@
-// Generates these files from the built code: oclif.manifest.json, and the reference in docs.
+// Generates these files from the built code: oclif.manifest.json, the table of commands for suggestions, and the
+// reference in docs.
 // `--check` changes nothing and fails where a committed one is stale. The build must not run this: then the check
 // would compare files that were just written.
+import { execSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Plugin } from '@oclif/core/config';
+import { createCommandTable } from '../../dist/cli/command-table/create.js';
 import { referencePages } from './reference.js';
+
+const COMMAND_TABLE = 'src/cli/command-table/commands.json';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path) => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : '');
@@ -29,8 +34,10 @@ async function manifest() {
 
 const manifestText = await manifest();
 const pages = referencePages(JSON.parse(manifestText), JSON.parse(read('package.json')));
+const commandTable = createCommandTable(Object.values(JSON.parse(manifestText).commands));
 const files = {
   'oclif.manifest.json': manifestText,
+  [COMMAND_TABLE]: `${JSON.stringify(commandTable, null, 2)}\n`,
   ...Object.fromEntries(Object.entries(pages).map(([path, text]) => [`docs/${path}`, text])),
 };
 const stale = Object.entries(files).filter(([path, text]) => read(path) !== text);
@@ -39,4 +46,6 @@ if (process.argv.includes('--check')) {
   process.exitCode = stale.length > 0 ? 1 : 0;
 } else {
   for (const [path, text] of stale) writeFileSync(join(root, path), text);
+  // The table is part of the build.
+  if (stale.some(([path]) => path === COMMAND_TABLE)) execSync('npm run build', { cwd: root, stdio: 'inherit' });
 }

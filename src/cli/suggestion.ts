@@ -3,6 +3,7 @@
  * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
 import type { CommandLine, Suggestion } from '../runtime/text/suggestion.js';
+import { findCommandFacts, type CommandFacts } from './command-table/find.js';
 import {
   ACCESS_FLAGS,
   ENGINE_FLAGS,
@@ -12,37 +13,11 @@ import {
   type TargetFlags,
 } from './flags/target.js';
 
-/** The `cluster` commands that take addresses in place of a name, but do not read ZKD_CONNECT. */
-const VERBS_FOR_ANY_SERVERS = ['status', 'wait'];
-/** The `cluster` commands that select their target with the same flags as the commands of other topics. */
-const VERBS_WITH_SESSION_FLAGS = ['query', 'top'];
-/** The flags of those commands, besides the addresses. */
-const SERVER_FLAGS = ACCESS_FLAGS.filter((name) => name !== 'auth-file');
-const READ_ONLY_VERBS = [
-  'diff',
-  'env',
-  'get',
-  'inspect',
-  'logs',
-  'ls',
-  'ps',
-  'render',
-  'stat',
-  'status',
-  'top',
-  'trace',
-];
-const VERBS_WITHOUT_NAME = ['ls', 'restore', 'user', ...VERBS_WITH_SESSION_FLAGS];
-const COMMANDS_WITHOUT_ROOT = ['config status', 'lb sync'];
-const VERBS_WITHOUT_SUPER_USER = ['history', 'restore'];
-const FLAGS_WITHOUT_VALUE = ['to-plain', 'super-user'];
-const TOPICS = ['cluster', 'config', 'containers', 'lb', 'leader', 'lock', 'session', 'znode'];
-
-/** The parts of a suggested zkd command. */
-interface ZkdCommandLine {
+/** A suggested zkd command. */
+interface ZkdCommandLine extends CommandFacts {
+  /** The first word of the command's name. */
   readonly topic: string;
-  /** The word after the topic. `doctor` has none. */
-  readonly verb: string | undefined;
+  /** The arguments and flags after the command's name. */
   readonly args: readonly string[];
   /** `--` and what follows it. */
   readonly child: readonly string[];
@@ -61,29 +36,34 @@ export function renderSuggestion(suggestion: Suggestion, target: CommandTarget):
   return [...new Set(texts)];
 }
 
-/** Splits a zkd command into its parts. Returns undefined for commands without a target, and for other programs. */
-function splitCommand([program, topic = '', ...words]: CommandLine): ZkdCommandLine | undefined {
+/** Splits a zkd command into its parts. Returns undefined for a request for help, and for other programs. */
+function splitCommand([program, ...words]: CommandLine): ZkdCommandLine | undefined {
   if (program !== 'zkd') return undefined;
   const childStart = words.includes('--') ? words.indexOf('--') : words.length;
   const ownWords = words.slice(0, childStart);
-  const child = words.slice(childStart);
   if (ownWords.includes('--help')) return undefined;
-  if (topic === 'doctor') return { topic, verb: undefined, args: ownWords, child };
-  const [verb, ...args] = ownWords;
-  if (!TOPICS.includes(topic) || verb === undefined) return undefined;
-  if (verb === 'backup' && args[0] === 'inspect') return undefined;
-  return { topic, verb, args, child };
+  const facts = findCommandFacts(ownWords);
+  if (!facts) return undefined;
+  const [topic = ''] = facts.nameWords;
+  return { ...facts, topic, args: ownWords.slice(facts.nameWords.length), child: words.slice(childStart) };
 }
 
-const isReadOnly = ({ verb }: ZkdCommandLine): boolean => verb === undefined || READ_ONLY_VERBS.includes(verb);
-const takesTwoSides = ({ topic, verb }: ZkdCommandLine): boolean =>
-  topic === 'znode' && (verb === 'cp' || verb === 'diff');
-const takesAnyServers = ({ topic, verb = '', args }: ZkdCommandLine): boolean =>
-  topic === 'cluster' && VERBS_FOR_ANY_SERVERS.includes(verb) && args.length === 0;
+function isChanging({ changes, args }: ZkdCommandLine): boolean {
+  return typeof changes === 'boolean' ? changes : changes.some((name) => args.includes(`--${name}`));
+}
+
+const takesTwoSides = ({ flags }: ZkdCommandLine): boolean => flags.includes('to-connect');
+
+/** Whether the command works on any ZooKeeper by default. The others prefer the ensembles that zkd manages. */
+const readsConnectVariable = ({ flagsWithVariable }: ZkdCommandLine): boolean => flagsWithVariable.includes('connect');
+
+/** Whether the command, such as `cluster status`, names no ensemble yet and could take addresses in place of one. */
+const takesAddressesForName = (command: ZkdCommandLine): boolean =>
+  command.flags.includes('connect') && !readsConnectVariable(command) && command.args.length === 0;
 
 function changesOneSide(words: CommandLine): boolean {
   const command = splitCommand(words);
-  return command?.topic === 'znode' && !isReadOnly(command) && !takesTwoSides(command);
+  return command?.topic === 'znode' && isChanging(command) && !takesTwoSides(command);
 }
 
 function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
@@ -93,23 +73,21 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   const targetFlags = flagsFor(command, target);
   const sides = takesTwoSides(command) ? [targetFlags] : sidesOf(targetFlags);
   const flags = adaptToRemote(command, sides[side] ?? sides[0] ?? targetFlags, target);
-  const { topic, verb, args, child } = command;
-  const start = verb === undefined ? ['zkd', topic] : ['zkd', topic, verb];
-  const formatFlags = (groups: readonly (readonly string[])[]): string[] =>
-    groups.flatMap((names) => formatFirstFlag(names, flags, args));
-  if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
-    return [...start, ...formatFlags([['connect'], ...SERVER_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
+  const { nameWords, args, child } = command;
+  const isByName = selectsByName(command, flags);
+  const name = isByName ? nameFor(command, flags) : [];
+  const groups = isByName ? [ENGINE_FLAGS] : flagGroupsOf(command, target.topic);
+  const addedFlags = groups.flatMap((names) => formatFirstFlag(command, names, flags));
   // A suggestion to repeat a dry run must not make the real change when it is pasted.
-  const dryRun =
-    repeatsDryRun([...start.slice(1), ...args], target) && !args.includes('--dry-run') ? ['--dry-run'] : [];
-  return [
-    ...start,
-    ...nameFor(command, flags),
-    ...args,
-    ...formatFlags(flagGroupsOf(command, target.topic)),
-    ...dryRun,
-    ...child,
-  ];
+  const dryRun = repeatsDryRun(command, target) && !args.includes('--dry-run') ? ['--dry-run'] : [];
+  return ['zkd', ...nameWords, ...name, ...args, ...addedFlags, ...dryRun, ...child];
+}
+
+/** Whether the command gets no more than an engine and the name of an ensemble on it. */
+function selectsByName(command: ZkdCommandLine, { cluster, connect }: TargetFlags): boolean {
+  if (readsConnectVariable(command) || command.args.includes('--connect')) return false;
+  const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
+  return !getsAddresses;
 }
 
 /** Adapts the flags of a remote for a command that has addresses of its own, or that accepts no remote. */
@@ -117,16 +95,14 @@ function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: Comm
   const name = flags['cluster'] ?? target.implied['cluster'];
   const remote = target.remotes?.find((candidate) => candidate.name === name);
   if (!remote) return flags;
-  const { topic, verb = '', args } = command;
-  if (args.includes('--connect')) return { ...remote.access, ...flags };
-  const acceptsRemote = topic !== 'cluster' || [...VERBS_FOR_ANY_SERVERS, ...VERBS_WITH_SESSION_FLAGS].includes(verb);
+  if (command.args.includes('--connect')) return { ...remote.access, ...flags };
+  const acceptsRemote = command.flags.includes('connect');
   return acceptsRemote ? flags : { ...flags, cluster: undefined, connect: remote.connect };
 }
 
-/** Whether the words after `zkd` name the command whose dry run has failed. */
-function repeatsDryRun(words: readonly string[], { dryRunOf }: CommandTarget): boolean {
-  return dryRunOf !== undefined && `${words.join(' ')} `.startsWith(`${dryRunOf} `);
-}
+/** Whether this is the command whose dry run has failed. */
+const repeatsDryRun = ({ nameWords }: ZkdCommandLine, { dryRunOf }: CommandTarget): boolean =>
+  nameWords.join(' ') === dryRunOf;
 
 /**
  * Returns the flags to add to a suggested command. If that command makes changes, values from environment variables are
@@ -134,8 +110,8 @@ function repeatsDryRun(words: readonly string[], { dryRunOf }: CommandTarget): b
  */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const targetFlags = withImplied(target);
-  if (!isReadOnly(command)) return targetFlags;
-  const needsAddresses = takesAnyServers(command) && targetFlags['cluster'] === undefined;
+  if (isChanging(command)) return targetFlags;
+  const needsAddresses = takesAddressesForName(command) && targetFlags['cluster'] === undefined;
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
@@ -164,44 +140,41 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
 }
 
 /**
- * Formats the first flag in `names` that has a value. Returns nothing if `args` already contains one of these flags.
+ * Formats the first flag in `names` that the command accepts and that has a value. Returns nothing if the command
+ * already has one of these flags.
  */
-function formatFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
-  if (names.some((name) => args.includes(`--${name}`))) return [];
-  const name = names.find((candidate) => flags[candidate] !== undefined);
+function formatFirstFlag(command: ZkdCommandLine, names: readonly string[], flags: TargetFlags): string[] {
+  if (names.some((name) => command.args.includes(`--${name}`))) return [];
+  const name = names.find((candidate) => command.flags.includes(candidate) && flags[candidate] !== undefined);
   if (name === undefined) return [];
-  return FLAGS_WITHOUT_VALUE.includes(name) ? [`--${name}`] : [`--${name}`, flags[name] ?? ''];
+  return command.switches.includes(name) ? [`--${name}`] : [`--${name}`, flags[name] ?? ''];
 }
 
 /** Returns the arguments that name the ensemble of a `cluster` command. */
-function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
-  if (topic !== 'cluster' || VERBS_WITHOUT_NAME.includes(verb) || args.includes('--connect')) return [];
+function nameFor({ flags, args, namePosition }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
+  if (!flags.includes('cluster') || args.includes('--cluster')) return [];
   // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
   const name = cluster ?? (connect && 'NAME');
-  if (!name || args.includes('--cluster')) return [];
-  if (verb === 'backup' || verb === 'fault') return ['--cluster', name];
+  if (!name) return [];
+  if (namePosition === undefined) return ['--cluster', name];
+  // A name after another argument, as in `cluster restore FILE NAME`, is left to the suggestion.
+  if (namePosition > 0) return [];
   const isNamed = args[0] !== undefined && !args[0].startsWith('-');
   return isNamed ? [] : [name];
 }
 
-/** Returns the names of the target flags that the command accepts. Flags in the same group are alternatives. */
-function flagGroupsOf({ topic, verb = '', args }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
-  if (topic === 'cluster' && VERBS_FOR_ANY_SERVERS.includes(verb) && args.includes('--connect'))
-    return [...SERVER_FLAGS.map((name) => [name]), ENGINE_FLAGS];
-  if (topic === 'cluster' && !VERBS_WITH_SESSION_FLAGS.includes(verb)) return [ENGINE_FLAGS];
-  if (topic === 'lb' && ['ls', 'rm'].includes(verb)) return [ENGINE_FLAGS];
-  const usesRegistry = (candidate: string): boolean => candidate === 'containers' || candidate === 'lb';
-  const hasSameRoot = topic === 'config' ? currentTopic === topic : usesRegistry(topic) && usesRegistry(currentTopic);
-  const root = hasSameRoot && !COMMANDS_WITHOUT_ROOT.includes(`${topic} ${verb}`) ? ['root'] : [];
+/** Returns the target flags in the order in which they are added. Flags in the same group are alternatives. */
+function flagGroupsOf({ topic }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+  // `--root` is the registry's root in some topics, and the configuration's root in another.
+  const hasSameRoot = topic === currentTopic || (usesRegistry(topic) && usesRegistry(currentTopic));
+  const root = hasSameRoot ? ['root'] : [];
   // These commands need the ensemble's network, which only its name identifies, so `--cluster` is preferred.
   const ensemble = usesRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
-  const superUser = topic === 'znode' && !VERBS_WITHOUT_SUPER_USER.includes(verb) ? ['super-user'] : [];
-  return [
-    ensemble,
-    ...[...root, ...superUser, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS].map((name) => [name]),
-    ENGINE_FLAGS,
-  ];
+  const singleFlags = [...root, 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS];
+  return [ensemble, ...singleFlags.map((name) => [name]), ENGINE_FLAGS];
 }
+
+const usesRegistry = (topic: string): boolean => topic === 'containers' || topic === 'lb';
 
 function addEngine(words: CommandLine, { 'docker-host': hosts, context }: TargetFlags): CommandLine {
   const [, ...args] = words;

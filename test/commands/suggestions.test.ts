@@ -12,7 +12,7 @@ import { flagsOf, loadCommands } from '../support/commands.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
 import { runCommand } from '../support/run-command.js';
 
-const commands = [...(await loadCommands())].filter(([id]) => id.includes(':') && !/^(completion|remote):/.test(id));
+const commands = [...(await loadCommands())];
 const PLACE = {
   connect: 'staging:2181/a',
   'docker-host': 'tcp://staging:2375',
@@ -34,6 +34,20 @@ describe.each(commands)('%s', (id, command) => {
     const [text = ''] = renderSuggestion(bare, { topic, explicit: PLACE, implied: {} });
     const carried = Object.entries(PLACE).filter(([name, value]) => text.includes(` --${name} ${value}`));
     expect(carried.map(([name]) => name)).toEqual(Object.keys(PLACE).filter((name) => name in flagsOf(command)));
+  });
+
+  it.each([
+    ['addresses', { ...PLACE, 'super-user': '--super-user' }],
+    ['an ensemble', { cluster: 'b', context: 'c', root: '/other', 'super-user': '--super-user' }],
+    ['two sides', { ...PLACE, 'to-connect': 'other:2181', 'to-plain': '--to-plain', 'to-via': 'ssh://other' }],
+  ])('is suggested for %s only with flags that it accepts, and with a value if the flag takes one', (_, flags) => {
+    const texts = [
+      ...renderSuggestion(bare, { topic, explicit: flags, implied: {} }),
+      ...renderSuggestion(bare, { topic, explicit: {}, implied: flags }),
+    ];
+    const added = texts.flatMap((text) => [...text.matchAll(/ --(\S+)( [^-]\S*)?/g)]);
+    const types = added.map(([, name = '', value]) => [name, value === undefined ? 'boolean' : 'option']);
+    expect(types).toEqual(added.map(([, name = '']) => [name, flagsOf(command)[name]?.type]));
   });
 });
 
@@ -76,6 +90,17 @@ it.each([
   const world = { ...createWorld(), znodes };
   const { stderr } = await runCommand('znode:rm', ['/app', '--recursive', ...flags], world, { env: { ZKD_CONNECT } });
   expect(stderr).toContain('zkd znode rm /app --recursive --yes --connect staging:2181\n');
+});
+
+it.each<[Advice, string]>([
+  [cmd`zkd znode tree /a`, 'zkd znode tree /a'],
+  [cmd`zkd znode acl get /a`, 'zkd znode acl get /a'],
+  [cmd`zkd znode acl set /a ACL`, 'zkd znode acl set /a ACL --connect a:1'],
+  [cmd`zkd config status`, 'zkd config status'],
+  [cmd`zkd config status --prune`, 'zkd config status --prune --connect a:1'],
+  [cmd`zkd cluster status`, 'zkd cluster status --connect a:1'],
+])('%s gets the value of ZKD_CONNECT only if it makes changes or ignores the variable', (suggestion, text) => {
+  expect(renderSuggestion(suggestion, { topic: 'znode', explicit: {}, implied: { connect: 'a:1' } })).toEqual([text]);
 });
 
 it('no password is carried over', async () => {
