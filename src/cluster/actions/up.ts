@@ -334,7 +334,6 @@ export const UP_WITH_STORED_SETTINGS = {
   explicitSettings: {},
   pull: 'missing',
   wait: true,
-  keepOnFailure: false,
   acceptDataLoss: false,
   dryRun: false,
   yes: true,

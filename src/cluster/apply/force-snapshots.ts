@@ -6,7 +6,6 @@
 import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
@@ -101,7 +100,7 @@ function dataNotSavedError(name: string, remaining: readonly UnsavedMember[], ti
   const ids = remaining.map(({ id }) => id);
   const message = `The data of ${formatMemberIds(ids)} of ensemble "${name}" is still not on disk`;
   return new ZkdError('timeout', `${message} after ${formatDurationMs(timeoutMs)}`, {
-    suggestions: ['Keep the servers running, and continue with:', cmd`zkd cluster up ${name} --timeout 10m`],
+    suggestions: ['Keep the servers running, and run the same command with --timeout 10m'],
     details: { cluster: name, unsaved: ids },
   });
 }

@@ -17,8 +17,7 @@ import { isInformativeLine } from '../../server-log/index.js';
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
   readonly name: string;
-  readonly mode: 'up' | 'run';
-  readonly keepOnFailure: boolean;
+  readonly keepOnFailure?: boolean;
 }
 
 /** What the failed run has planned and created. */
@@ -106,16 +105,19 @@ export async function cleanUpAfterFailure(
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
       : error.suggestions.filter((suggestion) => !needsMembers(suggestion));
-  const rerunToKeep =
-    error.code === 'timeout' && !request.keepOnFailure
-      ? [cmd`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]
-      : [];
+  const rerunToKeep = error.code === 'timeout' ? suggestKeeping(request) : [];
   const suggestions = uniqueSuggestions([...cleanup, ...rerunToKeep, ...applicable]);
   return new ZkdError(error.code, error.message + footer, {
     cause: error.cause,
     suggestions,
     details: { ...error.details, left },
   });
+}
+
+/** Suggests another attempt that keeps the members for inspection. A command without the flag can leave it to `up`. */
+function suggestKeeping({ name, keepOnFailure }: FailedRequest): Suggestion[] {
+  if (keepOnFailure === undefined) return [cmd`zkd cluster up ${name} --keep-on-failure`];
+  return keepOnFailure ? [] : ['Run the same command with --keep-on-failure'];
 }
 
 /**

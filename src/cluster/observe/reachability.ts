@@ -5,13 +5,15 @@
  * - The engine is remote (tcp or ssh): at the engine's host.
  * On a swarm each member is published at the address of its own host.
  */
+import type { ContainerDetails } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
 import {
   attachedNetworks,
+  findGateway,
   type ClientLocation,
   type PublishedEndpoint,
   type Reachability,
@@ -72,7 +74,7 @@ export function unreachableError(name: string, { reason, remedy, host }: Reachab
  * commands that would make it reachable.
  */
 export function unreachableNewEnsembleError(
-  name: string,
+  { name, mode }: { readonly name: string; readonly mode: 'up' | 'run' },
   { reason }: Reachability & { kind: 'none' },
   { endpoint, ownContainer }: ClientLocation,
 ): ZkdError {
@@ -81,19 +83,33 @@ export function unreachableNewEnsembleError(
     const message = `The engine is on ${endpoint.remoteHost}, whose loopback address cannot be reached from here: use --bind to publish the ports on another address of that host`;
     return new ZkdError('usage', message, { suggestions: ['--bind ADDRESS'], details });
   }
-  const ownNetwork = ownContainer.networks.find(
-    ({ name: network, address }) => address !== '' && network !== 'bridge',
-  )?.name;
-  const sharedNetwork = ownNetwork ?? `${name}-net`;
+  // `run` has to reach the members anyway to pass their addresses to a command.
+  const withoutWaiting = mode === 'up' ? ", or use --no-wait and connect it to the ensemble's network afterwards" : '';
   const suggestions = [
-    ...(ownNetwork === undefined
-      ? [cmd`docker network create ${sharedNetwork}`, cmd`docker network connect ${sharedNetwork} ${ownContainer.name}`]
-      : []),
-    cmd`zkd cluster up ${name} --network ${sharedNetwork}`,
-    "Or run zkd's container with --network host, or use --no-wait and connect it to the ensemble's network afterwards",
+    ...suggestSharedNetwork(name, ownContainer),
+    ...suggestGateway({ endpoint, ownContainer }),
+    `Or run zkd's container with --network host${withoutWaiting}`,
   ];
   return new ZkdError('usage', `Ensemble "${name}" would not be reachable from here: ${reason}`, {
     suggestions,
     details,
   });
+}
+
+/** Suggests a network of zkd's container, or a new one. The default bridge does not resolve the members' names. */
+function suggestSharedNetwork(name: string, ownContainer: ContainerDetails): Suggestion[] {
+  const ownNetwork = ownContainer.networks.find((network) => network.address !== '' && network.name !== 'bridge');
+  if (ownNetwork) return [`Run the same command with --network ${ownNetwork.name}`];
+  const network = `${name}-net`;
+  return [
+    cmd`docker network create ${network}`,
+    cmd`docker network connect ${network} ${ownContainer.name}`,
+    `Then run the same command with --network ${network}`,
+  ];
+}
+
+/** Suggests publishing the ports on the address at which zkd's container reaches the engine's host. */
+function suggestGateway(location: ClientLocation): Suggestion[] {
+  const gateway = findGateway(location);
+  return gateway === undefined ? [] : [`Or run the same command with --bind ${gateway}`];
 }

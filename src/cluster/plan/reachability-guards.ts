@@ -17,14 +17,15 @@ import type { UpRequest } from './up-request.js';
  * specifies the address to publish on.
  */
 export function refuseUnreachableCreation(
-  { name, explicitSettings, wait }: UpRequest,
+  { name, mode, explicitSettings, wait }: UpRequest,
   settings: Settings,
   { endpoint, ownContainer }: ClientLocation,
 ): string[] {
   const reachability = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
   if (reachability.kind !== 'none') return [];
   const isBindMissing = endpoint.remoteHost !== null && explicitSettings.bind === undefined;
-  if (isBindMissing || wait) throw unreachableNewEnsembleError(name, reachability, { endpoint, ownContainer });
+  if (isBindMissing || wait)
+    throw unreachableNewEnsembleError({ name, mode }, reachability, { endpoint, ownContainer });
   return [`The members of ensemble "${name}" ${describeUnreachable(reachability)}`];
 }
 

@@ -15,7 +15,8 @@ export interface UpRequest {
   readonly pull: PullPolicy;
   readonly wait: boolean;
   readonly timeoutMs: number;
-  readonly keepOnFailure: boolean;
+  /** It is undefined for commands that have no `--keep-on-failure`, such as `rescue`. */
+  readonly keepOnFailure?: boolean;
   readonly acceptDataLoss: boolean;
   readonly dryRun: boolean;
   /** Confirms all questions in advance. */

@@ -43,3 +43,7 @@ export function sharesHostNetwork({ endpoint, ownContainer }: ClientLocation): b
 export function attachedNetworks({ ownContainer }: ClientLocation): ContainerDetails['networks'] {
   return ownContainer?.networks.filter(({ address }) => address !== '') ?? [];
 }
+
+/** Returns the address at which zkd's container reaches the engine's host, if it has one. */
+export const findGateway = (location: ClientLocation): string | undefined =>
+  attachedNetworks(location).find(({ gateway }) => gateway !== undefined)?.gateway;

@@ -10,7 +10,7 @@ import { readTrustFromFiles } from './member-trust.js';
 import { findPortHolder } from './port-holder.js';
 import type { Topology } from './topology.js';
 import {
-  attachedNetworks,
+  findGateway,
   sharesHostNetwork,
   type PublishedEndpoint,
   type Reachability,
@@ -54,7 +54,7 @@ function reachPublishedPorts(location: ClientLocation, { network, bind }: Publis
   }
   if (sharesHostNetwork(location)) return { kind: 'published', host: bind === ANY_ADDRESS ? '127.0.0.1' : bind };
   const ownName = ownContainer?.name ?? '';
-  const gateway = attachedNetworks(location).find((attachedNetwork) => attachedNetwork.gateway !== undefined)?.gateway;
+  const gateway = findGateway(location);
   if (!isLoopback(bind) && gateway !== undefined)
     return { kind: 'published', host: bind === ANY_ADDRESS ? gateway : bind };
   return {

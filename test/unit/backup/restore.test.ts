@@ -68,6 +68,15 @@ describe('a restore', () => {
     expect(await dataOf(world, 'copy')).toEqual(Array(3).fill(RESTORED));
   });
 
+  it('suggests keeping the members with the same command, because up would create them without the data', async () => {
+    const world = await createBackupWorld();
+    world.zooKeeper.setMisbehaviour('zkd-copy-2', { probeFailure: 'port-closed' });
+    const { code, suggestions } = await failureOf(world.restore({ file, name: 'copy' }));
+    expect(code).toBe('timeout');
+    expect(suggestions.map(String)).toContain('Run the same command with --keep-on-failure');
+    expect(suggestions.join()).not.toContain('zkd cluster up');
+  });
+
   it('starts with a zxid that no client has seen before', async () => {
     const world = await createBackupWorld();
     await world.restore({ file, name: 'copy' });

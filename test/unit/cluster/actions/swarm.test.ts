@@ -254,6 +254,7 @@ const restoreWith = (context: UpContext, overrides: Partial<RestoreRequest> = {}
     {
       ...UP_WITH_STORED_SETTINGS,
       ...TIMEOUT,
+      keepOnFailure: false,
       from: { file: SAMPLE_BACKUP },
       name: 'zk',
       replace: true,

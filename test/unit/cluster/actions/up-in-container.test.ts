@@ -56,7 +56,7 @@ describe('off the network of the ensemble', () => {
     const failure = await failureOf(world.up());
     expect(failure.code).toBe('usage');
     expect(failure.message).toContain('zkd runs in container "ci", which is not on network "zkd-zk"');
-    expect(failure.suggestions).toContain('zkd cluster up zk --network zk-net');
+    expect(failure.suggestions).toContain('Then run the same command with --network zk-net');
     expect(await world.inventory()).toEqual(before);
   });
 

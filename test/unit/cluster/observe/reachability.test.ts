@@ -121,17 +121,17 @@ describe('the host network of the engine', () => {
 });
 
 describe('the suggestion for a new ensemble that would be unreachable', () => {
-  const suggest = (location: ClientLocation): string[] => {
+  const suggest = (location: ClientLocation, mode: 'up' | 'run' = 'up'): string[] => {
     const reach = reachabilityOf(location, { network: 'zkd-zk', bind: '127.0.0.1' });
     if (reach.kind !== 'none') throw new Error('reached');
-    const { code, suggestions } = unreachableNewEnsembleError('zk', reach, location);
+    const { code, suggestions } = unreachableNewEnsembleError({ name: 'zk', mode }, reach, location);
     expect(code).toBe('usage');
     return suggestions.map(String);
   };
 
   it("is a network that zkd's container is already on", () => {
     expect(suggest({ endpoint: LOCAL, ownContainer: inside(on('bridge'), on('job')) })[0]).toBe(
-      'zkd cluster up zk --network job',
+      'Run the same command with --network job',
     );
   });
 
@@ -139,8 +139,20 @@ describe('the suggestion for a new ensemble that would be unreachable', () => {
     expect(suggest({ endpoint: LOCAL, ownContainer: inside(on('bridge')) }).slice(0, 3)).toEqual([
       'docker network create zk-net',
       'docker network connect zk-net ci',
-      'zkd cluster up zk --network zk-net',
+      'Then run the same command with --network zk-net',
     ]);
+  });
+
+  it("includes --bind with the gateway of zkd's container, which makes the ensemble reachable", () => {
+    const location = { endpoint: LOCAL, ownContainer: inside(on('job', '172.30.0.1')) };
+    expect(suggest(location)).toContain('Or run the same command with --bind 172.30.0.1');
+    expect(reachabilityOf(location, { network: 'zkd-zk', bind: '172.30.0.1' }).kind).toBe('published');
+  });
+
+  it('includes --no-wait for up, but not for run', () => {
+    const location = { endpoint: LOCAL, ownContainer: inside(on('job')) };
+    expect(suggest(location, 'up').join()).toContain('--no-wait');
+    expect(suggest(location, 'run').join()).not.toContain('--no-wait');
   });
 
   it('is --bind on a remote engine', () => {
