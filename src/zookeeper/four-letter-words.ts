@@ -9,6 +9,7 @@ import { ZkdError } from '../errors.js';
 import type { ProbeFailure } from '../reasons.js';
 import type { TlsOptions, Tunnel } from './port.js';
 import { describeTlsFailure, endAtResponse, isTunnelFailure, openSocket, setupMsOf } from './server-socket.js';
+import { parseServerLine, type ServerList } from './server-line.js';
 
 /** The start of ClickHouse Keeper's response to `srvr`. */
 export const KEEPER_VERSION = /^ClickHouse Keeper version: /;
@@ -169,8 +170,7 @@ export interface ServerConfiguration extends ServerTicks {
   readonly serverId: number | null;
   /** Whether the server has a port that accepts clients without TLS. */
   readonly hasPlainPort: boolean;
-  /** The `server.N=...` lines by id, as printed. */
-  readonly servers: ReadonlyMap<number, string>;
+  readonly servers: ServerList;
   /** The version of that list, in hex; null for a standalone server. */
   readonly version: string | null;
 }
@@ -178,16 +178,15 @@ export interface ServerConfiguration extends ServerTicks {
 /** Parses the response to `conf`. A standalone server lists no servers. */
 export function parseServerConfiguration(text: string): ServerConfiguration {
   const serverId = /^serverId=(\d+)/m.exec(text)?.[1];
-  const servers = [...text.matchAll(/^server\.(\d+)=(\S+)/gm)].map(
-    (match) => [Number(match[1]), match[2] ?? ''] as const,
-  );
+  const lines = text.matchAll(/^server\.(\d+)=(\S+)/gm);
+  const servers = new Map(Array.from(lines, ([, id, line = '']) => [Number(id), parseServerLine(line)]));
   const tick = /^tickTime=(\d+)/m.exec(text)?.[1];
   // An observer is either this server itself (`peerType=1`) or one of the servers that it lists.
-  const hasObservers = /^peerType=1$|^server\.\d+=\S+:observer\b/m.test(text);
+  const hasObservers = /^peerType=1$/m.test(text) || [...servers.values()].some(({ role }) => role === 'observer');
   return {
     serverId: serverId === undefined ? null : Number(serverId),
     hasPlainPort: /^clientPort=[1-9]/m.test(text),
-    servers: new Map(servers),
+    servers,
     version: /^version=([\da-f]+)$/im.exec(text)?.[1] ?? null,
     tickMs: tick === undefined ? null : Number(tick),
     hasObservers,

@@ -144,7 +144,7 @@ async function chooseQuorum(
   // During a resize, the leader's server list differs from the record.
   const listed = members.find(({ id }) => id === leader)?.health.servers;
   const voters = listed?.size
-    ? [...listed].filter(([, line]) => !line.includes(':observer')).map(([id]) => id)
+    ? [...listed].filter(([, { role }]) => role === 'participant').map(([id]) => id)
     : members.filter(isVoter).map(({ id }) => id);
   const inSyncVoters = evaluations.filter(({ id, inSync }) => inSync && voters.includes(id));
   const inSync = inSyncVoters.map(({ id }) => id);

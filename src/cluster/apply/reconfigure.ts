@@ -1,6 +1,7 @@
 /** Runs ZooKeeper's `reconfig`, which changes the list of servers that all members share. */
-import { serverLines, withoutClientPart, type DesiredMember } from '../model/members.js';
+import { serverLines, type DesiredMember } from '../model/members.js';
 import type { AdminCommand, Placement } from '../placement/placement.js';
+import type { ServerList } from '../../zookeeper/index.js';
 
 export type ReconfigureRequest = Omit<AdminCommand, 'line'> & { readonly change: ServerChange };
 
@@ -14,7 +15,7 @@ export interface ServerChange {
    * The full server list at that version. It is set only if the list's entries have no client address. ZooKeeper can
    * add such an entry only if it is given the full list.
    */
-  readonly listed?: ReadonlyMap<number, string> | undefined;
+  readonly listed?: ServerList;
 }
 
 /** The reason why a change was not committed. */
@@ -59,7 +60,7 @@ export async function reconfigure(
 function linesToAdd({ members, listed }: ServerChange): string[] {
   const others = [...(listed ?? [])].filter(([id]) => members.every((member) => member.id !== id));
   return [
-    ...others.map(([id, line]) => `server.${id}=${withoutClientPart(line)}`),
+    ...others.map(([id, { peerPart }]) => `server.${id}=${peerPart}`),
     ...serverLines(members, listed !== undefined),
   ];
 }

@@ -95,7 +95,7 @@ export async function dropClientParts(
   if (ownRecord && omitsClientParts(ownRecord)) return;
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
-  if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
+  if (!listed || ![...listed.values()].some(({ clientPort }) => clientPort !== undefined)) return;
   const existing = members.flatMap(({ observed }) => observed ?? []);
   await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
   const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);

@@ -29,7 +29,7 @@ export async function correctMembership(
   if (!leaderServers) return observed;
   const recordedIds = new Set([...members, ...joining, ...leaving].map(({ id }) => id));
   const unrecorded = [...leaderServers]
-    .map(([id, line]) => ({ entry: entryOf(id, line), host: line.split(':')[0] }))
+    .map(([id, { role, host }]) => ({ entry: { id, role }, host }))
     .filter(({ entry, host }) => !recordedIds.has(entry.id) && host === desiredMember(record, entry).container)
     .map(({ entry }) => entry);
   const departed = members.filter((member) => isGone(member) && !leaderServers.has(member.id));
@@ -45,8 +45,3 @@ export async function correctMembership(
   const settings = { ...record.settings, size: count('participant'), observers: count('observer') };
   return { ...observed, record: { ...record, settings, membership } };
 }
-
-const entryOf = (id: number, line: string): MemberEntry => ({
-  id,
-  role: line.includes(':observer') ? 'observer' : 'participant',
-});

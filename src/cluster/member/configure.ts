@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { omitsClientParts } from '../model/alias.js';
-import { withoutClientPart, type DesiredMember } from '../model/members.js';
+import { type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import {
   confFiles,
@@ -223,3 +223,6 @@ function wrongMyidError(member: DesiredMember, myid: string): ZkdError {
     },
   );
 }
+
+/** Removes the client address, which follows the semicolon, from each line of a list of servers. */
+const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

@@ -2,8 +2,7 @@
 import { ALIAS_PORT, hasAlias } from './alias.js';
 import { containerName } from './names.js';
 import type { Settings } from './settings.js';
-
-export type Role = 'participant' | 'observer';
+import type { Role } from '../../zookeeper/index.js';
 
 export interface MemberEntry {
   readonly id: number;
@@ -150,6 +149,3 @@ export const serverName = ({ host, container }: Pick<DesiredMember, 'host' | 'co
  */
 export const initialServerList = (member: DesiredMember, members: readonly DesiredMember[]): readonly DesiredMember[] =>
   members.some(({ id }) => id === member.id) ? members : [...members, { ...member, role: 'observer' }];
-
-/** Removes the client address, which follows the semicolon, from each line of a list of servers. */
-export const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

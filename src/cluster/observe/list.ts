@@ -6,7 +6,8 @@ import type { ContainerState, ContainerSummary, Engine, Labels } from '../../eng
 import { hasCode } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { externalAddress } from './addresses.js';
-import { memberIds, type Role } from '../model/members.js';
+import { memberIds } from '../model/members.js';
+import type { Role } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import type { ClientLocation } from '../topology/client-location.js';
 import { isKnownSchema, latestRecord, readRecord, type EnsembleRecord, portsInUse } from '../model/record.js';

@@ -13,7 +13,7 @@ import { compare } from '../../runtime/compare.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ADOPTED_LABEL, adoptionVolumeName, isUnlabelled, unfinishedAdoptionError } from '../model/adoption.js';
 import { ignoredByFirstRelease } from '../model/ignored-settings.js';
-import type { Role } from '../model/members.js';
+import type { Role } from '../../zookeeper/index.js';
 import {
   containerName,
   LABEL,

@@ -10,9 +10,9 @@ import {
   type MemberEntry,
   type Membership,
   type MemberLocations,
-  type Role,
   type DesiredMember,
 } from '../model/members.js';
+import type { Role } from '../../zookeeper/index.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';

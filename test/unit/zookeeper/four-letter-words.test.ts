@@ -137,10 +137,10 @@ server.10=zkd-zk-10:2888:3888:observer;zkd-zk-10:2190
 version=100000000`;
     const configuration = parseServerConfiguration(text);
     expect(configuration).toMatchObject({ serverId: 2, tickMs: 1500, hasObservers: true });
-    expect([...configuration.servers]).toEqual([
-      [1, 'zkd-zk-1:2888:3888:participant;zkd-zk-1:2181'],
-      [2, 'zkd-zk-2:2888:3888:participant;zkd-zk-2:2182'],
-      [10, 'zkd-zk-10:2888:3888:observer;zkd-zk-10:2190'],
+    expect([...configuration.servers]).toMatchObject([
+      [1, { host: 'zkd-zk-1', role: 'participant', clientPort: 2181 }],
+      [2, { host: 'zkd-zk-2', role: 'participant', clientPort: 2182 }],
+      [10, { host: 'zkd-zk-10', role: 'observer', clientPort: 2190 }],
     ]);
   });
 

@@ -9,13 +9,14 @@ import { desiredMember } from '../../model/members.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import { identifyLearners, type Learner } from '../../observe/servers/identify-learners.js';
 import { findLeader } from '../leader.js';
-import { countUnlisted, isObserverLine, type LearnerCounts } from '../../observe/servers/learners.js';
+import { countUnlisted, type LearnerCounts } from '../../observe/servers/learners.js';
 import type { MemberView } from '../member-view.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from '../view.js';
 import { addressOf } from '../../observe/addresses.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { pluralize } from '../../../runtime/text/plural.js';
+import type { ServerList } from '../../../zookeeper/index.js';
 
 export interface NonMembers {
   readonly count: number;
@@ -28,8 +29,6 @@ export interface NonMembers {
  * numbers are not read atomically, and they include a member twice while its old connection is being closed.
  */
 const CONFIRM_DELAY_MS = 1000;
-
-type ServerList = ReadonlyMap<number, string>;
 
 /**
  * Returns whether several members claim to be the leader. In that case, the follower counts of the members cannot be
@@ -91,8 +90,8 @@ export async function findNonMembers(
  */
 function countChanging(members: readonly MemberView[], servers: ServerList): number {
   const isChanging = ({ id, change }: MemberView): boolean => {
-    const line = servers.get(id);
-    return line === undefined || (change !== undefined && isObserverLine(line));
+    const listed = servers.get(id);
+    return listed === undefined || (change !== undefined && listed.role === 'observer');
   };
   const running = members.filter(({ observed }) => observed?.container.state === 'running');
   return new Set(running.filter(isChanging).map(({ id }) => id)).size;

@@ -50,12 +50,12 @@ export function describeExternal(
   });
   const causes = members.flatMap(({ id, error }) => (error === null ? [] : [{ member: id, cause: error }]));
   const memberWithList = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
-  const roles = memberWithList?.health.servers?.values() ?? members.map(({ role }) => role);
+  const listed = [...(memberWithList?.health.servers?.values() ?? members)];
   const connect = connection.servers.map(formatServer).join();
   const status: StatusResult = {
     cluster: {
       name: connect,
-      size: [...roles].filter((role) => role === 'participant').length,
+      size: listed.filter(({ role }) => role === 'participant').length,
       image: '',
       network: '',
       connect,

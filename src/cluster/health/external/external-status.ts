@@ -1,6 +1,5 @@
 /** Reads the status of servers that are known only by their addresses. It needs only `srvr` and a session. */
 import { describeBalancer, type Connection, type DistinctServer } from '../../../connection/index.js';
-import type { Role } from '../../model/members.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { describeExternal } from './describe-external.js';
 import {
@@ -22,7 +21,7 @@ import {
   type ProbedServer,
 } from './identify-servers.js';
 import { findLeader } from '../leader.js';
-import { isObserverLine, type LearnerCounts } from '../../observe/servers/learners.js';
+import type { LearnerCounts } from '../../observe/servers/learners.js';
 import type { MemberView } from '../member-view.js';
 import {
   confirmUnlisted,
@@ -142,14 +141,12 @@ async function verifyAll(
   uncheckedCount: number,
   probe: VerifyOptions,
 ): Promise<ExternalMember[]> {
-  const serverLines = listedServers(identified);
+  const listed = listedServers(identified);
   const members = identified.map(({ server, health, id }): ExternalMember => {
-    const role = health.status?.mode === 'observer' ? 'observer' : roleOfLine(serverLines.get(id) ?? '');
-    // Servers may list different addresses for the same member, such as 0.0.0.0 for themselves, so keep only the roles.
-    const servers = health.servers && new Map([...health.servers].map(([other, line]) => [other, roleOfLine(line)]));
+    const role = health.status?.mode === 'observer' ? 'observer' : (listed.get(id)?.role ?? 'participant');
     const view: MemberView = {
       id,
-      health: { ...health, id, role, servers, serverId: null },
+      health: { ...health, id, role, serverId: null },
       observed: undefined,
       isAttached: true,
       unreachableReason: null,
@@ -209,5 +206,3 @@ async function findNonMembers(
   const count = await confirmUnlisted(counts, servers, () => Promise.all(members.map(readCounts)));
   return count > 0 ? { count } : undefined;
 }
-
-const roleOfLine = (line: string): Role => (isObserverLine(line) ? 'observer' : 'participant');

@@ -1,7 +1,7 @@
 /** Finds the members that a connection string leaves out, in the servers' own configuration. */
 import { isPlainHost, type Connection, type DistinctServer } from '../../../connection/index.js';
 import { isLoopback } from '../../../runtime/loopback.js';
-import { formatServer, type Address } from '../../../zookeeper/index.js';
+import { formatServer, type Address, type ListedServer } from '../../../zookeeper/index.js';
 import type { ProbeOptions } from '../../observe/servers/probe-member.js';
 import { assignIds, listedServers, probeServers, type ProbedServer } from './identify-servers.js';
 
@@ -14,8 +14,6 @@ interface Candidate {
 
 type Attempt = Candidate & ProbedServer;
 
-const QUORUM_HOST = /^(?:\[([^\]]+)\]|([^:;]+)):/;
-const CLIENT_ADDRESS = /;(?:\[?(.+?)\]?:)?(\d+)$/;
 const WILDCARD = /^[0.:]+$/;
 
 /**
@@ -53,16 +51,15 @@ export async function findOtherMembers(
 
 const isReached = ({ id, health }: Attempt): boolean => health.serverId === id || health.probeFailure === 'not-serving';
 
-/** Reads a line such as `zk2:2888:3888:participant;0.0.0.0:2181`. Returns undefined if it has no usable host. */
-function toCandidate(id: number, line: string, known: Address): Candidate | undefined {
-  const [, quorumIp, quorumName] = QUORUM_HOST.exec(line) ?? [];
-  const [, clientHost, clientPort] = CLIENT_ADDRESS.exec(line) ?? [];
-  const host = [clientHost, quorumIp ?? quorumName].find((name) => name !== undefined && !WILDCARD.test(name));
+/** Returns the address at which to try a listed member, or undefined if its line has no usable host. */
+function toCandidate(id: number, listed: ListedServer, known: Address): Candidate | undefined {
+  const { clientHost, clientPort } = listed;
+  const host = [clientHost, listed.host].find((name) => name !== undefined && !WILDCARD.test(name));
   if (host === undefined || !isPlainHost(host)) return undefined;
   if (isLoopback(host) && !isLoopback(known.host)) return undefined;
   // The configuration lists only the port without TLS.
   const isPortKnown = clientPort !== undefined && !known.tls;
-  const address = { host, port: isPortKnown ? Number(clientPort) : known.port, tls: known.tls, tunnel: known.tunnel };
+  const address = { host, port: isPortKnown ? clientPort : known.port, tls: known.tls, tunnel: known.tunnel };
   const server = { name: formatServer(address), address, isBalanced: false, states: [], mayBeUnused: false };
   return { id, server, isPortKnown };
 }

@@ -2,7 +2,12 @@
 import type { Connection, DistinctServer } from '../../../connection/index.js';
 import { pause } from '../../../runtime/async/pause.js';
 import { WorkPool } from '../../../runtime/async/work-pool.js';
-import { parseServerConfiguration, type Address } from '../../../zookeeper/index.js';
+import {
+  parseServerConfiguration,
+  type Address,
+  type ListedServer,
+  type ServerList,
+} from '../../../zookeeper/index.js';
 import {
   unprobedHealth,
   probeMember,
@@ -98,7 +103,7 @@ async function readBySession(
 }
 
 /** Returns the `server.N` lines that any of the servers lists. */
-export const listedServers = (servers: readonly ProbedServer[]): Map<number, string> =>
+export const listedServers = (servers: readonly ProbedServer[]): ServerList =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
 /**
@@ -128,8 +133,7 @@ export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
     if (serverId !== null && reported.indexOf(serverId) === index)
       return { server, health, id: serverId, isGuess: false };
     const { host, port } = server.address;
-    const similarity = (line: string): number =>
-      Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
+    const similarity = (line: ListedServer): number => Number(line.host === host) + Number(line.clientPort === port);
     const [best] = [...serverLines]
       .filter(([id]) => !usedIds.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);

@@ -1,11 +1,12 @@
 /** Finds out why a member is not in sync, based on how its server responds or fails to respond. Pure. */
-import { quorumOf, withoutClientPart } from '../../model/members.js';
+import { quorumOf } from '../../model/members.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
 import { findClaimedLeader, findLeader } from '../leader.js';
 import { hasRoundTrip, hasTimedOut, isAtConnectionLimit, isVoter, type MemberView } from '../member-view.js';
 import { createProblem, type Problem } from './problem.js';
+import type { ListedServer, ServerList } from '../../../zookeeper/index.js';
 
 interface Context {
   readonly voters: number;
@@ -131,18 +132,25 @@ function findMembershipCause(member: MemberView, { members, claimedLeader: leade
   const reference = leader?.health.servers;
   if (leader && reference && !reference.has(member.id))
     return `it is not in the peer list of the leader (member ${leader.id})`;
-  return isSameServerList(servers, reference ?? servers) ? null : 'its list of servers differs from that of the leader';
+  const isSameList = member.external ? hasSameRoles : hasSameAddresses;
+  return isSameList(servers, reference ?? servers) ? null : 'its list of servers differs from that of the leader';
 }
 
-function isSameServerList(a: ReadonlyMap<number, string>, b: ReadonlyMap<number, string>): boolean {
-  const first = formatServerList(a);
-  const second = formatServerList(b);
+/** External servers may list different addresses for the same member, such as 0.0.0.0 for themselves. */
+const hasSameRoles = (a: ServerList, b: ServerList): boolean => agreesOn('role', a, b);
+
+function hasSameAddresses(a: ServerList, b: ServerList): boolean {
+  if (!agreesOn('peerPart', a, b)) return false;
   // During a conversion to TLS, one member may drop the client addresses before the other does.
-  return first === second || withoutClientPart(first) === second || first === withoutClientPart(second);
+  if (hasNoClientAddress(a) || hasNoClientAddress(b)) return true;
+  return agreesOn('clientHost', a, b) && agreesOn('clientPort', a, b);
 }
 
-const formatServerList = (servers: ReadonlyMap<number, string>): string =>
-  [...servers].sort(([a], [b]) => a - b).join('\n');
+const agreesOn = (field: keyof ListedServer, a: ServerList, b: ServerList): boolean =>
+  a.size === b.size && [...a].every(([id, server]) => server[field] === b.get(id)?.[field]);
+
+const hasNoClientAddress = (servers: ServerList): boolean =>
+  [...servers.values()].every(({ clientPort }) => clientPort === undefined);
 
 /** Returns the problem of a serving member whose role or epoch does not match the rest of the ensemble. */
 function findRoleProblem(member: MemberView, context: Context): Problem | undefined {

@@ -1,8 +1,7 @@
 /** Creates the `Cluster` and `Member` documents that commands print, from the observed state. Pure. */
 import type { EngineEndpoint } from '../../../engine/index.js';
-import { formatHex } from '../../../zookeeper/index.js';
+import { formatHex, type Role } from '../../../zookeeper/index.js';
 import { effectiveEpoch, lagBehind, type MemberHealth } from '../../observe/servers/probe-member.js';
-import type { Role } from '../../model/members.js';
 import { containerName } from '../../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleRecord } from '../../model/record.js';

@@ -1,4 +1,5 @@
 /** Compares a leader's learners, which are its followers and observers, with its list of members. Pure. */
+import type { ServerList } from '../../../zookeeper/index.js';
 
 /** A server's counts of the learners that it sends transactions to. */
 export interface LearnerCounts {
@@ -24,21 +25,15 @@ export function readLearnerCounts(monitor: ReadonlyMap<string, string>): Learner
   return monitor.has('zk_synced_followers') || counts.observers > 0 ? counts : undefined;
 }
 
-/** Returns whether a line of the server list is that of an observer. */
-export const isObserverLine = (line: string): boolean => /(^|:)observer(;|$)/.test(line);
-
 /**
  * Returns how many learners the leader's list of servers does not account for. This is a lower bound, because ZooKeeper
  * reports only totals, not ids. If a member is down, an unlisted observer or a copy of a member can make up for it in
  * the total.
  */
-export function countUnlisted(
-  counts: readonly (LearnerCounts | undefined)[],
-  servers: ReadonlyMap<number, string>,
-): number {
+export function countUnlisted(counts: readonly (LearnerCounts | undefined)[], servers: ServerList): number {
   const total = (key: keyof LearnerCounts): number =>
     counts.reduce((sum, serverCounts) => sum + (serverCounts?.[key] ?? 0), 0);
-  const listedObservers = [...servers.values()].filter(isObserverLine).length;
+  const listedObservers = [...servers.values()].filter(({ role }) => role === 'observer').length;
   const listedFollowers = servers.size - listedObservers - 1;
   const followers = Math.max(total('nonVotingFollowers'), total('followers') - listedFollowers);
   const observers = Math.max(0, total('observers') - listedObservers);

@@ -13,8 +13,9 @@ import {
   type Address,
   type FourLetterProbe,
   type ServerStatus,
+  type Role,
+  type ServerList,
 } from '../../../zookeeper/index.js';
-import type { Role } from '../../model/members.js';
 import { readLearnerCounts, type LearnerCounts } from './learners.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
@@ -33,9 +34,9 @@ export interface MemberHealth {
   readonly tlsProblem?: string | undefined;
   readonly status: ServerStatus | null;
   readonly epoch: number | null;
-  /** The `server.N=` lines the server uses; null if unknown. */
-  readonly servers: ReadonlyMap<number, string> | null;
-  /** The version of these lines, in hex; null if unknown. */
+  /** The members that the server lists; null if unknown. */
+  readonly servers: ServerList | null;
+  /** The version of that list, in hex; null if unknown. */
   readonly serversVersion: string | null;
   /** The id the server reports for itself; null for a standalone server or if unknown. */
   readonly serverId: number | null;

@@ -8,6 +8,7 @@ import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine } from '../../../fakes/intercepted-engine.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, TEST_IMAGE, type World } from '../../../support/worlds/ensemble-world.js';
+import { parseServerLine } from '../../../../src/zookeeper/server-line.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -16,7 +17,7 @@ describe('unlisted learners in an ensemble of three voters and an observer', () 
   const servers = new Map(
     ['participant', 'participant', 'participant', 'observer'].map((role, index) => [
       index + 1,
-      `host:2888:3888:${role};2181`,
+      parseServerLine(`host:2888:3888:${role};2181`),
     ]),
   );
   const monitor = (counts: Record<string, number | string>): Map<string, string> =>

@@ -13,12 +13,13 @@ import { evaluateReadiness } from '../../../../src/cluster/health/readiness.js';
 import type { ContainerDetails } from '../../../../src/engine/index.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
+import { parseServerLine } from '../../../../src/zookeeper/server-line.js';
 
 const RECORD = sampleRecord({ size: 3, observers: 1 });
 const SERVERS = new Map(
   sampleMembers(RECORD).map(({ id, role, container, port }) => [
     id,
-    `${container}:2888:3888:${role};${container}:${port}`,
+    parseServerLine(`${container}:2888:3888:${role};${container}:${port}`),
   ]),
 );
 const zxidOf = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
@@ -256,7 +257,10 @@ describe('the cause from the responses of the servers', () => {
     expect(causesOf({ 1: without(4) })).toEqual({ 1: 'its configuration does not list member 4' });
     expect(causesOf({ 1: without(2, 4) })).toEqual({ 1: 'its configuration does not list members 2, 4' });
     expect(causesOf({ 1: without(1) })[1]).toMatch(/not in the peer list of its own/);
-    const moved = new Map([...SERVERS, [2, 'elsewhere:2888:3888:participant;elsewhere:2182'] as const]);
+    const moved = new Map([
+      ...SERVERS,
+      [2, parseServerLine('elsewhere:2888:3888:participant;elsewhere:2182')] as const,
+    ]);
     expect(causesOf({ 1: { health: { servers: moved } } })).toEqual({
       1: 'its list of servers differs from that of the leader',
     });
