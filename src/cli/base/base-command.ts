@@ -23,17 +23,16 @@ import { explainFlags } from '../flags/explained.js';
 import { normalizeBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
 import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
-import { dropExcludedVariables } from '../flags/exclusive.js';
+import { readInvocation, type FlagDefinitions, type UsedVariable } from '../input/invocation.js';
 import { hasJsonFlag } from '../flags/output.js';
-import { describeSharedVariable, findSharedVariables, type SharedVariable } from '../flags/shared-variables.js';
+import { describeSharedVariable, findSharedVariables } from '../flags/shared-variables.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
 import type { FailedCommand } from '../hints/table.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { removeCarriageReturns, withTopicVariables } from '../flags/topic-variables.js';
+import { removeCarriageReturns } from '../flags/topic-variables.js';
 import type { CommandContext } from '../command-context.js';
-import type { ShellContext } from '../shell/shell-context.js';
 import { asMessage } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
 import { TargetCommand } from './target-command.js';
@@ -58,15 +57,11 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
    */
   static changes: boolean | readonly string[] = false;
 
-  /** The arguments after the first `--`, unchanged. */
-  protected childArgv: readonly string[] = [];
-  /** Whether the command line contains `--`. */
-  protected hasChildSeparator = false;
   protected readonly childReport = new ChildReport();
 
   /** The parsed flags and arguments. */
-  #input: Values = {};
-  #sharedVariables: readonly SharedVariable[] = [];
+  protected input: Values = {};
+  #sharedVariables: readonly UsedVariable[] = [];
   #hasFailed = false;
   readonly #engine = new Lazy<Engine>();
 
@@ -80,17 +75,20 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   override async init(): Promise<void> {
     restoreAccountVariables();
-    const separatorIndex = this.argv.indexOf('--');
-    this.hasChildSeparator = separatorIndex !== -1;
-    if (this.hasChildSeparator) {
-      this.childArgv = this.argv.slice(separatorIndex + 1);
-      this.argv = this.argv.slice(0, separatorIndex);
-    }
     const { env, shell } = this.context;
     if (!shell) removeCarriageReturns(env);
+    const separatorIndex = this.argv.indexOf('--');
+    const child = separatorIndex === -1 ? undefined : this.argv.slice(separatorIndex + 1);
+    if (child) this.argv = this.argv.slice(0, separatorIndex);
+    this.invocation = await readInvocation(this.argv, {
+      command: this.commandName,
+      flags: this.definedFlags,
+      env,
+      child,
+    });
     await this.openOutput();
-    normalizeBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
-    if (separatorIndex !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
+    normalizeBooleanVariables(this.invocation.flags, env);
+    if (child && !(this.ctor as typeof ZkdCommand).takesChild) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.commandName}" does not run another command`, {
         suggestions: [cmd`zkd ${this.commandName.split(' ')} --help`],
       });
@@ -103,28 +101,28 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     options: Input<F, B, A>,
     argv: string[] = this.argv,
   ): Promise<ParserOutput<F, B, A>> {
-    const { flags, baseFlags, enableJsonFlag = false } = options;
-    // oclif finds a class's static properties through inheritance, but a copy of the options loses inherited ones, so
-    // they are copied explicitly.
-    const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
-    const ownFlags = flags && dropExcludedVariables(this.#withVariables(flags), argv);
-    const input: Input<F, B, A> = { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) };
-    const { shell, env } = this.context;
-    const parsed = await this.#parseInput(shell ? adaptToShell(input, shell) : input, argv);
+    const { invocation } = this;
+    const { shell } = this.context;
+    const { args = {}, strict, enableJsonFlag } = options;
+    const input = {
+      args: shell ? shell.adaptArguments({ ...args }, invocation) : args,
+      flags: invocation.flags,
+      strict,
+      enableJsonFlag,
+    };
+    const parsed = await this.#parseInput(input as unknown as Input<F, B, A>, argv);
     if (shell) {
       Object.assign(parsed.flags, shell.target.flags);
-      this.setTarget(
-        mergeTargets(shell.target.forSuggestions, readTarget(this.#topic, parsed.raw, { ...ownFlags }, env)),
-      );
+      this.setTarget(mergeTargets(shell.target.forSuggestions, readTarget(invocation)));
       this.setTargetName(shell.target.name);
     } else {
-      this.setTarget(readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, env));
+      this.setTarget(readTarget(invocation));
     }
-    this.#input = { ...parsed.args, ...parsed.flags };
-    this.#sharedVariables = findSharedVariables({ ...ownFlags }, parsed, env);
+    this.input = { ...parsed.args, ...parsed.flags };
+    this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
     if (!shell) this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
     if (this.isChanging) await this.#checkVariables();
-    for (const { text, isWarning } of explainFlags({ ...ownFlags }, parsed.flags)) {
+    for (const { text, isWarning } of explainFlags({ ...this.ctor.flags }, parsed.flags)) {
       if (isWarning) this.printWarning(text);
       else this.printInfo(text);
     }
@@ -154,7 +152,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
    * function.
    */
   #raiseProbeLimit(isDefault: boolean): void {
-    const { timeout } = this.#input;
+    const { timeout } = this.input;
     if (isDefault || typeof timeout !== 'number') return;
     this.context = { ...this.context, queryServer: withRaisedLimit(this.context.queryServer, timeout) };
   }
@@ -162,10 +160,11 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
   /** Rejects or reports environment variables that the user may have set for another command. */
   async #checkVariables(): Promise<void> {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
-    if (file && this.#topic !== 'cluster') await rejectSettingsFile(file.value, this.#topic);
-    for (const variable of this.#sharedVariables) this.printInfo(describeSharedVariable(variable, this.#topic));
+    if (file && this.invocation.topic !== 'cluster') await rejectSettingsFile(file.value, this.invocation.topic);
+    for (const variable of this.#sharedVariables)
+      this.printInfo(describeSharedVariable(variable, this.invocation.topic));
     const isDryRunSet = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
-    if (isDryRunSet && !('dry-run' in this.#input))
+    if (isDryRunSet && !('dry-run' in this.input))
       this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
   }
 
@@ -174,12 +173,10 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     return this.#sharedVariables.some((variable) => variable.flag === flag);
   }
 
-  #withVariables<Flags extends object>(flags: Flags): Flags {
-    return withTopicVariables(flags as Flags & Record<string, object>, this.#topic, this.context.env);
-  }
-
-  get #topic(): string {
-    return this.commandName.split(' ')[0] ?? '';
+  /** The definitions of all flags. A line of `znode shell` has none for the target, which the shell has selected. */
+  protected get definedFlags(): FlagDefinitions {
+    const baseFlags = this.context.shell ? ZkdCommand.baseFlags : this.ctor.baseFlags;
+    return { ...baseFlags, ...this.ctor.flags };
   }
 
   /** Whether to print JSON. `--json` counts only before `--`, and is ignored once a child process is using stdout. */
@@ -192,21 +189,21 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
    * zkd's own exit codes.
    */
   protected get exitsAsChild(): boolean {
-    return 'own-exit-base' in { ...this.ctor.baseFlags, ...this.ctor.flags };
+    return this.invocation.accepts('own-exit-base');
   }
 
   protected get isChanging(): boolean {
     const { changes } = this.ctor as typeof ZkdCommand;
-    return typeof changes === 'boolean' ? changes : changes.some((name) => Boolean(this.#input[name]));
+    return typeof changes === 'boolean' ? changes : changes.some((name) => Boolean(this.input[name]));
   }
 
   protected get isDryRun(): boolean {
-    return this.isChanging && this.#input['dry-run'] === true;
+    return this.isChanging && this.input['dry-run'] === true;
   }
 
   /** The options for modules that call `executeChange` themselves. */
   protected get changeOptions(): ChangeOptions {
-    const yes = this.#input['yes'] === true;
+    const yes = this.input['yes'] === true;
     return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.print(steps) };
   }
 
@@ -221,12 +218,15 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
   }
 
   /**
-   * Returns the engine that the flags select, which is opened only once. Flags that appear in `argv` override
-   * environment variables.
+   * Returns the engine that the flags select, which is opened only once. Flags for which `isExplicit` is true
+   * override environment variables.
    */
-  protected async engine(flags: EngineFlagValues, argv: readonly string[] = this.argv): Promise<Engine> {
+  protected async engine(flags: EngineFlagValues, isExplicit = this.invocation.isExplicit): Promise<Engine> {
     const { timeout: managerTimeoutMs } = flags;
-    const choice = { ...engineChoice(flags, argv), ...(managerTimeoutMs === undefined ? {} : { managerTimeoutMs }) };
+    const choice = {
+      ...engineChoice(flags, isExplicit),
+      ...(managerTimeoutMs === undefined ? {} : { managerTimeoutMs }),
+    };
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 
@@ -304,15 +304,6 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     await engine?.close();
     this.abandonUnreadOutput();
   }
-}
-
-/** Returns the input of a command in `znode shell`, which has relative paths, and no flags for the target. */
-function adaptToShell<F extends Values, B extends Values, A extends Values>(
-  input: Input<F, B, A>,
-  shell: ShellContext,
-): Input<F, B, A> {
-  const args = shell.adaptArguments({ ...input.args });
-  return { ...input, args, baseFlags: ZkdCommand.baseFlags } as unknown as Input<F, B, A>;
 }
 
 function mergeTargets(first: CommandTarget, second: CommandTarget): CommandTarget {

@@ -80,13 +80,13 @@ export abstract class ClusterCommand<Result extends object> extends RemoteComman
    * engine as this command.
    */
   protected childCommand(flags: EngineFlagValues): Pick<ChildOptions, 'command' | 'env'> | undefined {
-    if (!this.hasChildSeparator) return undefined;
-    const [file, ...rest] = this.childArgv;
+    if (!this.invocation.child) return undefined;
+    const [file, ...rest] = this.invocation.child;
     if (!file) throw new ZkdError('usage', 'No command specified: put it after "--"');
     rejectOnWindows(this.context.platform, `"zkd ${this.commandName}" with a command after "--"`, 'process-tree');
     // Redrawing the progress list would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };
-    const { dockerHost, context } = engineChoice(flags, this.argv);
+    const { dockerHost, context } = engineChoice(flags, this.invocation.isExplicit);
     return {
       command: [file, ...rest],
       env: { ...this.context.env, ZKD_DOCKER_HOST: dockerHost, ZKD_CONTEXT: context },

@@ -9,7 +9,7 @@ import { formatJson } from '../../runtime/text/encode-text.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { OutputFormat } from '../flags/output.js';
-import { isExplicit } from '../flags/explicit.js';
+import type { Invocation } from '../input/invocation.js';
 import { writeAndWait } from '../terminal/write-and-wait.js';
 import { contextOf, type CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
@@ -27,6 +27,7 @@ export type Streamed = Record<string, never>;
 const UNREAD_OUTPUT_TIMEOUT_MS = 500;
 
 export abstract class OutputCommand extends Command {
+  protected invocation!: Invocation;
   protected terminal!: Terminal;
   protected style: { stdout: Style; stderr: Style } = { stdout: PLAIN_STYLE, stderr: PLAIN_STYLE };
   protected context: CommandContext = contextOf(this.config);
@@ -50,9 +51,8 @@ export abstract class OutputCommand extends Command {
   /** Examines the terminal and loads the colours. Call this before any output. */
   protected async openOutput(): Promise<void> {
     const { env, stdin, stdout, stderr } = this.context;
-    this.#quiet =
-      this.argv.some((arg) => arg === '--quiet' || arg === '-q') || parseBoolean(env['ZKD_QUIET'] ?? '') === true;
-    const noColor = this.argv.includes('--no-color');
+    this.#quiet = this.isExplicit('quiet') || parseBoolean(env['ZKD_QUIET'] ?? '') === true;
+    const noColor = this.isExplicit('no-color');
     this.terminal = describeTerminal({
       env,
       stdin,
@@ -68,8 +68,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
-  protected isExplicit(flag: string, shortName?: string): boolean {
-    return isExplicit(this.argv, flag, shortName) || this.context.shell?.target.explicitFlags.has(flag) === true;
+  protected isExplicit(flag: string): boolean {
+    return this.invocation.isExplicit(flag) || this.context.shell?.target.explicitFlags.has(flag) === true;
   }
 
   /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */
@@ -254,7 +254,7 @@ export abstract class OutputCommand extends Command {
 
   protected async progress(): Promise<Progress> {
     if (this.#quiet) return SILENT_PROGRESS;
-    const isSummary = 'verbose' in { ...this.ctor.flags } && !this.isExplicit('verbose');
+    const isSummary = this.invocation.accepts('verbose') && !this.isExplicit('verbose');
     const lines = isSummary ? summaryLines() : VERBOSE_LINES;
     this.#progress ??= this.terminal.animated
       ? await createLiveProgress(this.context.stderr, this.style.stderr)

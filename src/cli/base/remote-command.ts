@@ -36,7 +36,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     argv?: string[],
   ): Promise<ParserOutput<F, B, A>> {
     const parsed = await super.parse(options, argv);
-    if (!this.#hasFlag('connect')) return parsed;
+    if (!this.invocation.accepts('connect') && !this.context.shell) return parsed;
     const args: Values = parsed.args;
     const flags: Values = parsed.flags;
     const argument = this.commandName.startsWith('cluster ') ? (args['name'] as string | undefined) : undefined;
@@ -53,10 +53,6 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     const target = hasSecondSide ? second : first;
     if (target) await this.#protect(target, args, flags['yes'] === true);
     return parsed;
-  }
-
-  #hasFlag(name: string): boolean {
-    return name in { ...this.ctor.baseFlags, ...this.ctor.flags };
   }
 
   #replaceRemote(side: Side, flags: Values, argument: string | undefined): void {
@@ -93,8 +89,8 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     if (flags['to-connect'] !== undefined && !hasTls(flags, 'to-tls')) flags['to-plain'] = true;
   }
 
-  protected override isExplicit(flag: string, shortName?: string): boolean {
-    return this.#replacedFlags.get(flag) ?? super.isExplicit(flag, shortName);
+  protected override isExplicit(flag: string): boolean {
+    return this.#replacedFlags.get(flag) ?? super.isExplicit(flag);
   }
 
   override catch(error: Error): Promise<void> {
@@ -133,7 +129,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
       this.closeProgress();
       return this.context.promptConsent(question, remote.name);
     });
-    if (!this.#hasFlag('dry-run')) await this.#protection.authorize();
+    if (!this.invocation.accepts('dry-run')) await this.#protection.authorize();
   }
 
   protected override get confirm(): Consent['confirm'] {

@@ -103,7 +103,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
   /** Returns the ensembles on the engine that have one of these servers. */
   protected async ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
     if (isElsewhere(flags)) return [];
-    return findOwners(servers, engineChoice(flags, this.argv), this.context);
+    return findOwners(servers, engineChoice(flags, this.invocation.isExplicit), this.context);
   }
 
   /**

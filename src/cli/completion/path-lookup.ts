@@ -3,7 +3,6 @@
  * the command on the line will. It prints nothing and never prompts.
  */
 import type { Config } from '@oclif/core/config';
-import type { FlagInput } from '@oclif/core/interfaces';
 import { ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
@@ -13,6 +12,7 @@ import { SessionCommand } from '../base/session-command.js';
 import { otherSideFlags, type OtherSideFlagValues } from '../flags/session.js';
 import { superUserFlag } from '../flags/super-user.js';
 import { readOnlyFlag } from '../flags/znode.js';
+import type { FlagDefinitions } from '../input/invocation.js';
 import type { ParsedLine, SurfaceCommand } from './line.js';
 import { completePath } from './znode-paths.js';
 
@@ -67,8 +67,12 @@ class PathLookup extends SessionCommand<string[]> {
     return AbortSignal.any([super.interruption(), this.#deadline.signal]);
   }
 
+  protected override get definedFlags(): FlagDefinitions {
+    return { ...PathLookup.baseFlags, ...ownFlagsOf(this.#request) };
+  }
+
   async run(): Promise<string[]> {
-    const parsed = await this.parse({ baseFlags: PathLookup.baseFlags, flags: ownFlagsOf(this.#request) });
+    const parsed = await this.parse(PathLookup);
     const flags = parsed.flags as Flags & OtherSideFlagValues;
     const timeoutMs = usesTunnel(parsed.flags) ? TUNNEL_TIMEOUT_MS : TIMEOUT_MS;
     this.#timer = setTimeout(() => this.#deadline.abort(new ZkdError('timeout', 'The lookup timed out')), timeoutMs);
@@ -96,7 +100,7 @@ const usesTunnel = (flags: Readonly<Record<string, unknown>>): boolean =>
   ['via', 'via-command', 'to-via', 'to-via-command'].some((name) => flags[name] !== undefined);
 
 /** Returns the optional flags that the command on the line has. The variables of other flags must have no effect. */
-function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagInput {
+function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagDefinitions {
   const optional = { ...readOnlyFlag, ...superUserFlag, ...(isOtherSide && otherSideFlags) };
   return Object.fromEntries(Object.entries(optional).filter(([name]) => name in command.flags));
 }

@@ -5,7 +5,6 @@
 import { string } from '@oclif/core/flags';
 import type { EndpointOptions } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { isExplicit } from './explicit.js';
 
 export const engineFlags = {
   'docker-host': string({
@@ -36,9 +35,9 @@ export interface EngineFlagValues {
  * Returns the selected engine. `--docker-host` on the command line overrides ZKD_CONTEXT, and `--context` overrides
  * ZKD_DOCKER_HOST. Throws `usage` if both flags are on the command line.
  */
-export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
-  const isHostExplicit = isExplicit(argv, 'docker-host', 'H');
-  const isContextExplicit = isExplicit(argv, 'context');
+export function engineChoice(flags: EngineFlagValues, isExplicit: (flag: string) => boolean): EndpointOptions {
+  const isHostExplicit = isExplicit('docker-host');
+  const isContextExplicit = isExplicit('context');
   if (isHostExplicit && isContextExplicit) throw new ZkdError('usage', '--docker-host cannot be used with --context');
   const dockerHost = isContextExplicit ? undefined : flags['docker-host'];
   const context = isHostExplicit ? undefined : flags.context;

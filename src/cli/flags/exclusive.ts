@@ -1,9 +1,7 @@
 /** Lets a flag on the command line override the environment variables of the flags that it cannot be combined with. */
-import { isExplicit } from './explicit.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {
-  readonly char?: string | undefined;
   readonly env?: string | undefined;
   readonly exclusive?: readonly unknown[] | undefined;
 }
@@ -14,9 +12,9 @@ interface Flag {
  */
 export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
-  argv: readonly string[],
+  isExplicit: (flag: string) => boolean,
 ): Flags {
-  const explicitNames = Object.keys(flags).filter((name) => isExplicit(argv, name, flags[name]?.char));
+  const explicitNames = Object.keys(flags).filter(isExplicit);
   const areExclusive = (a: string, b: string): boolean =>
     Boolean(flags[a]?.exclusive?.includes(b) || flags[b]?.exclusive?.includes(a));
   const isExcluded = (name: string): boolean =>

@@ -3,6 +3,7 @@
  * that they work on the same target. Pure.
  */
 import { ACCESS_SETTINGS, type Remote } from '../../remotes/index.js';
+import type { Invocation } from '../input/invocation.js';
 import type { Side } from './remote.js';
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
@@ -25,12 +26,8 @@ export interface CommandTarget {
   readonly dryRunOf?: string;
 }
 
-export function readTarget(
-  topic: string,
-  tokens: readonly { readonly flag?: string; readonly input: string }[],
-  definitions: Readonly<Record<string, { readonly env?: string | undefined } | undefined>>,
-  env: Readonly<Record<string, string | undefined>>,
-): CommandTarget {
+export function readTarget(invocation: Invocation): CommandTarget {
+  const { topic, variables } = invocation;
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
       [...ENGINE_FLAGS, ...ENSEMBLE_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'super-user']
@@ -40,8 +37,8 @@ export function readTarget(
     );
   return {
     topic,
-    explicit: collect((name) => tokens.findLast(({ flag }) => flag === name)?.input),
-    implied: collect((name) => env[definitions[name]?.env ?? '']),
+    explicit: collect((name) => invocation.explicitValueOf(name)),
+    implied: collect((name) => variables.find(({ flag }) => flag === name)?.value),
   };
 }
 

@@ -121,7 +121,7 @@ export class Interpreter {
       interruption,
       credentials: session.credentials,
       connect,
-      adaptArguments: (args) => withRelativePaths(withData(args, data), id, command.argv, this.state.currentPath),
+      adaptArguments: (args, invocation) => withRelativePaths(withData(args, data), invocation, this.state.currentPath),
       adaptFailure: (failure) => adaptFailure(failure, line),
     };
     const env = id === 'edit' ? this.#editorEnvironment() : this.#context.env;

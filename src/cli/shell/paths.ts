@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import type { Arg, ArgInput } from '@oclif/core/interfaces';
 import { joinPath } from '../../zookeeper/index.js';
+import type { Invocation } from '../input/invocation.js';
 
 /** The names of the arguments of `znode` commands that take the path of a znode. */
 export const PATH_ARGUMENTS: readonly string[] = ['path', 'from', 'to', 'a', 'b'];
@@ -22,14 +23,9 @@ export function resolvePath(currentPath: string, path: string): string {
 }
 
 /** Returns the definitions of a command's arguments, changed so that its znode paths start at the current znode. */
-export function withRelativePaths(
-  args: ArgInput,
-  command: string,
-  argv: readonly string[],
-  currentPath: string,
-): ArgInput {
+export function withRelativePaths(args: ArgInput, { command, isExplicit }: Invocation, currentPath: string): ArgInput {
   const adapt = (name: string, argument: Arg<unknown>): Arg<unknown> => {
-    if (command === 'diff') return { ...argument, parse: async (input) => resolveTreeOrFile(currentPath, input) };
+    if (command === 'znode diff') return { ...argument, parse: async (input) => resolveTreeOrFile(currentPath, input) };
     if (!PATH_ARGUMENTS.includes(name)) return argument;
     return {
       ...argument,
@@ -37,7 +33,7 @@ export function withRelativePaths(
       parse: async (input, ...rest) => {
         const path = (await argument.parse(resolvePath(currentPath, input), ...rest)) as string;
         // As in zkCli.sh, `create -s /queue/` creates a child whose name is only the number.
-        const isNumberedChild = command === 'create' && input.endsWith('/') && path !== '/' && isSequential(argv);
+        const isNumberedChild = isExplicit('sequential') && input.endsWith('/') && path !== '/';
         return isNumberedChild ? `${path}/` : path;
       },
     };
@@ -46,9 +42,6 @@ export function withRelativePaths(
     Object.entries(args).map(([name, argument]) => [name, adapt(name, argument as Arg<unknown>)]),
   );
 }
-
-const isSequential = (argv: readonly string[]): boolean =>
-  argv.some((word) => /^(--sequential|-[ep]*s[eps]*)$/.test(word));
 
 /** Resolves an argument of `diff`, which is an export if a file has that name, and otherwise a znode. */
 function resolveTreeOrFile(currentPath: string, input: string): string {

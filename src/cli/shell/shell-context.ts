@@ -4,6 +4,7 @@ import type { ConnectedSession, Credentials } from '../../connection/index.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
 import type { Failure } from '../failure.js';
 import type { CommandTarget } from '../flags/target.js';
+import type { Invocation } from '../input/invocation.js';
 
 /** The ZooKeeper that the shell has selected at its start. */
 export interface ShellTarget {
@@ -26,7 +27,7 @@ export interface ShellContext {
   /** Returns the shell's session. Closing it leaves it open for the next command. */
   connect(): Promise<ConnectedSession>;
   /** Returns the definitions of the command's arguments, changed to accept relative paths. */
-  adaptArguments(args: ArgInput): ArgInput;
+  adaptArguments(args: ArgInput, invocation: Invocation): ArgInput;
   /** Removes the line's credentials from a failure, and adds the number of the line in a script. */
   adaptFailure(failure: Failure): Failure;
 }

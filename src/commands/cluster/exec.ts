@@ -47,7 +47,7 @@ export default class ClusterExec extends ExecCommand {
     const parsed = await this.parse(ClusterExec);
     const { flags } = parsed;
     await this.childReport.open(flags.result);
-    const command = this.childArgv;
+    const command = this.invocation.child ?? [];
     const nameArgument = parsed.args.name === undefined ? [] : [parsed.args.name];
     if (command.length === 0) {
       throw new ZkdError('usage', 'No command specified: put it after "--"', {

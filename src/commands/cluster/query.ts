@@ -51,12 +51,9 @@ crst and srst require a confirmation, because they reset counters that your moni
   };
   static override flags = { member: withoutVariable(membersFlag.member), ...yesFlag, ...dryRunFlag };
 
-  /**
-   * Whether the word resets counters. This checks the raw arguments, because the base class needs the answer before
-   * parsing has finished.
-   */
+  /** Whether the word resets counters. */
   protected override get isChanging(): boolean {
-    return this.argv.some(isResettingWord);
+    return isResettingWord(String(this.input['word']));
   }
 
   async run(): Promise<QueryResult> {

@@ -53,7 +53,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
   protected readonly mode = 'run';
 
   protected override get exitsAsChild(): boolean {
-    return this.hasChildSeparator;
+    return this.invocation.child !== undefined;
   }
 
   async run(): Promise<UpResult> {

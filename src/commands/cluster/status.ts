@@ -52,13 +52,9 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
 
   readonly #tunnels = new Tunnels();
 
-  override async init(): Promise<void> {
-    // Set this before the flags are parsed, so that a usage error is also printed as one line.
-    this.isStream = this.argv.includes('--watch') || this.argv.includes('-w');
-    await super.init();
-  }
-
   async run(): Promise<StatusResult<string>> {
+    // Set this before the flags are parsed, so that a usage error is also printed as one line.
+    this.isStream = this.isExplicit('watch');
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
     const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');

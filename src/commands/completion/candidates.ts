@@ -57,7 +57,8 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
 
   async run(): Promise<CandidatesResult> {
     const { flags } = await this.parse(CompletionCandidates);
-    const typedWords = flags.shell === 'bash' ? this.childArgv.slice(0, -1) : this.childArgv;
+    const { child = [] } = this.invocation;
+    const typedWords = flags.shell === 'bash' ? child.slice(0, -1) : child;
     const words = flags.shell === undefined ? typedWords : this.#unquote(typedWords);
     const expected = expectationAt(await readSurface(this.config, words.slice(0, -1)), words);
     const { prefix, partial } = expected;
@@ -79,7 +80,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
   }
 
   #prepareForBash(candidates: readonly Candidate[]): Candidate[] {
-    const [word = '', replaced = ''] = this.childArgv.slice(-2);
+    const [word = '', replaced = ''] = this.invocation.child?.slice(-2) ?? [];
     const values = candidates.map(({ value }) => value);
     return toBashReplies(values, word, replaced).map((value) => ({ value, description: '' }));
   }
@@ -138,7 +139,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
     // Load this only here: most completions need no engine, and each loaded module delays them.
     const { listClusters, listMemberStates } = await import('../../cluster/index.js');
     const engine = hasEngineOnLine
-      ? await this.engine({ 'docker-host': dockerHost, context }, this.childArgv)
+      ? await this.engine({ 'docker-host': dockerHost, context }, (flag) => line.flags.has(flag))
       : await this.engine(flags);
     if (type !== 'member') {
       const clusters = await listClusters(engine);

@@ -93,7 +93,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     const { args, flags } = await this.parse(ConfigExec);
     const { root, upcase, pristine, grace: graceMs, settle: settleMs, 'on-change': onChange } = flags;
     const prefix = parseKey(args.prefix);
-    const [file, ...rest] = this.childArgv;
+    const [file, ...rest] = this.invocation.child ?? [];
     if (file === undefined) {
       throw new ZkdError('usage', 'No command was specified: put it after "--"', {
         suggestions: ['Add -- COMMAND at the end'],

@@ -60,7 +60,7 @@ Settings that you omit keep their values, and a new command follows "--". The on
     const { service } = args;
     const { name, replicas, undo, pull, order, 'stop-timeout': stopTimeoutMs } = flags;
     const image = flags.image === undefined ? undefined : SETTINGS.image.parse(flags.image);
-    const changes = await settingChanges(flags, this.hasChildSeparator ? this.childArgv : undefined, this.context.env);
+    const changes = await settingChanges(flags, this.invocation.child, this.context.env);
     const isUpdate = image !== undefined || replicas !== undefined || changedSettings(changes).length > 0;
     if (undo && (isUpdate || name !== undefined))
       throw new ZkdError('usage', '--undo cannot be used with --image, --name or a setting');

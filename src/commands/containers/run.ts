@@ -174,7 +174,7 @@ Running the command again creates missing containers and starts stopped ones, bu
 
   async #desiredApp(image: string, flags: AppFlags): Promise<DesiredApp> {
     const { service, port, replicas = 1, name } = flags;
-    const app = await appSettings(flags, this.hasChildSeparator ? this.childArgv : undefined, this.context.env);
+    const app = await appSettings(flags, this.invocation.child, this.context.env);
     return {
       ...app,
       service,

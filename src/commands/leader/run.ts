@@ -64,7 +64,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
 
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LeaderRun);
-    const [file, ...rest] = this.childArgv;
+    const [file, ...rest] = this.invocation.child ?? [];
     const hasCommand = file !== undefined;
     // A command after "--" overrides ZKD_CONTAINER, but conflicts with an explicit --container.
     const hasContainer = flags.container !== undefined && (!hasCommand || this.isExplicit('container'));
@@ -80,7 +80,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
       target: command ?? {
         name: flags.container ?? '',
         engine: await this.engine(flags),
-        engineOptions: engineChoice(flags, this.argv),
+        engineOptions: engineChoice(flags, this.invocation.isExplicit),
       },
       waitMs: waitMsOf(flags),
       graceMs: flags.grace,

@@ -59,7 +59,7 @@ If the lock may be lost, for example in a network partition, zkd stops the comma
 
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LockRun);
-    const [file, ...rest] = this.childArgv;
+    const [file, ...rest] = this.invocation.child ?? [];
     if (file === undefined) {
       throw new ZkdError('usage', 'No command was specified: pass it after "--"', {
         suggestions: ['Run the same command with -- COMMAND'],

@@ -145,7 +145,11 @@ A remote stores the paths of credential files, never their contents. It ignores 
 
   /** Rejects the name of an ensemble on the engine. A remote needs no engine, so an unavailable one is skipped. */
   async #rejectEnsembleName(name: string, flags: EngineFlagValues): Promise<void> {
-    const names = await queryOptionalEngine(engineChoice(flags, this.argv), this.context, listClusterNames);
+    const names = await queryOptionalEngine(
+      engineChoice(flags, this.invocation.isExplicit),
+      this.context,
+      listClusterNames,
+    );
     if (!names?.includes(name)) return;
     throw new ZkdError('conflict', `"${name}" is the name of an ensemble on this engine`, {
       suggestions: ['Use another name for the remote'],

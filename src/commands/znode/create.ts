@@ -103,17 +103,13 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     ...protectionYesFlag,
   };
 
-  override async init(): Promise<void> {
-    this.isStream = !this.context.shell && this.isExplicit('ephemeral', 'e');
-    await super.init();
-  }
-
   async run(): Promise<CreateResult> {
+    this.isStream = !this.context.shell && this.isExplicit('ephemeral');
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
     const acl = aclOf(repeatedValues(flags.acl));
     const data = await readData(
-      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
+      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file') },
       this.context.stdin,
     );
     const request = {

@@ -89,8 +89,8 @@ With piped input, it prints only the results, and stops at the first error.`;
       yes: flags.yes,
       trustsZkCli: context.stdin.isTTY !== true && flags.remote?.isProtected !== true,
     };
-    const outputFlags = this.argv.filter((word) => ['--json', '--no-color'].includes(word));
-    if (this.isExplicit('quiet', 'q')) outputFlags.push('--quiet');
+    const outputFlags = ['quiet', 'no-color'].filter(this.invocation.isExplicit).map((name) => `--${name}`);
+    if (this.jsonEnabled()) outputFlags.push('--json');
     const target = this.#describeTarget(flags, names);
     const interpreter = new Interpreter({ config, context, target, session, rules, outputFlags });
     return { interpreter, session, catalog, abandonment: delayed(this.interruption(), COMMAND_STOP_TIMEOUT_MS) };
@@ -98,7 +98,7 @@ With piped input, it prints only the results, and stops at the first error.`;
 
   #describeTarget(flags: Flags, names: readonly string[]): ShellTarget {
     const cluster = this.chosenCluster(firstSide(flags));
-    const { dockerHost, context } = engineChoice(flags, this.argv);
+    const { dockerHost, context } = engineChoice(flags, this.invocation.isExplicit);
     return {
       flags: {
         ...Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name))),

@@ -35,9 +35,9 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeWatch);
-    const [file, ...rest] = this.childArgv;
+    const [file, ...rest] = this.invocation.child ?? [];
     const { path } = args;
-    if (this.hasChildSeparator && file === undefined) {
+    if (this.invocation.child && file === undefined) {
       throw new ZkdError('usage', 'A command is missing after "--"', { suggestions: [cmd`zkd znode watch --help`] });
     }
     await this.childReport.open(flags.result);
@@ -78,6 +78,6 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
   }
 
   protected override get exitsAsChild(): boolean {
-    return this.childArgv.length > 0;
+    return this.invocation.child?.[0] !== undefined;
   }
 }

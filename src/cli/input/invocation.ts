@@ -1,0 +1,118 @@
+/**
+ * How a command was called: what is on its command line, and which variables set its other flags. The facts come from
+ * the tokens of oclif's parser, so they hold for every spelling of a flag, such as `-pf FILE` or an alias. They are
+ * known before any value is validated, and also if the validation fails.
+ */
+import type { FlagInput } from '@oclif/core/interfaces';
+import { parse } from '@oclif/core/parser';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { dropExcludedVariables } from '../flags/exclusive.js';
+import { withTopicVariables } from '../flags/topic-variables.js';
+
+/** The part of a flag's definition used here. */
+export interface FlagDefinition {
+  readonly type: string;
+  readonly char?: string;
+  readonly aliases?: readonly string[];
+  readonly allowNo?: boolean;
+  readonly env?: string;
+  readonly exclusive?: readonly unknown[];
+}
+
+export type FlagDefinitions = Readonly<Record<string, FlagDefinition>>;
+
+/** A flag with its unparsed value, or an argument. */
+interface Token {
+  readonly flag?: string;
+  readonly input: string;
+}
+
+/** A variable that sets a flag. */
+export interface UsedVariable {
+  readonly name: string;
+  readonly value: string;
+  readonly flag: string;
+}
+
+interface CommandLine {
+  /** The name of the command, such as `cluster up`. */
+  readonly command: string;
+  readonly flags: FlagDefinitions;
+  readonly env: NodeJS.ProcessEnv;
+  /** The words after the first `--`, unchanged. Undefined without a `--`. */
+  readonly child?: readonly string[];
+}
+
+export class Invocation {
+  readonly command: string;
+  /** The first word of the command. */
+  readonly topic: string;
+  readonly child: readonly string[] | undefined;
+  /** The definitions of the command's flags, each with the variable that applies to this call. */
+  readonly flags: FlagDefinitions;
+  readonly #tokens: readonly Token[];
+  readonly #env: NodeJS.ProcessEnv;
+
+  constructor({ command, flags, env, child }: CommandLine, tokens: readonly Token[]) {
+    this.command = command;
+    this.topic = command.split(' ')[0] ?? '';
+    this.child = child;
+    this.#tokens = tokens;
+    this.#env = env;
+    this.flags = dropExcludedVariables(withTopicVariables(flags, this.topic, env), this.isExplicit);
+  }
+
+  /** The variables that set a flag in this call. */
+  get variables(): UsedVariable[] {
+    return Object.entries(this.flags).flatMap(([flag, { env: name }]) => {
+      // An empty variable counts as unset, as in oclif.
+      const value = name && this.#env[name];
+      return name && value && !this.isExplicit(flag) ? [{ name, value, flag }] : [];
+    });
+  }
+
+  /** Returns whether the command has this flag. */
+  accepts(flag: string): boolean {
+    return flag in this.flags;
+  }
+
+  /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
+  readonly isExplicit = (flag: string): boolean => this.#tokens.some((token) => token.flag === flag);
+
+  /** Returns the unparsed value that a flag has on the command line. */
+  explicitValueOf(flag: string): string | undefined {
+    return this.#tokens.findLast((token) => token.flag === flag)?.input;
+  }
+}
+
+/** Finds the flags among the words before `--`. Never rejects, because the command reports mistakes later. */
+export async function readInvocation(argv: readonly string[], line: CommandLine): Promise<Invocation> {
+  // Most lines of a script for `znode shell` have no flag, and should not pay for a second pass of the parser.
+  const hasFlags = argv.some((word) => word.startsWith('-'));
+  const tokens = hasFlags ? await readTokens(argv, line.flags) : [];
+  return new Invocation(line, tokens);
+}
+
+async function readTokens(argv: readonly string[], flags: FlagDefinitions): Promise<Token[]> {
+  try {
+    return await tokenize(argv, flags, (definition) => definition.type);
+  } catch (error) {
+    logIgnoredError('A flag has no value, but the other flags still decide how that is reported', error);
+    return tokenize(argv, flags, () => 'boolean');
+  }
+}
+
+/** Runs the parser with only the spellings of the flags, so that it validates nothing and accepts unknown flags. */
+async function tokenize(
+  argv: readonly string[],
+  flags: FlagDefinitions,
+  typeOf: (definition: FlagDefinition) => string,
+): Promise<Token[]> {
+  const spellings = Object.entries(flags).map(([name, definition]) => {
+    const { char, aliases, allowNo } = definition;
+    return [name, { type: typeOf(definition), char, aliases, allowNo, multiple: true, multipleNonGreedy: true }];
+  });
+  const input = { flags: Object.fromEntries(spellings) as FlagInput, strict: false, '--': false };
+  const { raw } = await parse([...argv], input);
+  return raw;
+}
