@@ -20,11 +20,12 @@ import {
   type SessionAccess,
   type SessionOptions,
   type ZooKeeperSession,
+  type Address,
 } from '../zookeeper/index.js';
-import type { Address } from '../zookeeper/index.js';
 import type { DistinctServer } from './find-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
+import type { IdentifiedServer, IdentityQuery } from './identify-servers.js';
 
 export type Access = Omit<SessionOptions, 'signal' | 'onOutage'>;
 
@@ -109,6 +110,12 @@ export class Connection {
       resolveHost: this.#resolveHost,
       signal,
     });
+  }
+
+  /** Adds its id and the members that it lists to each server, and marks the addresses that no member uses. */
+  async identifyServers(servers: readonly DistinctServer[], query: IdentityQuery): Promise<IdentifiedServer[]> {
+    const { identifyServers } = await import('./identify-servers.js');
+    return identifyServers(servers, query, this);
   }
 
   /**

@@ -18,3 +18,4 @@ export type { ProgramTunnel } from './tunnel/program-tunnel.js';
 /** Loads the server inspector, which only commands that query the AdminServer or containers need. */
 export const loadServerInspector = () => import('./server-inspector.js');
 export type { InspectorOptions, ServerInspector } from './server-inspector.js';
+export type { IdentifiedServer } from './identify-servers.js';

@@ -14,6 +14,7 @@ import type { DeclaredOwner, Owner } from './owner.js';
 import { readDeclarations } from './read-declarations.js';
 import { readSessions, type SessionsView } from './read-sessions.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
+import { rememberIdentities } from './remember-identities.js';
 
 /** How long to wait for a member that does not respond. */
 const PROBE_TIMEOUT_MS = 2000;
@@ -47,9 +48,10 @@ export async function readOwners(
 ): Promise<Owners> {
   const { connection, signal, queryEngine, warn } = lookup;
   const { ServerInspector } = await loadServerInspector();
-  const inspector = new ServerInspector(connection, lookup);
+  const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
+  const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
   const servers = await connection.findServers(signal);
-  const view = await readSessions(servers, inspector, {
+  const view = await readSessions(servers, probes, {
     timeoutMs: PROBE_TIMEOUT_MS,
     signal,
     withWatches,

@@ -1,8 +1,7 @@
 /** Queries every member of an ensemble for its connections and sessions. */
-import type { DistinctServer, ServerInspector } from '../connection/index.js';
+import type { DistinctServer, ServerInspector, Connection, IdentifiedServer } from '../connection/index.js';
 import { hasReason, messageOf } from '../errors.js';
 import {
-  parseServerConfiguration,
   parseConnections,
   parseDump,
   parseWatches,
@@ -47,11 +46,15 @@ export interface ReadSessionsOptions {
   readonly now: () => number;
 }
 
-type Probes = Pick<ServerInspector, 'probe' | 'probeAnyServer'>;
+type Probes = Pick<ServerInspector, 'probe' | 'probeAnyServer'> & Pick<Connection, 'identifyServers'>;
 type ProbeResult = string | Error;
 
-interface ServerResponses extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wchc', ProbeResult>> {
+interface ServerResponses extends Readonly<Record<'cons' | 'dump' | 'wchc', ProbeResult>> {
   readonly server: DistinctServer;
+}
+
+interface MemberResponses extends ServerResponses {
+  readonly server: IdentifiedServer;
 }
 
 /** The number of queries that is enough to reach every server behind a round-robin balancer with a few servers. */
@@ -71,10 +74,9 @@ async function queryServer(
     );
   if (server.isBalanced) return { server, ...(await queryBalancer(query)) };
   const cons = await query('cons');
-  if (hasReason(cons, 'silent')) return { server, cons, dump: cons, conf: cons, wchc: cons };
+  if (hasReason(cons, 'silent')) return { server, cons, dump: cons, wchc: cons };
   const dump = await query('dump');
-  const conf = await query('conf');
-  return { server, cons, dump, conf, wchc: withWatches ? await query('wchc') : '' };
+  return { server, cons, dump, wchc: withWatches ? await query('wchc') : '' };
 }
 
 /** Queries a balancer repeatedly to collect connections and sessions, which cannot be attributed to a member. */
@@ -95,7 +97,7 @@ async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Pro
   // The AdminServer of a follower lists no sessions.
   const dumps = await repeat('dump', (response) => parseDump(response).timeouts.size > 0);
   const cons = texts.length > 0 ? texts.join('\n') : (lists[0] ?? unattributable);
-  return { cons, dump: dumps.at(-1) ?? unattributable, conf: unattributable, wchc: unattributable };
+  return { cons, dump: dumps.at(-1) ?? unattributable, wchc: unattributable };
 }
 
 /** Queries all servers in parallel. Servers that do not respond cause no error, but are listed in the view. */
@@ -106,13 +108,13 @@ export async function readSessions(
 ): Promise<SessionsView> {
   const { signal, withWatches = false, now } = options;
   const allResponses = await Promise.all(servers.map((server) => queryServer(server, probes, options)));
-  const responses = withoutUnusedAddresses(allResponses);
+  const responses = await identifyMembers(allResponses, probes, options);
   signal.throwIfAborted();
   const connections = mergeConnections(responses);
   const dumps = responses.flatMap(({ dump }) => (dump instanceof Error ? [] : parseDump(dump, now())));
   const failures = listFailures(responses);
   const balancers = servers.filter(({ isBalanced }) => isBalanced).map(({ name }) => name);
-  const isComplete = failures.length === 0 && coversAllMembers(responses.map(({ conf }) => conf));
+  const isComplete = failures.length === 0 && coversAllMembers(responses.map(({ server }) => server));
   // A local session is known only to its own server.
   const hasLocalSessions = responses.some(({ dump }) => typeof dump === 'string' && /^Local Session/m.test(dump));
   const hasAllSessions = dumps.some(({ timeouts }) => timeouts.size > 0) && (isComplete || !hasLocalSessions);
@@ -133,22 +135,39 @@ export async function readSessions(
   };
 }
 
-function mergeConnections(responses: readonly ServerResponses[]): Map<string, MemberConnection> {
-  const connections = new Map<string, MemberConnection>();
-  for (const { cons, conf } of responses) {
-    if (cons instanceof Error) continue;
-    const member = memberIdOf(conf);
-    for (const connection of parseConnections(cons))
-      connections.set(connection.session, newestConnection({ ...connection, member }, connections));
-  }
-  return connections;
+/** Identifies the servers that have responded, and drops the addresses that no member uses. */
+async function identifyMembers(
+  responses: readonly ServerResponses[],
+  probes: Probes,
+  { timeoutMs, signal }: ReadSessionsOptions,
+): Promise<MemberResponses[]> {
+  const servers = responses.map(({ server, cons }) => ({
+    ...server,
+    mayBeUnused: server.mayBeUnused && cons instanceof Error,
+  }));
+  const silent = responses.filter(({ cons }) => hasReason(cons, 'silent')).map(({ server }) => server.name);
+  // An id is worth a session only if there are connections that can be attributed to it.
+  const hasConnections = responses.some(({ cons }) => typeof cons === 'string');
+  const identified = await probes.identifyServers(servers, {
+    probe: probes.probe,
+    timeoutMs,
+    signal,
+    isSkipped: ({ name, isBalanced }) => isBalanced || silent.includes(name),
+    sessionTimeoutMs: hasConnections ? timeoutMs : undefined,
+  });
+  return responses
+    .map((response, index) => ({ ...response, server: identified[index] as IdentifiedServer }))
+    .filter(({ server }) => !server.isUnused);
 }
 
-function memberIdOf(conf: ProbeResult): number | null {
-  if (conf instanceof Error) return null;
-  const { serverId, servers } = parseServerConfiguration(conf);
-  // A standalone server reports the id 0, but `cluster status` shows it as member 1.
-  return serverId === 0 && servers.size === 0 ? 1 : serverId;
+function mergeConnections(responses: readonly MemberResponses[]): Map<string, MemberConnection> {
+  const connections = new Map<string, MemberConnection>();
+  for (const { server, cons } of responses) {
+    if (cons instanceof Error) continue;
+    for (const connection of parseConnections(cons))
+      connections.set(connection.session, newestConnection({ ...connection, member: server.id }, connections));
+  }
+  return connections;
 }
 
 function listFailures(responses: readonly ServerResponses[]): SessionsView['failures'] {
@@ -159,19 +178,10 @@ function listFailures(responses: readonly ServerResponses[]): SessionsView['fail
   });
 }
 
-/**
- * Drops the addresses of a host name that did not respond, provided that all members have responded at other addresses.
- */
-function withoutUnusedAddresses(responses: readonly ServerResponses[]): readonly ServerResponses[] {
-  const used = responses.filter(({ server, cons }) => !(server.mayBeUnused && cons instanceof Error));
-  return used.length > 0 && coversAllMembers(used.map(({ conf }) => conf)) ? used : responses;
-}
-
-/** Returns whether the responses to `conf` come from all members. A standalone server lists no members. */
-function coversAllMembers(responses: readonly (string | Error)[]): boolean {
-  const configurations = responses.map((conf) => (conf instanceof Error ? null : parseServerConfiguration(conf)));
-  const queriedIds = new Set(configurations.map((conf) => conf?.serverId));
-  return configurations.every((conf) => conf !== null && [...conf.servers.keys()].every((id) => queriedIds.has(id)));
+/** Returns whether each server has listed the members, and all of these are among the servers. */
+function coversAllMembers(servers: readonly IdentifiedServer[]): boolean {
+  const queriedIds = new Set(servers.map(({ id }) => id));
+  return servers.every(({ members }) => members !== null && [...members.keys()].every((id) => queriedIds.has(id)));
 }
 
 /** Returns the newer of a session's connections. A client may move to another server before the old one notices. */

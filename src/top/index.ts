@@ -3,5 +3,5 @@ export { suggestAllowingWords } from './allow-words.js';
 export type { MemberLoad, PathLoad } from './measure.js';
 export { checkWord, isResettingWord, planQuery, type MemberResponse } from './query.js';
 export type { SessionLoad } from './session-owners.js';
-export { describeFailure, findTargets, identifySlowTargets, selectTargets, type Ensemble } from './targets.js';
+export { describeFailure, findTargets, identifyRemainingTargets, selectTargets, type Ensemble } from './targets.js';
 export { watchLoad, type LoadReport } from './watch-load.js';

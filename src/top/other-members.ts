@@ -9,8 +9,8 @@ const modeOf = ({ sample }: Measurement): string | undefined => sample?.metrics.
 
 export function noteOtherMembers(measurements: readonly Measurement[]): string[] {
   // If zkd manages the ensemble, all of its members are measured.
-  if (measurements.some(({ target }) => target.memberIds === undefined)) return [];
-  const listed = new Set(measurements.flatMap(({ target }) => target.memberIds ?? []));
+  if (measurements.some(({ target }) => target.found === undefined)) return [];
+  const listed = new Set(measurements.flatMap(({ target }) => [...(target.found?.members?.keys() ?? [])]));
   const ids = measurements.map(({ target }) => target.id);
   const others = [...listed].filter((id) => !ids.includes(id)).sort((a, b) => a - b);
   if (others.length > 0 && !ids.includes(null)) {

@@ -1,14 +1,8 @@
 /** Finds the servers to query: the members of an ensemble that zkd manages, or the servers behind addresses. */
-import type { Connection, DistinctServer } from '../connection/index.js';
+import type { Connection, DistinctServer, IdentifiedServer } from '../connection/index.js';
 import { describeState, type Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
-import {
-  parseConnectString,
-  parseServerConfiguration,
-  type Address,
-  type FourLetterProbe,
-} from '../zookeeper/index.js';
-import { ignoreError } from '../runtime/ignore-error.js';
+import { parseConnectString, type Address, type FourLetterProbe } from '../zookeeper/index.js';
 
 export interface Ensemble {
   readonly connection: Connection;
@@ -29,10 +23,8 @@ export interface Target {
   readonly isBalanced?: boolean;
   /** Whether the server had a quorum when it was found. Only set for a server that was found by its address. */
   readonly isServing?: boolean;
-  /** The members that the server lists in `conf`, if allowed. Only set for a server that was found by its address. */
-  readonly memberIds?: readonly number[];
-  /** Why the query for the server's id failed. */
-  readonly idError?: string;
+  /** What the server has reported about itself. Only set for a server that was found by its address. */
+  readonly found?: IdentifiedServer;
 }
 
 const GRACE_PERIOD_MS = 2000;
@@ -42,39 +34,36 @@ const TLS_GRACE_PERIOD_MS = 4000;
 export const gracePeriodOf = ({ connection }: Ensemble): number =>
   connection.addresses.some(({ tls }) => tls) ? TLS_GRACE_PERIOD_MS : GRACE_PERIOD_MS;
 
+/** Finds the servers. It opens no session, so a server that does not respond to `conf` gets no id. */
 export async function findTargets(ensemble: Ensemble, probe: FourLetterProbe, signal: AbortSignal): Promise<Target[]> {
   const { connection, own } = ensemble;
   if (own) return findMembers(own.engine, own.name);
-  const options = { timeoutMs: gracePeriodOf(ensemble), signal };
-  const identify = async (server: DistinctServer): Promise<FoundServer> => {
-    const isServing = server.states.some((state) => state !== 'not-serving');
-    const canIdentify = isServing && !server.isBalanced;
-    const response = canIdentify
-      ? await probe(server.address, 'conf', options).catch(ignoreError('The server is listed without its id'))
-      : undefined;
-    return { ...server, isServing, ...parseIds(response ?? '') };
-  };
-  const distinctServers = await connection.findServers(signal);
-  const servers = await Promise.all(distinctServers.map(identify));
-  return withoutSharedIds(withoutUnusedAddresses(servers).map(toTarget));
+  const servers = await connection.identifyServers(await connection.findServers(signal), {
+    probe,
+    timeoutMs: gracePeriodOf(ensemble),
+    signal,
+    isSkipped: (server) => server.isBalanced || !isServing(server),
+  });
+  return withoutSharedIds(servers.filter(({ isUnused }) => !isUnused).map(toTarget));
 }
 
-/** Queries the servers without an id once more, because {@link findTargets} does not wait for slow servers. */
-export async function identifySlowTargets(
+/**
+ * Queries the servers without an id once more, because {@link findTargets} does not wait for slow servers. It opens a
+ * session on each of them that does not respond to `conf`.
+ */
+export async function identifyRemainingTargets(
   targets: readonly Target[],
-  probe: FourLetterProbe,
-  options: Parameters<FourLetterProbe>[2],
+  connection: Connection,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<Target[]> {
-  const identify = async (target: Target): Promise<Target> => {
-    if (target.id !== null || target.isBalanced) return target;
-    try {
-      return { ...target, ...parseIds(await probe(target.server, 'conf', options)) };
-    } catch (error) {
-      if (!(error instanceof ZkdError)) throw error;
-      return { ...target, idError: explainError(error) };
-    }
+  const remaining = targets.flatMap(({ id, found }) => (id === null && found && !found.isBalanced ? found : []));
+  const query = { probe: connection.probe, timeoutMs, signal, sessionTimeoutMs: timeoutMs };
+  const servers = await connection.identifyServers(remaining, query);
+  const update = (target: Target): Target => {
+    const server = servers.find(({ name }) => name === target.address);
+    return server ? toTarget(server) : target;
   };
-  return withoutSharedIds(await Promise.all(targets.map(identify)));
+  return withoutSharedIds(targets.map(update));
 }
 
 /** Removes each id that several servers report, because it identifies none of them. */
@@ -83,30 +72,18 @@ function withoutSharedIds(targets: readonly Target[]): Target[] {
   return targets.map((target) => (isShared(target) ? { ...target, id: null } : target));
 }
 
-interface FoundServer extends DistinctServer {
-  readonly isServing: boolean;
-  readonly id: number | null;
-  /** The ids of all members, as this server lists them. */
-  readonly memberIds: readonly number[];
-}
+const isServing = ({ states }: DistinctServer): boolean => states.some((state) => state !== 'not-serving');
 
-function parseIds(configuration: string): Pick<FoundServer, 'id' | 'memberIds'> {
-  const { serverId, servers } = parseServerConfiguration(configuration);
-  // A standalone server reports the id 0, but `cluster status` shows it as member 1.
-  const id = serverId === 0 && servers.size === 0 ? 1 : serverId;
-  return { id, memberIds: [...servers.keys()] };
-}
-
-/** Drops the addresses of a DNS name that do not respond, if all members have responded at other addresses. */
-function withoutUnusedAddresses(servers: readonly FoundServer[]): readonly FoundServer[] {
-  const used = servers.filter(({ mayBeUnused }) => !mayBeUnused);
-  const ids = used.map(({ id }) => id);
-  const isComplete = used.every(({ id, memberIds }) => id !== null && memberIds.every((other) => ids.includes(other)));
-  return isComplete ? used : servers;
-}
-
-function toTarget({ id, name, address, isBalanced, isServing, memberIds }: FoundServer): Target {
-  return { id, address: name, server: address, unavailableReason: null, isBalanced, isServing, memberIds };
+function toTarget(found: IdentifiedServer): Target {
+  return {
+    id: found.id,
+    address: found.name,
+    server: found.address,
+    unavailableReason: null,
+    isBalanced: found.isBalanced,
+    isServing: isServing(found),
+    found,
+  };
 }
 
 async function findMembers(engine: Engine, name: string): Promise<Target[]> {
@@ -132,7 +109,7 @@ function noSuchMemberError(targets: readonly Target[], member: number): ZkdError
   const unidentified = targets.filter(({ id }) => id === null).map(({ address }) => address);
   if (unidentified.length > 0) {
     const message = `Cannot determine which server is member ${member}: no id was reported by ${unidentified.join(', ')}`;
-    const reasons = targets.flatMap(({ idError }) => idError ?? []);
+    const reasons = targets.flatMap(({ id, found }) => (id === null && found?.error ? explainError(found.error) : []));
     return new ZkdError('usage', [message, ...reasons].join('\n'), {
       suggestions: ['Omit --member, and pass only that server to --connect'],
     });

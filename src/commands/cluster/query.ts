@@ -13,7 +13,7 @@ import {
   checkWord,
   describeFailure,
   findTargets,
-  identifySlowTargets,
+  identifyRemainingTargets,
   isResettingWord,
   planQuery,
   selectTargets,
@@ -67,7 +67,10 @@ crst and srst require a confirmation, because they reset counters that your moni
     const ids = flags.member ?? [];
     let servers = await unlessAborted(findTargets(ensemble, probe, signal), signal);
     if (!ids.every((id) => servers.some((target) => target.id === id)))
-      servers = await unlessAborted(identifySlowTargets(servers, probe, { timeoutMs: flags.timeout, signal }), signal);
+      servers = await unlessAborted(
+        identifyRemainingTargets(servers, ensemble.connection, { timeoutMs: flags.timeout, signal }),
+        signal,
+      );
     const targets = selectTargets(servers, ids);
     for (const { address } of targets.filter(({ isBalanced }) => isBalanced))
       this.printWarning(`${address} is a load balancer for several servers, and only one of them receives "${word}"`);

@@ -6,10 +6,18 @@ import { declareSelf, readDeclaration, readPermits } from '../../../src/sessions
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { FOLLOWER, LEADER, SESSION } from '../../support/session-responses.js';
+import { ZkdError } from '../../../src/errors.js';
+import { identifyServers } from '../../../src/connection/identify-servers.js';
 
 const OPTIONS = { timeoutMs: 1, signal: new AbortController().signal, now: () => 5 };
 
 type Responses = Partial<Record<'cons' | 'dump' | 'wchc' | 'conf', string>>;
+
+const probesOf = (probe: FourLetterProbe): Parameters<typeof readSessions>[1] => ({
+  probe,
+  probeAnyServer: probe,
+  identifyServers: (servers, query) => identifyServers(servers, query, { withProbeSession: async () => undefined }),
+});
 
 /** Reads the sessions of servers that have these responses, and reject all other words. */
 function read(servers: readonly Responses[], given: Partial<ReadSessionsOptions> = {}) {
@@ -22,10 +30,10 @@ function read(servers: readonly Responses[], given: Partial<ReadSessionsOptions>
   }));
   const probe: FourLetterProbe = async ({ host }, word) => {
     const answer = servers[Number(host.slice(3)) - 1]?.[word as keyof Responses];
-    if (answer === undefined) throw new Error(`no ${word}`);
+    if (answer === undefined) throw new ZkdError('zookeeper-unavailable', `no ${word}`);
     return answer;
   };
-  return readSessions(found, { probe, probeAnyServer: probe }, { ...OPTIONS, ...given });
+  return readSessions(found, probesOf(probe), { ...OPTIONS, ...given });
 }
 const follower: Responses = { ...FOLLOWER, conf: 'serverId=1\n' };
 const leader: Responses = { ...LEADER, conf: 'serverId=2\n' };
@@ -85,7 +93,7 @@ describe('the sessions of an ensemble', () => {
     const probe: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Responses] ?? '';
     const address = { host: 'lb', port: 2181 };
     const balancer = { name: 'lb:2181', address, isBalanced: true, states: [], mayBeUnused: false };
-    const view = await readSessions([balancer], { probe, probeAnyServer: probe }, OPTIONS);
+    const view = await readSessions([balancer], probesOf(probe), OPTIONS);
     expect(view).toMatchObject({ isComplete: false, failures: [], balancers: ['lb:2181'] });
     expect(listSessions(view, undefined)).toMatchObject([{ id: SESSION, member: null, connected: true }]);
   });

@@ -12,14 +12,7 @@ import {
 } from './external-identity.js';
 import { findOtherMembers } from './find-other-members.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
-import {
-  assignIds,
-  findUnusedAddresses,
-  listedServers,
-  probeServers,
-  type IdentifiedServer,
-  type ProbedServer,
-} from './identify-servers.js';
+import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
 import { findLeader } from '../leader.js';
 import type { LearnerCounts } from '../../observe/servers/learners.js';
 import type { MemberView } from '../member-view.js';
@@ -60,18 +53,18 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const probe = { ...options, timeoutMs: PROBE_TIMEOUT_MS };
   const earlier = options.after?.survey;
   const { servers, foundAt, probed } = await surveyServers(connection, earlier, probe);
-  const unused = findUnusedAddresses(probed);
-  const identified = assignIds(probed.filter((server) => !unused.includes(server)));
-  const direct = identified.filter(({ server }) => !server.isBalanced);
-  const listedIds = [...listedServers(identified).keys()];
+  const unused = probed.filter(({ identified }) => identified.isUnused);
+  const numbered = assignIds(probed.filter((server) => !unused.includes(server)));
+  const direct = numbered.filter(({ server }) => !server.isBalanced);
+  const listedIds = [...listedServers(numbered).keys()];
   const uncheckedIds = listedIds.filter((id) => direct.every((server) => server.id !== id));
-  const members = await verifyAll(identified, uncheckedIds.length, probe);
+  const members = await verifyAll(numbered, uncheckedIds.length, probe);
   // `status --watch` repeats the writes that identify the ensemble only if the earlier result was inconclusive.
   const isSettled = earlier && (foundAt === earlier.foundAt || isConclusive(earlier.identity));
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));
   const ensemble = selectEnsemble(members, identity);
   const nonMembers = await findNonMembers(ensemble, probe);
-  const warnings = listWarnings({ servers, identified, unused, uncheckedIds, identity, nonMembers });
+  const warnings = listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers });
   const { status, causeKinds } = describeExternal(connection, members, ensemble, identity);
   return {
     view: { members: members.map(({ view }) => view), survey: { servers, foundAt, probed, identity } },
@@ -96,16 +89,16 @@ async function surveyServers(
 }
 
 interface Findings extends Pick<Survey, 'servers' | 'identity'> {
-  readonly identified: readonly IdentifiedServer[];
+  readonly numbered: readonly NumberedServer[];
   readonly unused: readonly ProbedServer[];
   /** The members that are in the servers' configuration, but not in the connection string. */
   readonly uncheckedIds: readonly number[];
   readonly nonMembers: NonMembers | undefined;
 }
 
-function listWarnings({ servers, identified, unused, uncheckedIds, identity, nonMembers }: Findings): string[] {
+function listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers }: Findings): string[] {
   const balancers = servers.filter(({ isBalanced }) => isBalanced);
-  const guessed = identified.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
+  const guessed = numbered.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
   const warnings: string[] = [];
   if (nonMembers) warnings.push(`${formatNonMemberWarning(nonMembers)} ${STOP_NON_MEMBER_ADVICE}`);
   if (uncheckedIds.length > 0 && balancers.length === 0) warnings.push(describeUnchecked(uncheckedIds, servers));
@@ -137,12 +130,12 @@ const createWriter =
 
 /** Writes through each server, and compares the data of those that are not behind a balancer. */
 async function verifyAll(
-  identified: readonly IdentifiedServer[],
+  numbered: readonly NumberedServer[],
   uncheckedCount: number,
   probe: VerifyOptions,
 ): Promise<ExternalMember[]> {
-  const listed = listedServers(identified);
-  const members = identified.map(({ server, health, id }): ExternalMember => {
+  const listed = listedServers(numbered);
+  const members = numbered.map(({ server, health, id }): ExternalMember => {
     const role = health.status?.mode === 'observer' ? 'observer' : (listed.get(id)?.role ?? 'participant');
     const view: MemberView = {
       id,

@@ -3,7 +3,7 @@ import { isPlainHost, type Connection, type DistinctServer } from '../../../conn
 import { isLoopback } from '../../../runtime/loopback.js';
 import { formatServer, type Address, type ListedServer } from '../../../zookeeper/index.js';
 import type { ProbeOptions } from '../../observe/servers/probe-member.js';
-import { assignIds, listedServers, probeServers, type ProbedServer } from './identify-servers.js';
+import { assignIds, listedServers, probeServers, type ProbedServer } from './probe-servers.js';
 
 interface Candidate {
   readonly id: number;

@@ -98,14 +98,17 @@ async function queryStatus(
   return { probeFailure: null, status: parseServerStatus(text), ...certificate };
 }
 
+/** Doubles a timeout for an address with TLS, because on a busy server the handshake takes longer than the response. */
+export const probeTimeoutOf = (address: Address | undefined, timeoutMs: number): number =>
+  address?.tls ? 2 * timeoutMs : timeoutMs;
+
 /** Sends `srvr` and the four-letter words in `words` to one member, and returns what it reports. */
 export async function probeMember(
   { id, role, address }: ProbeTarget,
   { probe, timeoutMs, signal }: ProbeOptions,
   words: readonly ('mntr' | 'conf')[] = ['mntr', 'conf'],
 ): Promise<MemberHealth> {
-  // The timeout is doubled with TLS, because on a busy server the handshake takes longer than the response.
-  const options = { timeoutMs: address.tls ? 2 * timeoutMs : timeoutMs, ...(signal ? { signal } : {}) };
+  const options = { timeoutMs: probeTimeoutOf(address, timeoutMs), signal };
   const response = await queryStatus(probe, address, options);
   const queryOptional = async (word: (typeof words)[number]): Promise<string> => {
     if (response.probeFailure === 'silent' || !words.includes(word)) return '';
