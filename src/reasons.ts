@@ -76,6 +76,7 @@ type EnsembleReason =
   | 'claimed'
   | 'lost-record'
   | 'no-session'
+  | 'no-such-ensemble'
   | 'not-reloaded'
   | 'out-of-reach'
   | 'unfinished-adoption'

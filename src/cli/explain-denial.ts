@@ -7,7 +7,7 @@ import {
   type Denial,
 } from '../connection/index.js';
 import { ZkdError } from '../errors.js';
-import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
+import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath, RequestError, type Permission } from '../zookeeper/index.js';
 
 export interface DeniedCommand extends ConnectedSession {
@@ -23,8 +23,10 @@ export interface DeniedCommand extends ConnectedSession {
 export const USE_SUPER_USER = 'Run the same command with --super-user, which ignores all ACLs';
 export const SHELL_AS_SUPER_USER = 'Start the shell with --super-user, which ignores all ACLs';
 const USE_ADDAUTH = 'addauth digest USER:PASSWORD';
-const CHECK_PASSWORD = 'Check the password in ZKD_AUTH or --auth-file: ZooKeeper accepts a wrong one without an error';
-const CORRECT_PASSWORD = 'Correct the password in ZKD_AUTH or --auth-file';
+const CHECK_PASSWORD = aboutCredentials(
+  'Check the password in ZKD_AUTH or --auth-file: ZooKeeper accepts a wrong one without an error',
+);
+const CORRECT_PASSWORD = aboutCredentials('Correct the password in ZKD_AUTH or --auth-file');
 
 const PERMISSIONS: Readonly<Record<string, Permission>> = {
   create: 'create',
@@ -48,8 +50,6 @@ function locateDenial(denied: ZkdError): Denial | undefined {
   const isOfParent = permission === 'create' || permission === 'delete';
   return { path: isOfParent ? (parentPath(path) ?? path) : path, permission };
 }
-
-export const isAboutCredentials = (suggestion: Suggestion): boolean => String(suggestion).includes('ZKD_AUTH');
 
 /** Returns `error` with an explanation and suggestions. `denied` is the result of {@link findDenial}. */
 export async function explainDenial(error: ZkdError, denied: ZkdError, command: DeniedCommand): Promise<ZkdError> {

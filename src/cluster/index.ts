@@ -47,7 +47,6 @@ export { adoptAndBringUp } from './actions/adopt.js';
 export { suggestAdoption } from './model/adoption.js';
 export { listUnlabelledEnsembles } from './observe/files/copied-volumes.js';
 export { readLastEpoch } from './actions/replaced-files.js';
-export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, explicitName, suggestFirstEnsemble } from './observe/select.js';
 export {
   checkDowngrade,

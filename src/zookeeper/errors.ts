@@ -3,7 +3,7 @@
  * that reason the client library's own messages are not used: they contain the arguments.
  */
 import { ZkdError, type ZkdErrorOptions } from '../errors.js';
-import { cmd, type Suggestion } from '../runtime/text/suggestion.js';
+import { aboutCredentials, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import type { SessionReason } from '../reasons.js';
 import { parentPath } from './paths.js';
@@ -105,8 +105,8 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
   'bad-version': (path) => cmd`zkd znode stat ${path}`,
   'not-empty': (path) => cmd`zkd znode ls ${path}`,
   'no-children-for-ephemerals': (path) => cmd`zkd znode stat ${parentPath(path) ?? '/'}`,
-  'no-auth': () => 'Pass credentials with --auth-file or ZKD_AUTH',
-  'auth-failed': () => 'Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)',
+  'no-auth': () => aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH'),
+  'auth-failed': () => aboutCredentials('Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)'),
   unsupported: () => 'Check the version and the settings of the servers',
   'connection-lost': () => cmd`zkd cluster status`,
   'session-expired': () => cmd`zkd cluster status`,
@@ -157,7 +157,10 @@ const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggest
   [-121, ['the server has no such watch', 'Run the command again']],
   [-122, ['the servers did not complete the request in time', cmd`zkd cluster status`]],
   [-123, ['reconfiguration is disabled on the servers', 'Set reconfigEnabled=true on the servers']],
-  [-124, ['the servers require SASL', 'Pass credentials with ZKD_AUTH=sasl:user:password or --auth-file']],
+  [
+    -124,
+    ['the servers require SASL', aboutCredentials('Pass credentials with ZKD_AUTH=sasl:user:password or --auth-file')],
+  ],
   [-125, ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota with "zkd znode quota set"']],
   [-127, ['the server is overloaded and throttled this request', 'Run the command again later']],
 ]);

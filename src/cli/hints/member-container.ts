@@ -1,7 +1,7 @@
 /** Helps users who pass the name of a member's container, as `docker ps` prints it, instead of the ensemble's name. */
-import { findMemberByContainer, noSuchEnsemble, type NamedMember } from '../../cluster/index.js';
+import { findMemberByContainer, type NamedMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -11,8 +11,8 @@ import { ignoreError } from '../../runtime/ignore-error.js';
  * returns `error` itself.
  */
 export async function explainContainerName(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
+  if (!hasReason(error, 'no-such-ensemble')) return error;
   const name = String(error.details['cluster']);
-  if (error.message !== noSuchEnsemble(name).message) return error;
   const member = await findMemberByContainer(engine, name).catch(
     ignoreError('The original error can be reported without this hint'),
   );

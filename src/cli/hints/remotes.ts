@@ -3,8 +3,7 @@ import type { ZkdError } from '../../errors.js';
 import { listRemotes, type Remote } from '../../remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { advice, cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
-import { isAboutCredentials } from '../explain-denial.js';
+import { advice, cmd, isAboutCredentials, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Side } from '../flags/remote.js';
 
 /** The remotes of a command. A side that is an ensemble or a connection string has none. */

@@ -326,7 +326,7 @@ function recordOf(
 export function noSuchEnsemble(name: string): ZkdError {
   return new ZkdError('not-found', `Ensemble "${name}" does not exist`, {
     suggestions: [cmd`zkd cluster ls`, cmd`zkd cluster up ${name}`],
-    details: { cluster: name },
+    details: { cluster: name, reason: 'no-such-ensemble' },
   });
 }
 

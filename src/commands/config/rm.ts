@@ -9,7 +9,7 @@ import { getKey, readConfiguration, type ConfigurationKey, type KeyChange } from
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd } from '../../runtime/text/suggestion.js';
 
 interface RmResult extends ChangeDocument {
   /** How many of the keys are ephemeral znodes of live sessions. */
@@ -107,7 +107,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     // Without permission to read the keys, it is unknown whether there are any.
     if (keys.size === 0 && denied.length > 0) {
       throw new ZkdError('denied', `No permission to read the keys below "${prefix}"`, {
-        suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+        suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
       });
     }
     if (keys.size === 0)

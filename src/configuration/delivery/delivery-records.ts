@@ -12,6 +12,7 @@ import { createNode } from '../../znodes/index.js';
 import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { SourceRoots, DeliverySource } from './delivery-source.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { aboutCredentials } from '../../runtime/text/suggestion.js';
 
 export interface TargetFile {
   readonly engine: EngineIdentity;
@@ -114,7 +115,7 @@ const missingCredentialsError = (cause: unknown): ZkdError =>
     'Delivering secret keys requires credentials, which zkd uses to protect its record of the delivery',
     {
       cause,
-      suggestions: ['Set ZKD_AUTH=digest:user:password, or pass --auth-file'],
+      suggestions: [aboutCredentials('Set ZKD_AUTH=digest:user:password, or pass --auth-file')],
     },
   );
 

@@ -5,7 +5,7 @@ import { parentPath } from '../../zookeeper/index.js';
 import { isBelow, keyOfPath } from '../store/keys.js';
 import type { KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd } from '../../runtime/text/suggestion.js';
 import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
 import { mayBeIntended } from './missing-spaces.js';
 import { compare } from '../../runtime/compare.js';
@@ -115,7 +115,7 @@ export function changesOf(
 ): KeyChange[] {
   if (unreadable.length > 0) {
     throw new ZkdError('denied', `Nothing was changed: no permission to read ${unreadable.join(', ')}`, {
-      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
       details: { reason: 'no-auth', keys: unreadable },
     });
   }

@@ -19,6 +19,7 @@ import { isWritten, readStaged, removeStaged } from './staged.js';
 import { CHANGERS_PATH, readState, statePath, type VersionedState } from './state.js';
 import { countFitting, findCapacity } from './transaction-size.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { aboutCredentials } from '../../runtime/text/suggestion.js';
 
 /** The maximum size of a transaction. It is kept small, because other clients wait while it is executed. */
 const MAX_TRANSACTION_BYTES = 256 * 1024;
@@ -114,7 +115,7 @@ function unreadableChangeError(root: string, { by, at }: VersionedState): ZkdErr
     `The last change of "${root}" is not finished, and you have no permission to read its values`,
     {
       details: { reason: 'no-auth', path: root, by, at },
-      suggestions: ['Pass the credentials used for that change with --auth-file or ZKD_AUTH'],
+      suggestions: [aboutCredentials('Pass the credentials used for that change with --auth-file or ZKD_AUTH')],
     },
   );
 }

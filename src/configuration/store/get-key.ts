@@ -1,7 +1,7 @@
 /** Reads a single key. */
 import { ZkdError } from '../../errors.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd } from '../../runtime/text/suggestion.js';
 import { partsOf } from './keys.js';
 import { readConfiguration, type ConfigurationKey } from './read.js';
 
@@ -15,7 +15,7 @@ export async function getKey(
   if (found) return found;
   if (denied.length > 0) {
     throw new ZkdError('denied', `No permission to read key "${key}"`, {
-      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
       details: { reason: 'no-auth', key },
     });
   }

@@ -6,6 +6,7 @@ import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
 import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { aboutCredentials } from '../../runtime/text/suggestion.js';
 
 export interface PreparedPlan {
   readonly plan: Plan;
@@ -82,7 +83,7 @@ export async function readAcls(
 function deniedError(path: string, problem: string): ZkdError {
   return new ZkdError('denied', `Znode "${path}" ${problem}`, {
     details: { reason: 'no-auth', path },
-    suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+    suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
   });
 }
 

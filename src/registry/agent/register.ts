@@ -3,7 +3,7 @@ import { hasReason, mayBeDone, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import type { ChangePlan } from '../../runtime/change.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd } from '../../runtime/text/suggestion.js';
 import { createNode } from '../../znodes/index.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
@@ -191,7 +191,7 @@ export async function planDeregistration(
   const [deniedPath] = denied;
   if (paths.length === 0 && deniedPath !== undefined) {
     throw new ZkdError('denied', `Cannot find the records of "${target}": no permission to read "${deniedPath}"`, {
-      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
       details: { path: deniedPath },
     });
   }

@@ -7,9 +7,15 @@ import { asShellWord } from './encode-text.js';
 /** A program and its arguments, unquoted. */
 export type CommandLine = readonly string[];
 
-/** Text that contains commands. */
+/** What a suggestion is about. Code that knows a better one uses this to find it. */
+export type AdviceKind = 'credentials';
+
+/** Text that contains commands, or that has a kind. */
 export class Advice {
-  constructor(readonly parts: readonly (string | CommandLine)[]) {}
+  constructor(
+    readonly parts: readonly (string | CommandLine)[],
+    readonly kind?: AdviceKind,
+  ) {}
 
   get commands(): CommandLine[] {
     return this.parts.filter((part) => typeof part !== 'string');
@@ -17,7 +23,8 @@ export class Advice {
 
   /** Returns the same text with each command replaced. */
   mapCommands(replace: (command: CommandLine) => CommandLine): Advice {
-    return new Advice(this.parts.map((part) => (typeof part === 'string' ? part : replace(part))));
+    const parts = this.parts.map((part) => (typeof part === 'string' ? part : replace(part)));
+    return new Advice(parts, this.kind);
   }
 
   toString(): string {
@@ -73,6 +80,12 @@ export function advice(template: TemplateStringsArray, ...values: readonly (Sugg
   return new Advice(parts.filter((part) => part !== ''));
 }
 
+/** Marks a sentence about ZKD_AUTH or `--auth-file`, which do not apply to a remote or to the super user. */
+export const aboutCredentials = (text: string): Advice => new Advice([text], 'credentials');
+
+export const isAboutCredentials = (suggestion: Suggestion): boolean =>
+  suggestion instanceof Advice && suggestion.kind === 'credentials';
+
 /** Joins suggestions into one, like `Array.join`. */
 export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {
   const joined = suggestions.map((suggestion, index) => advice`${index === 0 ? '' : separator}${suggestion}`);
@@ -87,7 +100,8 @@ export function uniqueSuggestions(suggestions: readonly Suggestion[]): Suggestio
 /** Rewrites the text of a suggestion, and leaves its commands as they are. */
 export function rewordSuggestion(suggestion: Suggestion, reword: (text: string) => string): Suggestion {
   if (typeof suggestion === 'string') return reword(suggestion);
-  return new Advice(suggestion.parts.map((part) => (typeof part === 'string' ? reword(part) : part)));
+  const parts = suggestion.parts.map((part) => (typeof part === 'string' ? reword(part) : part));
+  return new Advice(parts, suggestion.kind);
 }
 
 /** Whether one of the suggestion's commands contains all of these arguments. */

@@ -1,6 +1,6 @@
 /** Creates the errors of znodes that an import or a copy cannot write. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd } from '../../runtime/text/suggestion.js';
 import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
 import type { WriteCounts } from './write-counts.js';
@@ -21,7 +21,7 @@ export function parentFailedError(path: string): ZkdError {
 export function noIdentityError(path: string): ZkdError {
   const reason = `its ACL forbids creating children, and zkd cannot save the key for a temporary ACL entry in ${importerKeyFile()}`;
   return new ZkdError('denied', `Znode "${path}" cannot be written: ${reason}`, {
-    suggestions: ['Set ZKD_AUTH=digest:user:password, or set XDG_STATE_HOME to a writable folder'],
+    suggestions: [aboutCredentials('Set ZKD_AUTH=digest:user:password, or set XDG_STATE_HOME to a writable folder')],
     details: { reason: 'no-auth', path },
   });
 }

@@ -4,6 +4,7 @@
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
+import { aboutCredentials } from '../../runtime/text/suggestion.js';
 import {
   RETRY_DELAY_MS,
   FIRST_ATTEMPT_TIMEOUT_MS,
@@ -187,7 +188,7 @@ async function authenticate(
     }
     throw new ZkdError('denied', `ZooKeeper rejected the credentials for the scheme "${scheme}"`, {
       details,
-      suggestions: ['Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)'],
+      suggestions: [aboutCredentials('Check the credentials in ZKD_AUTH or --auth-file (format: scheme:credential)')],
     });
   }
 }
