@@ -121,6 +121,13 @@ module.exports = {
       to: { path: `^src/(${MODULES})/`, pathNot: '^src/server-access/' },
     },
     {
+      name: 'doctor-knows-no-engine',
+      comment: 'the doctor reads a server through ServerAccess; oxlint.json also forbids the methods of the engine',
+      severity: 'error',
+      from: { path: '^src/doctor/' },
+      to: { path: '^src/engine/' },
+    },
+    {
       name: 'nothing-imports-commands',
       severity: 'error',
       from: { pathNot: '^src/commands/' },

@@ -16,7 +16,6 @@ import { VerificationServer, unloadableError, type LoadedData } from './verifica
 import { findCoveringMember } from './covering-member.js';
 import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
 import { findMissingSettings } from './required-settings.js';
-import { ContainerShell } from '../server-access/index.js';
 import { withProgress } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
 import { openMemberFiles } from './sources/member-files.js';
@@ -146,9 +145,8 @@ async function copyMember(request: CopyRequest, write: BackupWriter, context: Ac
       : undefined;
     defer(() => server?.remove());
     observer.start(stepName);
-    const shell = await ContainerShell.open(engine, member.containerId, signal);
-    defer(() => shell.close());
-    const source = withProgress(await openMemberFiles(shell), signal, (note) => observer.update(stepName, note));
+    const files = await openMemberFiles(member.access, { signal, defer });
+    const source = withProgress(files, signal, (note) => observer.update(stepName, note));
     await write(gzip(archive(new DataCopy(source), server)));
   });
   if (!manifest) throw new ZkdError('failure', 'The backup is incomplete: its output was closed early');

@@ -1,6 +1,5 @@
 /** Chooses the member for a backup that has to reach back to an earlier state. */
 import type { BackupMember } from '../cluster/index.js';
-import type { Engine } from '../engine/index.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { snapshotZxids } from '../zookeeper/files/index.js';
 import { readLogs } from './read-logs.js';
@@ -14,11 +13,11 @@ import { openMembers } from './sources/open-data.js';
 export async function findCoveringMember(
   members: readonly [BackupMember, ...BackupMember[]],
   since: bigint,
-  { engine, observer, signal }: ReadContext & { readonly engine: Engine },
+  { observer, signal }: ReadContext,
 ): Promise<BackupMember> {
   if (members.length === 1) return members[0];
   return withCleanUp(async (defer) => {
-    const openedMembers = await openMembers(engine, members, { signal, defer });
+    const openedMembers = await openMembers(members, { signal, defer });
     for (const { member, source } of openedMembers) {
       const completeUntil = { zxid: member.zxid, timeMs: Date.now() };
       if (await hasAllChangesSince({ ...source, completeUntil }, since)) return member;

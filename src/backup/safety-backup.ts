@@ -7,7 +7,6 @@ import { archivePath, snapshotsIn } from '../zookeeper/files/index.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
 import { writeSource } from './save-source.js';
-import { ContainerShell } from '../server-access/index.js';
 import { openMemberFiles } from './sources/member-files.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -71,14 +70,12 @@ export async function backUpCurrentData(
  * to load the data again during the outage. New logs do not, because zkd checks them while it copies them.
  */
 function hasNewSnapshot(
-  { containerId }: BackupMember,
+  { access }: BackupMember,
   { files }: BackupManifest,
-  { engine, signal }: ActionContext,
+  { signal }: ActionContext,
 ): Promise<boolean> {
   return withCleanUp(async (defer) => {
-    const shell = await ContainerShell.open(engine, containerId, signal);
-    defer(() => shell.close());
-    const { data } = (await openMemberFiles(shell)).files;
+    const { data } = (await openMemberFiles(access, { signal, defer })).files;
     const [newest = ''] = snapshotsIn([...data.keys()]);
     return !files.some(({ path, sizeBytes }) => path === archivePath('data', newest) && sizeBytes === data.get(newest));
   });

@@ -17,6 +17,7 @@ import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { step, type StepObserver } from '../runtime/step-observer.js';
+import { ContainerAccess, requireAvailable } from '../server-access/index.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
 import { MAX_LIFETIME_MS, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../runtime/bytes.js';
@@ -185,9 +186,8 @@ export class VerificationServer {
   }
 
   async #readLog(): Promise<string[]> {
-    const lines: string[] = [];
-    for await (const { line } of this.#engine.logs(this.#id)) lines.push(line);
-    return lines;
+    const { lines } = requireAvailable(await new ContainerAccess(this.#engine, this.#id).readLog());
+    return lines.map(({ line }) => line);
   }
 }
 

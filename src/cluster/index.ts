@@ -95,7 +95,7 @@ export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
 export type { RestoreMark } from './model/record.js';
 export { hasTimedOut, type MemberView } from './health/member-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';
-export { identifyLearners } from './observe/servers/identify-learners.js';
+export { identifyLearners, listNeighbours, type LearnerSearch } from './observe/servers/identify-learners.js';
 export { readLearnerCounts, type LearnerCounts } from './observe/servers/learners.js';
 export {
   confirmUnlisted,

@@ -1,11 +1,20 @@
-/** Inspects servers beyond their client port: through their AdminServer, and through their containers. */
-import type { ContainerDetails, Engine } from '../engine/index.js';
+/** Inspects servers beyond their client port: through their AdminServer, and through a {@link ServerAccess}. */
+import type { Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import {
+  BEHIND_TUNNEL,
+  findContainerAccess,
+  ifAvailable,
+  NO_CONTAINER,
+  readProcessFacts,
+  runScript,
+  type ProcessFacts,
+  type ServerAccess,
+  type Unavailable,
+} from '../server-access/index.js';
+import {
   formatServer,
-  parsePairs,
   parseServerStatus,
   type Address,
   type FourLetterProbe,
@@ -14,7 +23,6 @@ import {
 import { AdminServer } from './admin-server.js';
 import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
 import type { Connection } from './connection.js';
-import { findServerContainer, READ_FACTS_SCRIPT } from '../server-access/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export interface InspectorOptions {
@@ -25,12 +33,16 @@ export interface InspectorOptions {
   readonly warn: (text: string) => void;
 }
 
-const EXEC_TIMEOUT_MS = 5000;
+/** What the caller already knows about where a server runs. */
+interface ServerLocation {
+  readonly containerId?: string | null;
+}
+
 const HTTP_GET_SCRIPT = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
 
 export class ServerInspector {
-  readonly #containers = new Map<string, Promise<ContainerDetails | undefined>>();
-  readonly #containerFacts = new Map<string, Promise<ReadonlyMap<string, string> | undefined>>();
+  readonly #accesses = new Map<string, Promise<ServerAccess>>();
+  readonly #processFacts = new Map<string, Promise<ProcessFacts | Unavailable>>();
   readonly #urls: ReadonlyMap<string, URL>;
   readonly #admins = new Map<string, AdminServer>();
   readonly #verifications = new WorkPool(1);
@@ -77,37 +89,28 @@ export class ServerInspector {
     return this.#rejectedWords.get(formatServer(server))?.has(word) === true;
   }
 
-  /** Returns the container of a server. `id` is the id of that container, if the caller knows it. */
-  container(server: ServerAddress, id?: string | null): Promise<ContainerDetails | undefined> {
-    return memoize(this.#containers, server, () =>
-      this.options.queryEngine((engine) => (id ? engine.findContainer(id) : findServerContainer(engine, server))),
-    );
-  }
-
-  /** Records that the container at this address, if any, is a balancer and not a server. */
-  ignoreContainer(balancer: ServerAddress): void {
-    this.#containers.set(formatServer(balancer), Promise.resolve(undefined));
-  }
-
-  /** Returns the settings and disks that `read-inside.sh` finds in the container of a server. */
-  readContainerFacts(server: ServerAddress): Promise<ReadonlyMap<string, string> | undefined> {
-    return memoize(this.#containerFacts, server, async () => {
-      const text = await this.#runScript(server, [READ_FACTS_SCRIPT]);
-      return text ? parsePairs(text) : undefined;
+  /** Returns the access to a server's log, files, shell and runtime state. This selects the implementation. */
+  accessTo(server: ServerAddress, { containerId }: ServerLocation = {}): Promise<ServerAccess> {
+    return memoize(this.#accesses, server, async () => {
+      const access = await this.options.queryEngine((engine) =>
+        findContainerAccess(engine, server, containerId ?? undefined),
+      );
+      return access ?? this.#noAccess;
     });
   }
 
-  async #runScript(server: ServerAddress, script: readonly string[]): Promise<string | undefined> {
-    const container = await this.container(server);
-    if (container?.state !== 'running') return undefined;
-    const command = ['timeout', String(EXEC_TIMEOUT_MS / 1000), 'bash', '-c', ...script];
-    const result = await this.options.queryEngine((engine) => {
-      const running = engine
-        .exec(container.id, { command })
-        .catch(ignoreError('The container may have stopped, or have no bash'));
-      return waitAtMost(EXEC_TIMEOUT_MS, running);
-    });
-    return result?.exitCode === 0 ? result.stdout.toString() : undefined;
+  /** Records that the container at this address, if any, is not the server. For example, it may be a balancer. */
+  ignoreContainer(server: ServerAddress): void {
+    this.#accesses.set(formatServer(server), Promise.resolve(this.#noAccess));
+  }
+
+  get #noAccess(): ServerAccess {
+    return this.connection.tunnel ? BEHIND_TUNNEL : NO_CONTAINER;
+  }
+
+  /** Returns the settings and disks of a server's process. They are read only once. */
+  readProcessFacts(server: ServerAddress): Promise<ProcessFacts | Unavailable> {
+    return memoize(this.#processFacts, server, async () => readProcessFacts(await this.accessTo(server)));
   }
 
   #adminAt(url: URL, server: Address): AdminServer {
@@ -128,7 +131,7 @@ export class ServerInspector {
   ): Promise<string | undefined> {
     const configuredAddress = formatServer({ host: server.name ?? server.host, port: server.port });
     const url = this.#urls.get(configuredAddress);
-    if (!url) return this.#queryAdminInContainer(server, word);
+    if (!url) return this.#queryAdminThroughShell(server, word);
     const admin = this.#adminAt(url, { ...server, tunnel: this.connection.tunnel });
     try {
       return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
@@ -141,12 +144,13 @@ export class ServerInspector {
     }
   }
 
-  async #queryAdminInContainer(server: Address, word: string): Promise<string | undefined> {
-    const containerFacts = await this.readContainerFacts(server);
-    if (!containerFacts || containerFacts.get('admin.enableServer') === 'false') return undefined;
-    const port = containerFacts.get('admin.serverPort') ?? '8080';
+  async #queryAdminThroughShell(server: Address, word: string): Promise<string | undefined> {
+    const settings = ifAvailable(await this.readProcessFacts(server))?.settings;
+    if (!settings || settings.get('admin.enableServer') === 'false') return undefined;
+    const port = settings.get('admin.serverPort') ?? '8080';
+    const access = await this.accessTo(server);
     const read: AdminCommand = async (command) => {
-      const response = await this.#runScript(server, [HTTP_GET_SCRIPT, port, command]);
+      const response = ifAvailable(await runScript(access, HTTP_GET_SCRIPT, [port, command]));
       const [, body = ''] = response?.split('\r\n\r\n') ?? [];
       return body;
     };

@@ -2,9 +2,11 @@
 import {
   confirmUnlisted,
   identifyLearners,
+  listNeighbours,
   readLearnerCounts,
   STOP_NON_MEMBER_ADVICE,
   type LearnerCounts,
+  type LearnerSearch,
   type StatusCheck,
 } from '../cluster/index.js';
 import { parseMonitor, type Address } from '../zookeeper/index.js';
@@ -37,9 +39,23 @@ export async function examineNonMembers(
   const counts = servers.map(({ metrics }) => metrics && readLearnerCounts(metrics.fields));
   const count = await confirmUnlisted(counts, listedServers, () => Promise.all(servers.map(readCounts)));
   if (count === 0) return noNonMembers;
-  const container = leader.container?.name;
-  const search =
-    container === undefined ? undefined : { leader: container, count, memberIds: [...listedServers.keys()] };
-  const learners = search && (await context.queryEngine((engine) => identifyLearners(engine, search)));
+  const learners = await findLearners(
+    leader,
+    addressOf(leader.name),
+    { count, memberIds: [...listedServers.keys()] },
+    context,
+  );
   return { count, learners, fix: STOP_NON_MEMBER_ADVICE };
+}
+
+/** Identifies the non-members from the leader's log. The engine only supplies the names of their containers. */
+async function findLearners(
+  { log, runtime }: ServerFacts,
+  address: Address,
+  search: Pick<LearnerSearch, 'count' | 'memberIds'>,
+  { inspector, queryEngine }: ExaminationContext,
+): Promise<NonMemberFacts['learners']> {
+  if (!log) return undefined;
+  const neighbours = runtime && (await queryEngine((engine) => listNeighbours(engine, runtime.name)));
+  return identifyLearners(await inspector.accessTo(address), { ...search, neighbours });
 }

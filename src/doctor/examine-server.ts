@@ -1,8 +1,8 @@
-/** Collects the facts about one server from its client port, its AdminServer and its container. */
+/** Collects the facts about one server from its client port, its AdminServer and its {@link ServerAccess}. */
 import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
-import type { ContainerDetails } from '../engine/index.js';
 import { hasCode } from '../errors.js';
+import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../server-access/index.js';
 import {
   KEEPER_VERSION,
   parsePairs,
@@ -11,9 +11,9 @@ import {
   type ZooKeeperSession,
 } from '../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
-import { examineLog } from './examine-log.js';
+import { examineLog, findKnownState } from './examine-log.js';
 import type { ProbeSessions } from './probe-sessions.js';
-import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
+import { MONITORING_WORDS, type Activity, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
@@ -43,18 +43,18 @@ export async function examineServer(
   view: MemberView,
   context: ExaminationContext,
 ): Promise<ServerFacts> {
-  const { inspector } = context;
+  const { inspector, signal } = context;
   const { status, probeFailure, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
-  const containerAtAddress = await inspector.container(address, member.containerId);
-  // Another server may have taken the port of a stopped container.
-  const container = containerAtAddress?.state !== 'running' && status ? undefined : containerAtAddress;
-  const isExposed = isPortExposed(address, container);
-  const [{ settings, ...responses }, containerFacts, log] = await Promise.all([
+  const { access, runtimePart } = await findAccess(address, member, view, context);
+  const runtime = ifAvailable(runtimePart);
+  const isExposed = isPortExposed(address, runtime);
+  const [{ settings, ...responses }, processPart, logPart] = await Promise.all([
     queryServer(address, view, isExposed, context),
-    inspector.readContainerFacts(address),
-    container && examineLog(container, context, view.health),
+    inspector.readProcessFacts(address),
+    examineLog(access, findKnownState(runtime, view.health), signal),
   ]);
+  const processFacts = ifAvailable(processPart);
   const rejectsConnections = probeFailure === 'closed' && showsRejections(responses);
   return {
     name: member.address,
@@ -68,14 +68,33 @@ export async function examineServer(
     sameData: member.sameData,
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
     ...responses,
-    settings: new Map([...(containerFacts ?? []), ...settings]),
-    container,
-    isBehindTunnel: address.tunnel !== undefined,
-    disks: containerFacts && parseDisks(containerFacts),
-    log,
-    listensOnLoopback: containerFacts?.has(`loopback ${containerPortOf(address, container)}`) === true,
+    settings: new Map([...(processFacts?.settings ?? []), ...settings]),
+    runtime,
+    disks: processFacts?.disks,
+    log: ifAvailable(logPart),
+    unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
+    listensOnLoopback: processFacts?.loopbackPorts.includes(serverPortOf(address, runtime)),
     isExposed,
   };
+}
+
+const reasonOf = (part: unknown): Unavailable | undefined => (part instanceof Unavailable ? part : undefined);
+
+/** Returns the access to a server, and the runtime state that shows whether it is the right server. */
+async function findAccess(
+  address: Address,
+  member: Member,
+  { health }: MemberView,
+  { inspector }: ExaminationContext,
+): Promise<{ readonly access: ServerAccess; readonly runtimePart: ServerRuntime | Unavailable }> {
+  const access = await inspector.accessTo(address, member);
+  const runtimePart = await access.readRuntime();
+  const isNotRunning = !(runtimePart instanceof Unavailable) && runtimePart.state !== 'running';
+  if (!isNotRunning || !health.status) return { access, runtimePart };
+  // The port responds, so another server has taken it from the stopped container.
+  inspector.ignoreContainer(address);
+  const noAccess = await inspector.accessTo(address);
+  return { access: noAccess, runtimePart: await noAccess.readRuntime() };
 }
 
 type ServerResponses = Activity &
@@ -124,31 +143,15 @@ function showsRejections({ metrics, interval }: Activity): boolean {
   return metrics.value('connection_rejected') === undefined || Boolean(interval?.increase('connection_rejected'));
 }
 
-/** Returns the disks of the data folders, or undefined unless `df` has reported each of them. */
-function parseDisks(containerFacts: ReadonlyMap<string, string>): Disk[] | undefined {
-  const disks = [...containerFacts]
-    .filter(([key]) => key.startsWith('disk '))
-    .map(([key, line]) => {
-      const [device = '', , used, free, , mountPoint = ''] = line.split(/\s+/);
-      return {
-        folder: key.slice('disk '.length),
-        device,
-        mountPoint,
-        usedBytes: 1024 * Number(used),
-        freeBytes: 1024 * Number(free),
-      };
-    });
-  return disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0) ? disks : undefined;
-}
+/** Returns the port on which the server itself listens. It differs from the port of the address if it is published. */
+const serverPortOf = ({ port }: Address, runtime: ServerRuntime | undefined): number =>
+  runtime?.publishedPorts.find(({ hostPort }) => hostPort === port)?.serverPort ?? port;
 
-const containerPortOf = ({ port }: Address, container: ContainerDetails | undefined): number =>
-  container?.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;
-
-function isPortExposed(address: Address, container: ContainerDetails | undefined): boolean | undefined {
-  if (container?.state !== 'running') return isLoopback(address.host) ? undefined : true;
-  const clientPort = containerPortOf(address, container);
-  return container.ports.some(
-    ({ containerPort, hostAddress }) => containerPort === clientPort && !isLoopback(hostAddress),
+function isPortExposed(address: Address, runtime: ServerRuntime | undefined): boolean | undefined {
+  if (runtime?.state !== 'running') return isLoopback(address.host) ? undefined : true;
+  const clientPort = serverPortOf(address, runtime);
+  return runtime.publishedPorts.some(
+    ({ serverPort, hostAddress }) => serverPort === clientPort && !isLoopback(hostAddress),
   );
 }
 

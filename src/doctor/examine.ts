@@ -1,5 +1,6 @@
 /** Collects the facts for the checks. It changes no znode, and queries only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
+import type { ActionContext } from '../action-context.js';
 import {
   checkExternalServers,
   checkStatus,
@@ -9,7 +10,6 @@ import {
   type StatusCheck,
 } from '../cluster/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
-import type { Engine } from '../engine/index.js';
 import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { parseConnectString, type Address, type ServerAddress, type ServerProbe } from '../zookeeper/index.js';
@@ -25,7 +25,7 @@ import { surveyTree } from './survey-tree.js';
 export interface DoctorRequest extends InspectorOptions {
   readonly connection: Connection;
   /** Set if zkd manages the ensemble. */
-  readonly own: { readonly name: string; readonly engine: Engine } | undefined;
+  readonly own: (Pick<ActionContext, 'engine'> & { readonly name: string }) | undefined;
   /** Reports the progress of reading the whole tree. If it is undefined, the tree is not read. */
   readonly onTreeProgress: ((nodes: number) => void) | undefined;
   readonly probe: ServerProbe;

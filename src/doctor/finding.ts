@@ -3,7 +3,6 @@ import type { Facts } from './facts.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
-import { describeState } from '../engine/index.js';
 
 /** The statuses of a check, the worst first. An unknown result never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
@@ -91,8 +90,8 @@ const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
  * Returns whether the official image would apply the environment variables that `text` mentions. The image ignores
  * `ZOO_*` variables if the user provides a zoo.cfg.
  */
-export function appliesVariables({ container, settings }: ServerFacts, text: string): boolean {
-  if (!container?.env['ZOO_CONF_DIR']) return false;
+export function appliesVariables({ runtime, settings }: ServerFacts, text: string): boolean {
+  if (!runtime?.env['ZOO_CONF_DIR']) return false;
   return !settings.has('provided config') || !text.includes('ZOO_');
 }
 
@@ -104,14 +103,14 @@ export function suggestChange(
   server: ServerFacts,
   variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
 ): Suggestion {
-  const { container } = server;
-  const cluster = container?.labels['zkd.cluster'];
+  const { runtime } = server;
+  const cluster = runtime?.ensemble;
   if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
-  if (variants.variable === undefined || !container || !appliesVariables(server, variants.variable))
+  if (variants.variable === undefined || !runtime || !appliesVariables(server, variants.variable))
     return variants.general;
   const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
   // The current value is not shown, because it may contain a password.
-  if (LIST_VARIABLES.includes(name) && container.env[name])
+  if (LIST_VARIABLES.includes(name) && runtime.env[name])
     return `Add ${value} to the container's ${name}, and recreate the container`;
   return `Create the container with ${variants.variable}`;
 }
@@ -135,8 +134,7 @@ const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
 /** Suggests a whitelist that keeps the words that are allowed now. */
 export function suggestWhitelist(server: ServerFacts): Suggestion {
   const { settings, isKeeper } = server;
-  // The current whitelist can be read only inside the container. If `disks` is set, zkd was able to run a command
-  // there.
+  // The current whitelist can be read only through a shell. If `disks` is set, zkd was able to use one.
   if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
   const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
   return suggestSetting(
@@ -164,14 +162,14 @@ export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
   return unknown(`requires the response to "${word}"`, suggestWhitelist(server), ...alternatives);
 }
 
-/** Returns the finding of a check that has no access to the server's container. */
-export function unknownWithoutContainer({ container, isBehindTunnel }: ServerFacts): Finding {
-  if (container && container.state !== 'running') return unknown(`its container ${describeState(container.state)}`);
-  if (isBehindTunnel) return unknown("requires access to the server's container, which a tunnel does not provide");
-  return unknown(
-    "requires access to the server's container",
-    "If it runs in a container that has bash, set --docker-host to that container's engine",
-  );
+/**
+ * Returns the finding of a check that needs the server's runtime state or the facts of its process. `missing` is the
+ * message if zkd could read both, but they do not have the required value.
+ */
+export function unknownWithoutAccess({ unavailable }: ServerFacts, missing: string): Finding {
+  const part = unavailable.runtime ?? unavailable.process;
+  if (!part) return unknown(missing);
+  return part.fix === undefined ? unknown(part.reason) : unknown(part.reason, part.fix);
 }
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */

@@ -1,7 +1,7 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
-import type { ContainerDetails } from '../engine/index.js';
+import type { Disk, ServerRuntime, Unavailable } from '../server-access/index.js';
+import type { LogAnalysis } from '../server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../zookeeper/index.js';
-import type { ServerLog } from './examine-log.js';
 import type { CauseKind } from '../cluster/index.js';
 
 /** The four-letter words of monitoring tools: exporters send `mntr`, health checks `ruok`, and Solr all three. */
@@ -65,28 +65,18 @@ export interface ServerFacts extends Activity {
   readonly isKeeper: boolean;
   /** The monitoring words that the server's whitelist does not allow. */
   readonly rejectedWords: readonly string[];
-  /** The settings from `conf`, `envi` and the container. */
+  /** The settings from `conf`, `envi` and the server's process. */
   readonly settings: ReadonlyMap<string, string>;
-  readonly container:
-    | Pick<ContainerDetails, 'name' | 'state' | 'env' | 'labels' | 'volumes' | 'memoryBytes' | 'outOfMemory'>
-    | undefined;
-  /** Whether the server is reached through a tunnel. Its container is then not looked for. */
-  readonly isBehindTunnel?: boolean;
-  /** The disks of the data folders, or undefined if no command could be run in the container. */
+  readonly runtime: ServerRuntime | undefined;
+  /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
-  readonly log: ServerLog | undefined;
+  readonly log: LogAnalysis | undefined;
+  /** Why the runtime state, the settings and disks of the process, or the log could not be read. */
+  readonly unavailable: Partial<Record<'runtime' | 'process' | 'log', Unavailable>>;
   /** Whether the client port listens only on the container's loopback address, where no published port reaches it. */
   readonly listensOnLoopback?: boolean;
   /** Whether other machines can reach the client port. */
   readonly isExposed: boolean | undefined;
   /** Whether a client without credentials or a certificate may create znodes in the root. */
   readonly allowsAnonymousWrites: boolean | undefined;
-}
-
-export interface Disk {
-  readonly folder: string;
-  readonly device: string;
-  readonly mountPoint: string;
-  readonly usedBytes: number;
-  readonly freeBytes: number;
 }

@@ -4,15 +4,27 @@ import { isUp, type ContainerDetails, type ContainerSummary, type Engine, type P
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Address } from '../zookeeper/index.js';
 import { isLoopback } from '../runtime/loopback.js';
+import { ContainerAccess } from './container-access.js';
+import type { ServerAccess } from './server-access.js';
 
 const WILDCARDS = ['0.0.0.0', '::', ''];
 const MAX_CONCURRENT_INSPECTIONS = 16;
+
+/** Returns the access to the container of a server, if the engine has it. `id` replaces the search by address. */
+export async function findContainerAccess(
+  engine: Engine,
+  server: Address,
+  id: string | undefined,
+): Promise<ServerAccess | undefined> {
+  const container = await (id === undefined ? findServerContainer(engine, server) : engine.findContainer(id));
+  return container && new ContainerAccess(engine, container);
+}
 
 /**
  * Returns the container behind an address. A stopped container is found by the port that it would publish, if it is the
  * only ZooKeeper container with that port.
  */
-export async function findServerContainer(
+async function findServerContainer(
   engine: Engine,
   { host, port, name: configuredName = host }: Address,
 ): Promise<ContainerDetails | undefined> {

@@ -1,6 +1,12 @@
-/** Reaches a server beyond its client port. Other modules import only from this file. */
-export type { DataLocation, Listing } from './files.js';
-export { findServerContainer } from './find-container.js';
-export { default as READ_FACTS_SCRIPT } from './read-inside.sh';
-export { ContainerShell } from './shell.js';
-export { openThroughShell } from './shell-files.js';
+/**
+ * Reaches a server beyond its client port: its log, its files, a shell and its runtime state. Other modules import only
+ * from this file.
+ */
+export { ContainerAccess, CopyingContainerAccess } from './container-access.js';
+export { findContainerAccess } from './find-container.js';
+export { BEHIND_TUNNEL, NO_CONTAINER } from './no-access.js';
+export { readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
+export { runScript } from './run-script.js';
+export type { DataLocation, Listing, ServerAccess, ServerRuntime } from './server-access.js';
+export type { Scope } from './shell.js';
+export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';

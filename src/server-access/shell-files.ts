@@ -1,18 +1,31 @@
-/** Reads files from a running container through its shell, one at a time. */
-import { ZkdError } from '../errors.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
-import type { ContainerShell } from './shell.js';
-import type { DataLocation, Listing } from './files.js';
+/** Reads the files of a server through its shell, one at a time. */
+import { messageOf, ZkdError } from '../errors.js';
 import { MIB } from '../runtime/bytes.js';
+import { asShellWord } from '../runtime/text/encode-text.js';
+import type { DataLocation, Listing, ServerAccess } from './server-access.js';
+import type { Scope, Shell } from './shell.js';
+import { Unavailable } from './unavailable.js';
 
 /** The number of 1 MiB blocks per request. It limits how much is wasted if the caller stops reading early. */
 const MAX_BLOCKS_PER_READ = 8;
 
-/** Lists all files below `roots`. A root that does not exist counts as empty. */
-export async function openThroughShell(shell: ContainerShell, roots: readonly string[]): Promise<DataLocation> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of shell.run(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`)) chunks.push(chunk);
-  const text = Buffer.concat(chunks).toString();
+/** Implements {@link ServerAccess.openFiles} for any server that has a shell with `ls` and `dd`. */
+export async function openFilesThroughShell(
+  server: Pick<ServerAccess, 'openShell'>,
+  roots: readonly string[],
+  scope: Scope,
+): Promise<DataLocation | Unavailable> {
+  const shell = await server.openShell(scope);
+  if (shell instanceof Unavailable) return shell;
+  try {
+    return await listFiles(shell, roots);
+  } catch (error) {
+    return new Unavailable(`its files are unavailable: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+async function listFiles(shell: Shell, roots: readonly string[]): Promise<DataLocation> {
+  const text = await shell.readText(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`);
   const errorLine = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
   if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list ZooKeeper's data files: ${errorLine}`);
   return {

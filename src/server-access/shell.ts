@@ -1,17 +1,33 @@
 /**
- * Runs commands one after the other in a single shell inside a container. That is faster than separate requests,
- * because an engine takes at least 50 ms for each exec and each archive.
+ * Runs commands one after the other in a single shell next to a server. That is faster than separate requests, because
+ * an engine takes at least 50 ms for each exec and each archive.
  */
 import { randomBytes } from 'node:crypto';
-import type { AttachedExec, Engine, OutputChunk } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
+import type { Defer } from '../runtime/async/clean-up.js';
 
 const END_MARKER_BYTES = 32;
 
-export class ContainerShell {
-  readonly #exec: AttachedExec;
+/** A running `sh` with `LC_ALL=C`, which reads its commands from stdin. */
+export interface ShellProcess {
+  /** Names the shell in errors, for example as "the shell in the container". */
+  readonly description: string;
+  readonly stdout: AsyncIterable<Buffer>;
+  write(bytes: Uint8Array): Promise<void>;
+  /** Closes stdin and stdout. It may be called more than once. */
+  close(): void;
+}
+
+/** Determines how long a shell or files stay open: until the signal aborts, or the deferred clean-up runs. */
+export interface Scope {
+  readonly signal: AbortSignal;
+  readonly defer: Defer;
+}
+
+export class Shell {
+  readonly #process: ShellProcess;
   readonly #signal: AbortSignal;
-  readonly #output: AsyncIterator<OutputChunk>;
+  readonly #output: AsyncIterator<Buffer>;
   /** A random text that the shell prints after the output of each command. */
   readonly #endMarker = Buffer.from(randomBytes(END_MARKER_BYTES / 2).toString('hex'));
   /** The last bytes that were received, which may be part of the end marker. */
@@ -19,41 +35,39 @@ export class ContainerShell {
   /** The number of commands whose output has not ended. */
   #runningCommands = 0;
 
-  /** Starts a shell in the container. The caller must close it. */
-  static async open(
-    engine: Pick<Engine, 'attachExec'>,
-    container: string,
-    signal: AbortSignal,
-  ): Promise<ContainerShell> {
-    const options = { command: ['sh'], env: { LC_ALL: 'C' }, hasInput: true };
-    return new ContainerShell(await engine.attachExec(container, options), signal);
-  }
-
-  private constructor(exec: AttachedExec, signal: AbortSignal) {
-    this.#exec = exec;
+  constructor(shellProcess: ShellProcess, { signal, defer }: Scope) {
+    this.#process = shellProcess;
     this.#signal = signal;
-    // If the container is paused, no output ever arrives, so an interruption has to close the shell.
-    signal.addEventListener('abort', () => exec.close(), { once: true });
-    this.#output = exec.output[Symbol.asyncIterator]();
+    this.#output = shellProcess.stdout[Symbol.asyncIterator]();
+    const close = (): void => {
+      signal.removeEventListener('abort', close);
+      shellProcess.close();
+    };
+    // If the server is paused, no output ever arrives, so an interruption has to close the shell.
+    signal.addEventListener('abort', close);
+    defer(close);
   }
 
   /** Yields what a command prints to stdout. The caller may stop reading early. */
   async *run(command: string): AsyncGenerator<Uint8Array, void, undefined> {
+    this.#signal.throwIfAborted();
     while (this.#runningCommands > 0) await this.#read();
     this.#runningCommands += 1;
-    await this.#exec.write(Buffer.from(`${command}\nprintf ${this.#endMarker.toString()}\n`));
+    await this.#process.write(Buffer.from(`${command}\nprintf ${this.#endMarker.toString()}\n`));
     while (this.#runningCommands > 0) yield* await this.#read();
   }
 
-  close(): void {
-    this.#exec.close();
+  /** Returns what a command prints to stdout. */
+  async readText(command: string): Promise<string> {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of this.run(command)) chunks.push(chunk);
+    return Buffer.concat(chunks).toString();
   }
 
   async #read(): Promise<readonly Uint8Array[]> {
     const next = await this.#output.next().finally(() => this.#signal.throwIfAborted());
-    if (next.done) throw new ZkdError('failure', 'The data cannot be read: the shell in the container exited');
-    const { stream, data } = next.value;
-    if (stream === 'stderr') return [];
+    if (next.done) throw new ZkdError('failure', `The data cannot be read: ${this.#process.description} exited`);
+    const data = next.value;
     const isShort = data.length < END_MARKER_BYTES;
     const before = isShort ? [] : [this.#tail];
     const last = isShort ? Buffer.concat([this.#tail, data]) : data;

@@ -13,11 +13,9 @@ const END_OF_CONNECTION = '* GOODBYE ';
 const THREAD = /LearnerHandler-[\w.-]*\/([\d.]+):\d+/;
 
 /** Returns the learners that were not in the leader's list when they connected, and have not disconnected since. */
-export async function readUnlistedLearners(
-  lines: AsyncIterable<{ readonly line: string }>,
-): Promise<UnlistedLearner[]> {
+export function readUnlistedLearners(lines: Iterable<{ readonly line: string }>): UnlistedLearner[] {
   const byThread = new Map<string, UnlistedLearner>();
-  for await (const { line } of lines) {
+  for (const { line } of lines) {
     const [thread, address] = THREAD.exec(line) ?? [];
     const id = UNLISTED_LEARNER.exec(line)?.[1];
     if (id !== undefined) byThread.set(thread ?? id, { id: Number(id), address });

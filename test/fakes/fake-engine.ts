@@ -17,6 +17,7 @@ import { FakeExec } from './fake-exec.js';
 import type { FakeCommand } from './fake-exec.js';
 import { FakeFileSystem, addFile, emptyTree } from './fake-files.js';
 import type { FakeTree } from './fake-files.js';
+import { createFakeShell, isServerShell } from './fake-shell.js';
 
 /** An image as a test describes it. */
 export interface FakeImage {
@@ -93,7 +94,10 @@ export class FakeEngine implements port.Engine {
         options: port.ExecOptions,
       ) => Partial<port.ExecResult> | Promise<Partial<port.ExecResult>>)
     | undefined;
-  /** Simulates a command with attached streams. By default, `onExec` is called once the input has ended. */
+  /**
+   * Simulates a command with attached streams. By default, `onExec` is called once the input has ended, or for each
+   * command of a server's shell.
+   */
   onAttach: ((container: FakeContainer, options: port.AttachedExecOptions) => FakeCommand | undefined) | undefined;
   /** All commands that were attached to, in order. */
   readonly attached: FakeExec[] = [];
@@ -551,7 +555,10 @@ export class FakeEngine implements port.Engine {
       `run ${options.command[0] ?? 'nothing'} in container "${id}"`,
       () => {
         const container = this.#getForExec(id);
-        const exec = new FakeExec(options, this.onAttach?.(container, options) ?? this.#asExec(container));
+        const exec = new FakeExec(
+          options,
+          this.onAttach?.(container, options) ?? this.#defaultCommand(container, options),
+        );
         this.attached.push(exec);
         return exec;
       },
@@ -1016,6 +1023,14 @@ export class FakeEngine implements port.Engine {
       throw new EngineApiError(409, `Container ${id} is paused, unpause the container before exec`);
     this.#assertRunning(container);
     return container;
+  }
+
+  #defaultCommand(container: FakeContainer, options: port.AttachedExecOptions): FakeCommand {
+    if (!isServerShell(options)) return this.#asExec(container);
+    return createFakeShell(container.files, async (command) => {
+      const result = await this.onExec?.(container, { command: ['sh', '-c', command] });
+      return result?.stdout;
+    });
   }
 
   #asExec(container: FakeContainer): FakeCommand {

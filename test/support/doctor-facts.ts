@@ -1,6 +1,7 @@
 /** The doctor's facts about a healthy ensemble of three, and helpers that vary them. */
 import type { Facts, TreeFacts } from '../../src/doctor/facts.js';
 import type { ServerFacts } from '../../src/doctor/server-facts.js';
+import type { ServerRuntime } from '../../src/server-access/index.js';
 import { measureInterval, Metrics, type ServerStatus } from '../../src/zookeeper/index.js';
 
 export const MB = 1024 ** 2;
@@ -20,15 +21,20 @@ export const DISK = {
   usedBytes: 100 * MB,
   freeBytes: 900 * MB,
 };
-export const CONTAINER = {
+export const RUNTIME: ServerRuntime = {
   name: 'zoo',
   state: 'running',
+  restarts: 0,
+  exitCode: undefined,
+  isOutOfMemory: false,
+  health: undefined,
+  memoryLimitBytes: undefined,
   env: { ZOO_CONF_DIR: '/conf' },
-  labels: {},
-  volumes: { '/data': 'named' },
-  memoryBytes: 0,
-  outOfMemory: false,
-} as const;
+  publishedPorts: [],
+  anonymousVolumes: [],
+  ensemble: undefined,
+  logCommand: 'docker logs --tail 50 zoo',
+};
 export const peakOf = (value: number) => ({ path: '/a', value });
 export const TREE: TreeFacts = {
   bytes: 1,
@@ -114,7 +120,8 @@ export const HEALTHY: ServerFacts = {
   isKeeper: false,
   ownSession: { writeMs: 2, longestTimeoutMs: undefined },
   busiestClient: undefined,
-  container: CONTAINER,
+  runtime: RUNTIME,
+  unavailable: {},
   disks: [DISK],
   log: { state: 'serving', findings: [] },
   isExposed: false,
@@ -136,7 +143,7 @@ export const DOWN: ServerFacts = {
   ownSession: undefined,
   settings: new Map(),
   connections: undefined,
-  container: undefined,
+  runtime: undefined,
   disks: undefined,
   log: undefined,
   isExposed: undefined,

@@ -1,17 +1,19 @@
 /** Reads files from the volumes and containers of an engine, without changing them. */
 import { randomBytes } from 'node:crypto';
-import { posix } from 'node:path';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { PullPolicy } from '../../images/index.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
-import { isAnyDataFile } from '../../zookeeper/files/index.js';
-import { ContainerShell, openThroughShell, type DataLocation } from '../../server-access/index.js';
+import {
+  ContainerAccess,
+  CopyingContainerAccess,
+  requireAvailable,
+  type DataLocation,
+} from '../../server-access/index.js';
 import type { ReadContext } from './data-source.js';
 import { MAX_LIFETIME_MS, chooseTemporaryImage, temporaryLabels } from './temporary-containers.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface SourceContext extends ReadContext {
@@ -27,7 +29,7 @@ export const VOLUME_ROOT = '/source';
 
 /** Opens a volume by mounting it read-only in an idle container. */
 export async function openVolume(volume: string, root: string, context: SourceContext): Promise<DataLocation> {
-  const { signal, defer, reader } = context;
+  const { defer, reader } = context;
   const engine = await context.openEngine();
   const volumes = await engine.listVolumes({ names: [volume] });
   if (!volumes.some(({ name }) => name === volume))
@@ -43,9 +45,7 @@ export async function openVolume(volume: string, root: string, context: SourceCo
   });
   defer(() => engine.removeContainer(container, { force: true, anonymousVolumes: true }));
   await engine.startContainer(container);
-  const shell = await ContainerShell.open(engine, container, signal);
-  defer(() => shell.close());
-  return openThroughShell(shell, [root]);
+  return requireAvailable(await new ContainerAccess(engine, container).openFiles([root], context));
 }
 
 export const readerPrefix = (cluster?: string): string =>
@@ -53,20 +53,11 @@ export const readerPrefix = (cluster?: string): string =>
 
 /** Opens a container by copying its data files out, because it may be stopped or have no shell. */
 export async function openContainer(name: string, root: string, context: SourceContext): Promise<DataLocation> {
-  const { observer, signal, defer } = context;
   const engine = await context.openEngine();
   const container = await engine.findContainer(name);
   if (!container)
     throw new ZkdError('not-found', `Container "${name}" does not exist`, { suggestions: [cmd`docker ps --all`] });
-  const location = await TemporaryStore.open(defer);
   const stepName = `search container "${name}" for data`;
-  await step(context, stepName, async () => {
-    for await (const { path, content } of engine.streamFiles(container.id, root)) {
-      signal.throwIfAborted();
-      if (!isAnyDataFile(posix.basename(path))) continue;
-      observer.update(stepName, path);
-      await location.add(path, content);
-    }
-  });
-  return location;
+  const server = new CopyingContainerAccess(engine, container, (path) => context.observer.update(stepName, path));
+  return step(context, stepName, async () => requireAvailable(await server.openFiles([root], context)));
 }

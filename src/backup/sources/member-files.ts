@@ -1,12 +1,12 @@
 /** Reads the files of a member of an ensemble that zkd manages. */
-import { openThroughShell, type ContainerShell } from '../../server-access/index.js';
+import { requireAvailable, type Scope, type ServerAccess } from '../../server-access/index.js';
 import { VERSION_FOLDER } from '../../zookeeper/files/index.js';
 import { sourceOf, type DataSource } from './data-source.js';
 
-/** Opens the snapshots and logs of an ensemble's member. */
-export async function openMemberFiles(shell: ContainerShell): Promise<DataSource> {
+/** Opens the snapshots and logs of a member. */
+export async function openMemberFiles(member: ServerAccess, scope: Scope): Promise<DataSource> {
   const data = `/data/${VERSION_FOLDER}`;
   const datalog = `/datalog/${VERSION_FOLDER}`;
-  const location = await openThroughShell(shell, [data, datalog]);
+  const location = requireAvailable(await member.openFiles([data, datalog], scope));
   return sourceOf({ data: { location, path: data }, datalog: { location, path: datalog } });
 }

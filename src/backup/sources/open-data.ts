@@ -1,12 +1,11 @@
 /** Opens the data that a command names. */
 import { findBackupMembers, firstPort, memberIds, type BackupMember } from '../../cluster/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
-import type { Engine } from '../../engine/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
+import type { Scope } from '../../server-access/index.js';
 import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
 import { combineMembers } from './combine-members.js';
-import { ContainerShell } from '../../server-access/index.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
 import { findData, type NamedLocation } from './find-data.js';
@@ -66,7 +65,7 @@ async function openEnsemble(name: string, context: SourceContext): Promise<Opene
   const timeMs = Date.now();
   const engine = await context.openEngine();
   const members = await findBackupMembers(engine, name, context);
-  const opened = await openMembers(engine, members, context);
+  const opened = await openMembers(members, context);
   // Each member has applied all writes that were acknowledged before it was queried, so the lowest zxid is enough.
   const { zxid } = members.reduce((lowest, other) => (other.zxid < lowest.zxid ? other : lowest));
   const sources = opened.map(({ source }) => source);
@@ -95,16 +94,10 @@ interface OpenedMember {
  * Lists the files of each member, starting with the member that has the oldest logs. The logs differ because a member
  * that joined late has only recent ones.
  */
-export async function openMembers(
-  engine: Engine,
-  members: readonly BackupMember[],
-  { signal, defer }: Pick<SourceContext, 'signal' | 'defer'>,
-): Promise<OpenedMember[]> {
+export async function openMembers(members: readonly BackupMember[], scope: Scope): Promise<OpenedMember[]> {
   const opened = await Promise.all(
     members.map(async (member) => {
-      const shell = await ContainerShell.open(engine, member.containerId, signal);
-      defer(() => shell.close());
-      const source = await openMemberFiles(shell);
+      const source = await openMemberFiles(member.access, scope);
       const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
       return { member, source, since: oldest === undefined ? member.zxid : zxidIn(oldest) };
     }),

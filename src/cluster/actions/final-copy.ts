@@ -18,6 +18,7 @@ import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { awaitReady } from '../health/await-ready.js';
+import { ContainerAccess } from '../../server-access/index.js';
 import { findBackupMembers, type BackupMember, type BackupMemberOptions } from '../health/backup-member.js';
 import { isVoter } from '../health/member-view.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
@@ -33,7 +34,7 @@ export interface FinalCopy {
   readonly source: BackupMember;
   /** Whether the ensemble has lost data. Its members may then have older files with writes that they do not serve. */
   readonly followsLoss: boolean;
-  /** Copies the files. `member.containerId` is a container in which they can be read. */
+  /** Copies the files. `member.access` leads to a container in which they can be read. */
   readonly copy: (member: BackupMember) => Promise<void>;
   /** Throws unless the restore may continue after this failure. */
   readonly onFailure: (error: unknown) => void;
@@ -185,7 +186,7 @@ async function stopAndCopy(
   await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
     await refuseUnexpectedStart(engine, name, quorum);
     await stopMembers(name, quorum, context);
-    await copy({ ...source, containerId, zxid });
+    await copy({ ...source, access: new ContainerAccess(engine, containerId), zxid });
   });
   await refuseUnexpectedStart(engine, name, []);
 }

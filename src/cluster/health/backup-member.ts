@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { ContainerAccess, type ServerAccess } from '../../server-access/index.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import { hasTimedOut, type MemberView } from './member-view.js';
@@ -14,7 +15,8 @@ import type { ActionContext } from '../../action-context.js';
 
 export interface BackupMember {
   readonly id: number;
-  readonly containerId: string;
+  /** The way to the member's files. */
+  readonly access: ServerAccess;
   readonly record: EnsembleRecord;
   /** The member's ZooKeeper version. */
   readonly version: string | null;
@@ -55,18 +57,23 @@ export async function findBackupMembers(
   const completeIds = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
     .filter((member) => completeIds.includes(member.id) && isLocal(member))
-    .flatMap((member) => toBackupMember(member, record) ?? [])
+    .flatMap((member) => toBackupMember(engine, member, record) ?? [])
     .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
   if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timeoutError(name, causes);
   if (!first) throw noSuitableMemberError(name, inSync.length > 0, causes);
   return [first, ...others];
 }
 
-function toBackupMember({ id, observed, health }: MemberView, record: EnsembleRecord): BackupMember | undefined {
+function toBackupMember(
+  engine: Engine,
+  { id, observed, health }: MemberView,
+  record: EnsembleRecord,
+): BackupMember | undefined {
   if (!observed || health.status?.zxid == null) return undefined;
   const { version, zxid } = health.status;
   const hasDisputedDigests = Boolean(health.mismatches);
-  return { id, containerId: observed.container.id, record, version, zxid, hasDisputedDigests };
+  const access = new ContainerAccess(engine, observed.container.id);
+  return { id, access, record, version, zxid, hasDisputedDigests };
 }
 
 function noSuitableMemberError(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {

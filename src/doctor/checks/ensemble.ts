@@ -1,7 +1,7 @@
 /** Checks the ensemble as a whole. Pure. */
 import { describeNonMembers } from '../../cluster/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { epochOf } from '../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
 import { SLOW_WRITE_MS, type ServerFacts } from '../server-facts.js';
@@ -75,8 +75,7 @@ function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly
 
 export const SAVE_LOGS = 'Save the logs of these servers, for example with kubectl logs, and pass them with --log';
 
-const suggestLog = ({ container }: ServerFacts): Suggestion =>
-  container ? cmd`docker logs --tail 50 ${container.name}` : SAVE_LOGS;
+const suggestLog = ({ runtime }: ServerFacts): Suggestion => runtime?.logCommand ?? SAVE_LOGS;
 
 export const checkQuorum: Check = (facts) => {
   const { servers } = facts;

@@ -24,19 +24,19 @@ export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(serve
 const NOTHING_FOUND = `no known problem was logged in the last ${RECENT_LOG_MS / 60_000} minutes`;
 
 export const checkLog = checkEachServer((server, facts) => {
-  if (!server.log && server.isBehindTunnel)
-    return unknown("requires the server's log", 'Save the log to a file, and pass it with --log');
-  if (!server.log)
-    return unknown(
-      "requires the server's log",
-      'Set --docker-host to the engine that runs its container, or save the log to a file and pass it with --log',
-    );
+  if (!server.log) return unknownWithoutLog(server);
   const findings = server.log.findings.map((logFinding) =>
     evaluate(logFinding, suggestFixes(logFinding, server, facts)),
   );
   if (findings.length > 0) return combineFindings(findings);
   return server.hasCommitted ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
 });
+
+function unknownWithoutLog({ unavailable }: ServerFacts): Finding {
+  const { reason = "requires the server's log", fix } = unavailable.log ?? {};
+  if (fix === undefined) return unknown(reason, 'Save the log to a file, and pass it with --log');
+  return unknown(reason, `${fix}, or save the log to a file and pass it with --log`);
+}
 
 /** Evaluates a saved log, without any other information about its server. */
 export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
@@ -94,7 +94,7 @@ function suggestFixes(
   server: ServerFacts,
   { statusFixes, voters }: Facts,
 ): readonly Suggestion[] {
-  const cluster = server.container?.labels['zkd.cluster'];
+  const cluster = server.runtime?.ensemble;
   if (cluster === undefined)
     return [fix.image !== undefined && appliesVariables(server, fix.image) ? fix.image : fix.general];
   // The fixes of `cluster status` take the other members into account.

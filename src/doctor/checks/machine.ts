@@ -2,13 +2,14 @@
 import { NON_HEAP_MEMORY_BYTES } from '../../cluster/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Disk, ServerFacts } from '../server-facts.js';
+import type { Disk } from '../../server-access/index.js';
+import type { ServerFacts } from '../server-facts.js';
 import {
   suggestChange,
   checkEachServer,
   fail,
   metricOf,
-  unknownWithoutContainer,
+  unknownWithoutAccess,
   unknownWithoutWord,
   pass,
   numericSetting,
@@ -19,11 +20,13 @@ import {
 import { reportsFullDisk, reportsFullHeap } from './log.js';
 import { MIB } from '../../runtime/bytes.js';
 
+const NO_DISKS = 'the disks of its data folders are unknown';
+
 export const checkDisk = checkEachServer((server) => {
   const freeSpaceFix = 'Free up space on the disk that holds the data';
   if (!server.hasCommitted && reportsFullDisk(server))
     return fail('its log says "No space left on device"', freeSpaceFix);
-  if (!server.disks) return unknownWithoutContainer(server);
+  if (!server.disks) return unknownWithoutAccess(server, NO_DISKS);
   const space = server.disks.map(({ folder, usedBytes, freeBytes }) => {
     const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
     const message = `${folder} is ${percent} % full, ${formatSize(freeBytes)} are free`;
@@ -40,13 +43,13 @@ export const checkDisk = checkEachServer((server) => {
 });
 
 export const checkPersistence = checkEachServer((server, { statusFixes }) => {
-  const { cause, causeKind, disks, container } = server;
+  const { cause, causeKind, disks, runtime } = server;
   if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...statusFixes);
-  if (!disks || !container) return unknownWithoutContainer(server);
+  if (!disks || !runtime) return unknownWithoutAccess(server, NO_DISKS);
   const describeVolatileStorage = ({ device, mountPoint }: Disk): string | undefined => {
     if (device === 'tmpfs') return 'in memory';
     if (mountPoint === '/') return 'in the container itself';
-    return /^[0-9a-f]{64}$/.test(container.volumes[mountPoint] ?? '') ? 'on an anonymous volume' : undefined;
+    return runtime.anonymousVolumes.includes(mountPoint) ? 'on an anonymous volume' : undefined;
   };
   const volatileDisks = disks.filter(describeVolatileStorage);
   if (volatileDisks.length === 0) return pass('the data outlives the container');
@@ -54,7 +57,7 @@ export const checkPersistence = checkEachServer((server, { statusFixes }) => {
   const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
   return warn(
     `recreating the container would lose data: ${locations.join(', ')}`,
-    container.labels['zkd.cluster']
+    runtime.ensemble
       ? 'Restore a backup into an ensemble without --ephemeral'
       : `Copy the files to named volumes, and create the container with ${volumes}`,
   );
@@ -86,15 +89,15 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
 }
 
 export const checkMemory = checkEachServer((server) => {
-  const { container, settings } = server;
+  const { runtime, settings } = server;
   const maxHeap = parseBytes(settings.get('os.memory.max'));
   const heap = parseBytes(settings.get('heap')) ?? maxHeap;
   const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
   const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
-  const limit = container?.memoryBytes ?? 0;
+  const limit = runtime?.memoryLimitBytes ?? 0;
   const largerHeap = suggestLargerHeap(server, heap);
   const largerLimit = suggestLargerLimit(server, limit, heap);
-  if (container?.outOfMemory)
+  if (runtime?.isOutOfMemory)
     return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
   if (reportsFullHeap(server)) {
     const report = server.hasCommitted ? warn : fail;
@@ -102,7 +105,7 @@ export const checkMemory = checkEachServer((server) => {
   }
   if (maxHeap && usedHeap > 0.8 * maxHeap)
     return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
-  if (!container || heap === undefined) return unknownWithoutContainer(server);
+  if (!runtime || heap === undefined) return unknownWithoutAccess(server, 'the size of its heap is unknown');
   const limitText = limit === 0 ? 'no memory limit' : `a memory limit of ${formatSize(limit)}`;
   const message = `it has a heap of ${formatSize(heap)} and ${limitText}`;
   const isLimitTight = limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES;
@@ -119,7 +122,7 @@ export const checkFileDescriptors = checkEachServer((server) => {
   return report(
     `${open} of ${limit} file descriptors are in use; at the limit the server can neither accept clients nor write snapshots`,
     cmd`zkd session ls`,
-    server.container
+    server.runtime
       ? `Unless a client leaks connections, raise the limit of the container or its engine: --ulimit nofile=${higherLimit}`
       : `Unless a client leaks connections, raise the limit: ulimit -n ${higherLimit}, or LimitNOFILE=${higherLimit} for systemd`,
   );

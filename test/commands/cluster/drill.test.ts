@@ -120,7 +120,7 @@ function fakeEnvironment(world: World): DrillEnvironment {
     read: async ({ container }) => znodesOf(container),
     backUp: () =>
       findBackupMembers(engine, 'zk', { probe: zooKeeper.probe, observer, signal: new AbortController().signal }).then(
-        ([{ containerId }]) => znodesOf(containerId),
+        ([{ id }]) => znodesOf(`zkd-zk-${id}`),
         () => undefined,
       ),
   };

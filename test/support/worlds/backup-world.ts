@@ -1,7 +1,7 @@
 /** An ensemble on fakes, for backups: its members have data as ZooKeeper writes it, and a temporary server loads it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, posix } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
 import {
@@ -14,8 +14,6 @@ import {
 import type { RestoreRequest } from '../../../src/backup/restore-request.js';
 import type { UpContext } from '../../../src/cluster/index.js';
 import type { Engine } from '../../../src/engine/index.js';
-import type { FakeContainer } from '../../fakes/fake-engine.js';
-import type { FakeProgram } from '../../fakes/fake-exec.js';
 import { logOf, snapshotOf } from '../data-files.js';
 import { createWorld, type World } from './ensemble-world.js';
 import type { ActionContext } from '../../../src/action-context.js';
@@ -73,7 +71,6 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
       ),
     };
   };
-  engine.onAttach = (container) => (program) => runShell(container, program);
   const world: BackupWorld = {
     ...created,
     context,
@@ -109,40 +106,6 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
     world.put(`zkd-zk-${id}`, '/datalog/version-2/log.1', MEMBER_LOG);
   }
   return world;
-}
-
-/** Simulates the shell that runs the commands of a backup. */
-export async function runShell({ files }: FakeContainer, { input, write }: FakeProgram): Promise<number> {
-  for await (const text of input)
-    for (const line of text.toString().trim().split('\n')) {
-      const [program, ...words] = line.split(' ');
-      if (program === 'printf') await write(words.join(' '));
-      if (program === 'ls')
-        await write(
-          words
-            .slice(1, -1)
-            .map((path) => listing(files, path))
-            .join('\n'),
-        );
-      const [, path = '', block, skip, count] = /^dd if=(\S+) bs=(\d+) skip=(\d+) count=(\d+)/.exec(line) ?? [];
-      const start = Number(block) * Number(skip);
-      const end = start + Number(block) * Number(count);
-      if (program === 'dd') await write(files.get(path)?.content?.subarray(start, end) ?? '');
-    }
-  return 0;
-}
-
-/** Returns what `ls -lnR` would print. */
-function listing(files: FakeContainer['files'], root: string): string {
-  const folders = new Map<string, string>();
-  for (const [path, { length }] of files.files(root)) {
-    const { dir, base } = posix.parse(path);
-    folders.set(
-      dir,
-      `${folders.get(dir) ?? `${dir}:\ntotal 4\n`}-rw-r--r-- 1 1000 1000 ${length} Dec 23 19:52 ${base}\n`,
-    );
-  }
-  return [...folders.values()].join('\n');
 }
 
 /** Creates a temporary folder for a test file, and returns a function that builds paths in it. */

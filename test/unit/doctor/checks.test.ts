@@ -2,12 +2,13 @@
 import { expect, it } from 'vitest';
 import type { Facts } from '../../../src/doctor/facts.js';
 import type { ServerFacts } from '../../../src/doctor/server-facts.js';
+import { Unavailable } from '../../../src/server-access/index.js';
 import { diagnose } from '../../../src/doctor/index.js';
 import { advice, cmd } from '../../../src/runtime/text/suggestion.js';
 import {
   peakOf,
   clients,
-  CONTAINER,
+  RUNTIME,
   DISK,
   DOWN,
   factsWith,
@@ -90,7 +91,7 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
   ['disk', 'fail', 'are free', { disks: [{ ...DISK, freeBytes: 127 * MB }] }],
   ['persistence', 'warn', '/data is in memory', { disks: [{ ...DISK, device: 'tmpfs' }] }],
   ['persistence', 'warn', 'in the container itself', { disks: [{ ...DISK, mountPoint: '/' }] }],
-  ['memory', 'warn', 'may kill it', { container: { ...CONTAINER, memoryBytes: 1100 * MB } }],
+  ['memory', 'warn', 'may kill it', { runtime: { ...RUNTIME, memoryLimitBytes: 1100 * MB } }],
   [
     'memory',
     'warn',
@@ -182,11 +183,11 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
 });
 
 it.each([
-  [{ ...CONTAINER, labels: { 'zkd.cluster': 'zk' } }, 'zkd cluster up zk --set autopurge.purgeInterval=1'],
-  [CONTAINER, 'Create the container with ZOO_AUTOPURGE_PURGEINTERVAL=1'],
-  [{ ...CONTAINER, env: {} }, 'In zoo.cfg, set autopurge.purgeInterval=1'],
-])('suggests a fix in the form that fits the server: $1', (container, fix) => {
-  const checks = diagnose(factsWith({ container, ...settings({ 'autopurge.purgeInterval': 0 }) }));
+  [{ ...RUNTIME, ensemble: 'zk' }, 'zkd cluster up zk --set autopurge.purgeInterval=1'],
+  [RUNTIME, 'Create the container with ZOO_AUTOPURGE_PURGEINTERVAL=1'],
+  [{ ...RUNTIME, env: {} }, 'In zoo.cfg, set autopurge.purgeInterval=1'],
+])('suggests a fix in the form that fits the server: $1', (runtime, fix) => {
+  const checks = diagnose(factsWith({ runtime, ...settings({ 'autopurge.purgeInterval': 0 }) }));
   expect(checks.find(({ id }) => id === 'disk')?.cures).toEqual([fix]);
 });
 
@@ -197,7 +198,7 @@ it.each<[string, Partial<ServerFacts>]>([
   ],
   ['ZOO_4LW_COMMANDS_WHITELIST=srvr,mntr,conf,cons,dump,ruok', {}],
   ['In zoo.cfg, set 4lw.commands.whitelist=srvr,mntr', settings({ 'provided config': '/conf/zoo.cfg' })],
-  ['Add mntr,conf,cons,dump,ruok to 4lw.commands.whitelist', { container: undefined, disks: undefined }],
+  ['Add mntr,conf,cons,dump,ruok to 4lw.commands.whitelist', { runtime: undefined, disks: undefined }],
   ['Add mntr,conf,cons,dump,ruok to four_letter_word_allow_list', { isKeeper: true, disks: undefined }],
 ])('a suggested whitelist keeps the current words: %s', (fix, server) => {
   const checks = diagnose(factsWith({ rejectedWords: ['mntr'], ...server }));
@@ -205,9 +206,27 @@ it.each<[string, Partial<ServerFacts>]>([
 });
 
 it('a suggested setting extends a variable that has others, without repeating them', () => {
-  const container = { ...CONTAINER, env: { ...CONTAINER.env, ZOO_CFG_EXTRA: 'ssl.keyStore.password=secret' } };
-  const checks = diagnose(factsWith({ container, ...clients(1, 40_000) }));
+  const runtime = { ...RUNTIME, env: { ...RUNTIME.env, ZOO_CFG_EXTRA: 'ssl.keyStore.password=secret' } };
+  const checks = diagnose(factsWith({ runtime, ...clients(1, 40_000) }));
   expect(checks.find(({ id }) => id === 'session-timeouts')?.cures).toEqual([
     "Add maxSessionTimeout=120000 to the container's ZOO_CFG_EXTRA, and recreate the container",
   ]);
+});
+
+it.each([
+  ['disk', 'its pod is pending', ['Wait']],
+  ['persistence', 'its pod is pending', ['Wait']],
+  ['memory', 'its pod is pending', ['Wait']],
+  ['log', 'its log was rotated', ['Restart it, or save the log to a file and pass it with --log']],
+])('reports why the part of a server that the check "%s" needs is unavailable', (id, reason, cures) => {
+  const unavailable = {
+    runtime: new Unavailable('its pod is pending', { fix: 'Wait' }),
+    log: new Unavailable('its log was rotated', { fix: 'Restart it' }),
+  };
+  const checks = diagnose(factsWith({ runtime: undefined, disks: undefined, log: undefined, unavailable }));
+  expect(checks.find((check) => check.id === id)).toMatchObject({
+    status: 'unknown',
+    message: expect.stringContaining(reason) as string,
+    cures,
+  });
 });

@@ -2,15 +2,16 @@ import { describe, expect, it } from 'vitest';
 import { analyzeLog } from '../../../src/server-log/analyze.js';
 import { checkSavedLog, explainOutage, checkLog } from '../../../src/doctor/checks/log.js';
 import type { ServerFacts } from '../../../src/doctor/server-facts.js';
+import type { ServerRuntime } from '../../../src/server-access/index.js';
 import { readSample } from '../../support/logs/samples.js';
-import { DOWN, factsWith, HEALTHY } from '../../support/doctor-facts.js';
+import { DOWN, factsWith, RUNTIME } from '../../support/doctor-facts.js';
 
 const analyze = (name: string) => analyzeLog(readSample(name));
-const inContainer = (more: Partial<NonNullable<ServerFacts['container']>>): Partial<ServerFacts> => ({
-  container: HEALTHY.container && { ...HEALTHY.container, env: {}, labels: {}, ...more },
+const inContainer = (more: Partial<ServerRuntime>): Partial<ServerFacts> => ({
+  runtime: { ...RUNTIME, env: {}, ...more },
 });
 const OFFICIAL_IMAGE = inContainer({ env: { ZOO_CONF_DIR: '/conf' } });
-const OWN_ENSEMBLE = inContainer({ labels: { 'zkd.cluster': 'zk' } });
+const OWN_ENSEMBLE = inContainer({ ensemble: 'zk' });
 
 describe('the check "log"', () => {
   it('passes after a rolling restart', () => {

@@ -1,14 +1,16 @@
 import { expect, it } from 'vitest';
-import { ContainerShell } from '../../../src/server-access/shell.js';
-import { FakeExec, type FakeCommand } from '../../fakes/fake-exec.js';
+import { ContainerAccess, requireAvailable } from '../../../src/server-access/index.js';
+import type { Shell } from '../../../src/server-access/shell.js';
+import { FakeEngine } from '../../fakes/fake-engine.js';
+import type { FakeCommand } from '../../fakes/fake-exec.js';
 
-const open = (command: FakeCommand, signal = new AbortController().signal): Promise<ContainerShell> =>
-  ContainerShell.open({ attachExec: async (_, options) => new FakeExec(options, command) }, 'x', signal);
-
-async function outputOf(shell: ContainerShell, command: string): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of shell.run(command)) chunks.push(chunk);
-  return Buffer.concat(chunks).toString();
+async function open(command: FakeCommand, signal = new AbortController().signal): Promise<Shell> {
+  const engine = new FakeEngine();
+  engine.addImage('zookeeper');
+  engine.onAttach = () => command;
+  const id = await engine.createContainer({ name: 'zoo', image: 'zookeeper' });
+  await engine.startContainer(id);
+  return requireAvailable(await new ContainerAccess(engine, id).openShell({ signal, defer: () => undefined }));
 }
 
 it.each([1, 31, 32, 33, 100])(
@@ -22,18 +24,18 @@ it.each([1, 31, 32, 33, 100])(
       }
       return 0;
     });
-    expect(await outputOf(shell, 'one')).toBe('one'.repeat(50));
+    expect(await shell.readText('one')).toBe('one'.repeat(50));
     for await (const chunk of shell.run('left alone')) if (chunk.length > 0) break;
-    expect(await outputOf(shell, 'two')).toBe('two'.repeat(50));
-    expect(await outputOf(shell, '')).toBe('');
+    expect(await shell.readText('two')).toBe('two'.repeat(50));
+    expect(await shell.readText('')).toBe('');
   },
 );
 
 it('fails if the shell exits, or when it is interrupted', async () => {
   const ended = await open(() => 127);
-  await expect(outputOf(ended, 'ls')).rejects.toMatchObject({ code: 'failure' });
+  await expect(ended.readText('ls')).rejects.toMatchObject({ code: 'failure' });
   const interruption = new AbortController();
-  const silent = outputOf(await open(() => new Promise(() => undefined), interruption.signal), 'ls');
+  const silent = (await open(() => new Promise(() => undefined), interruption.signal)).readText('ls');
   interruption.abort(new Error('interrupted'));
   await expect(silent).rejects.toThrow('interrupted');
 });

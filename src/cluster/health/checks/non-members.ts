@@ -7,7 +7,8 @@ import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { desiredMember } from '../../model/members.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
-import { identifyLearners, type Learner } from '../../observe/servers/identify-learners.js';
+import { ContainerAccess } from '../../../server-access/index.js';
+import { identifyLearners, listNeighbours, type Learner } from '../../observe/servers/identify-learners.js';
 import { findLeader } from '../leader.js';
 import { countUnlisted, type LearnerCounts } from '../../observe/servers/learners.js';
 import type { MemberView } from '../member-view.js';
@@ -118,8 +119,9 @@ async function identifyNonMembers(
 ): Promise<Learner[]> {
   if (!leader.observed) return [];
   const containers = members.flatMap((member) => member.observed?.container.name ?? []);
-  return identifyLearners(engine, {
-    leader: leader.observed.container.id,
+  const { id: leaderId } = leader.observed.container;
+  return identifyLearners(new ContainerAccess(engine, leaderId), {
+    neighbours: await listNeighbours(engine, leaderId),
     count,
     memberIds: members.map(({ id }) => id),
     memberContainers: topologyOf(observed.record?.settings).addressableContainers(containers),

@@ -1,11 +1,12 @@
 /**
  * Identifies a leader's learners, which are its followers and observers. zkd reads the log and the sockets of the
- * leader's container, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and
+ * leader, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and
  * only make the warning about non-members less detailed.
  */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { QUORUM_PORT } from '../../model/members.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
+import { ifAvailable, runScript, type ServerAccess } from '../../../server-access/index.js';
 import { readUnlistedLearners } from '../../../server-log/index.js';
 
 /** The known facts about a server that follows the leader. */
@@ -17,8 +18,8 @@ export interface Learner {
 }
 
 export interface LearnerSearch {
-  /** The id or name of the leader's container. */
-  readonly leader: string;
+  /** The result of {@link listNeighbours} for the leader, if it runs in a container. */
+  readonly neighbours?: ReadonlyMap<string, string>;
   /** How many unlisted learners the leader counts. */
   readonly count: number;
   readonly memberIds: readonly number[];
@@ -36,30 +37,26 @@ const LESS_DETAIL = 'Servers that are not members are still reported, with less 
  * Returns the learners that are not members. Reads the leader's log first, and also the leader's sockets if the log
  * identifies too few learners.
  */
-export async function identifyLearners(engine: Engine, search: LearnerSearch): Promise<Learner[]> {
-  const { leader, count, memberIds, memberContainers } = search;
-  const [logged, containers] = await Promise.all([
-    readUnlistedLearners(engine.logs(leader, { tail: MAX_LOG_LINES })).catch(
-      ignoreError(LESS_DETAIL, { fallback: [] }),
-    ),
-    listNeighbours(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: new Map<string, string>() })),
-  ]);
+export async function identifyLearners(leader: ServerAccess, search: LearnerSearch): Promise<Learner[]> {
+  const { count, memberIds, memberContainers, neighbours } = search;
+  const log = ifAvailable(await leader.readLog({ tail: MAX_LOG_LINES }));
+  const logged = readUnlistedLearners(log?.lines ?? []);
   const withContainer = (learner: Learner): Learner => ({
     ...learner,
-    container: containers.get(learner.address ?? ''),
+    container: neighbours?.get(learner.address ?? ''),
   });
   const fromLog = logged.filter(({ id }) => memberIds.every((member) => member !== id)).map(withContainer);
   const located = fromLog.filter(({ address }) => address !== undefined);
   if (located.length >= count || !memberContainers) return fromLog;
-  const addresses = await readPeerAddresses(engine, leader).catch(ignoreError(LESS_DETAIL, { fallback: [] }));
+  const addresses = await readPeerAddresses(leader);
   return addresses
     .map((address) => located.find((learner) => learner.address === address) ?? withContainer({ address }))
     .filter(({ container }) => container === undefined || !memberContainers.includes(container));
 }
 
 /** Returns the names of the containers on the same networks, by their addresses. */
-async function listNeighbours(engine: Engine, container: string): Promise<Map<string, string>> {
-  const containers = await engine.listContainers({});
+export async function listNeighbours(engine: Engine, container: string): Promise<Map<string, string>> {
+  const containers = await engine.listContainers({}).catch(ignoreError(LESS_DETAIL, { fallback: [] }));
   const self = containers.find(({ id, name }) => id === container || name === container);
   const addressesOf = ({ networks }: ContainerSummary): string[] =>
     networks
@@ -72,9 +69,9 @@ async function listNeighbours(engine: Engine, container: string): Promise<Map<st
 const CONNECTION = /^\s*\d+: \w+:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):\w{4} 01 /gm;
 
 /** Returns the IPv4 addresses that are connected to the leader's port for followers. */
-async function readPeerAddresses(engine: Engine, leader: string): Promise<string[]> {
-  const { stdout } = await engine.exec(leader, { command: ['cat', '/proc/net/tcp', '/proc/net/tcp6'] });
-  const addresses = [...stdout.toString().matchAll(CONNECTION)]
+async function readPeerAddresses(leader: ServerAccess): Promise<string[]> {
+  const sockets = ifAvailable(await runScript(leader, 'cat /proc/net/tcp /proc/net/tcp6')) ?? '';
+  const addresses = [...sockets.matchAll(CONNECTION)]
     .filter(([, localPort = '']) => Number.parseInt(localPort, 16) === QUORUM_PORT)
     // The kernel prints an address in the byte order of the CPU.
     .map(([, , hex = '']) => Buffer.from(hex, 'hex').reverse().join('.'));

@@ -12,7 +12,7 @@ import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engi
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { restore } from '../../../../src/backup/index.js';
-import { runShell, SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
+import { SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -431,7 +431,6 @@ describe('zkd is killed', () => {
         const world = await afterTwoLostHosts('d', 'e');
         wasKilled = await killAfter(changes, world, work);
         // A repeated restore reads the logs of members that have already started.
-        if (work === restoreWith) world.engine.onAttach = (container) => (program) => runShell(container, program);
         // A rescue is complete after its second-to-last change.
         if (wasKilled)
           await work(contextOf(world)).catch((error: unknown) =>

@@ -100,7 +100,7 @@ describe('a follower that is not a member', () => {
     const world = await worldWithOldServer();
     const addresses = await Promise.all(['old', 'zkd-zk-1', 'zkd-zk-2'].map((name) => addressOf(world, name)));
     const stdout = Buffer.from(addresses.map(connectionFrom).join(''));
-    world.engine.onExec = (_, { command }) => (command.includes('/proc/net/tcp6') ? { stdout } : {});
+    world.engine.onExec = (_, { command }) => (command.join(' ').includes('/proc/net/tcp6') ? { stdout } : {});
     expect(
       await warningsOf(
         world,

@@ -1,0 +1,133 @@
+/** Reaches a server that runs in a container, through the engine. */
+import { posix } from 'node:path';
+import { describeState, type AttachedExec, type ContainerDetails, type Engine, type LogLine } from '../engine/index.js';
+import { messageOf } from '../errors.js';
+import { TemporaryStore } from '../runtime/streams/temporary-store.js';
+import { cmd } from '../runtime/text/suggestion.js';
+import { isAnyDataFile } from '../zookeeper/files/index.js';
+import type { DataLocation, LogOptions, ServerAccess, ServerLog, ServerRuntime } from './server-access.js';
+import { openFilesThroughShell } from './shell-files.js';
+import { Shell, type Scope, type ShellProcess } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+const ANONYMOUS_VOLUME_NAME = /^[0-9a-f]{64}$/;
+
+/** Returns the reason for a part that needs a container which this engine does not provide. */
+export const withoutContainer = (cause?: unknown): Unavailable =>
+  new Unavailable("requires access to the server's container", {
+    fix: "If it runs in a container that has bash, set --docker-host to that container's engine",
+    cause,
+  });
+
+/** The runtime state and the log are available in every state. The shell and the files need a running container. */
+export class ContainerAccess implements ServerAccess {
+  protected readonly engine: Engine;
+  protected readonly id: string;
+  readonly #details: ContainerDetails | undefined;
+
+  /** `container` is an id, or the result of an inspection, which is then not repeated. */
+  constructor(engine: Engine, container: string | ContainerDetails) {
+    this.engine = engine;
+    this.id = typeof container === 'string' ? container : container.id;
+    this.#details = typeof container === 'string' ? undefined : container;
+  }
+
+  async readRuntime(): Promise<ServerRuntime | Unavailable> {
+    try {
+      const details = this.#details ?? (await this.engine.findContainer(this.id));
+      return details ? toRuntime(details) : new Unavailable('its container is gone');
+    } catch (error) {
+      return withoutContainer(error);
+    }
+  }
+
+  async readLog({ tail, signal }: LogOptions = {}): Promise<ServerLog | Unavailable> {
+    const lines: LogLine[] = [];
+    try {
+      for await (const line of this.engine.logs(this.id, { tail, signal })) lines.push(line);
+    } catch (error) {
+      // For example, some log drivers do not support reading.
+      return new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });
+    }
+    return { lines, readClock: () => this.engine.readClock() };
+  }
+
+  async openShell(scope: Scope): Promise<Shell | Unavailable> {
+    const state = this.#details?.state ?? 'running';
+    if (state !== 'running') return new Unavailable(`its container ${describeState(state)}`);
+    try {
+      const exec = await this.engine.attachExec(this.id, { command: ['sh'], env: { LC_ALL: 'C' }, hasInput: true });
+      return new Shell(toShellProcess(exec), scope);
+    } catch (error) {
+      return withoutContainer(error);
+    }
+  }
+
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
+    return openFilesThroughShell(this, roots, scope);
+  }
+}
+
+/**
+ * Copies the data files out of the container. That is slower than a shell, but also works if the container is stopped
+ * or has no shell.
+ */
+export class CopyingContainerAccess extends ContainerAccess {
+  readonly #onCopy: (path: string) => void;
+
+  /** `onCopy` is called before each file is copied. */
+  constructor(engine: Engine, container: string | ContainerDetails, onCopy: (path: string) => void) {
+    super(engine, container);
+    this.#onCopy = onCopy;
+  }
+
+  override async openFiles(roots: readonly string[], { signal, defer }: Scope): Promise<DataLocation | Unavailable> {
+    try {
+      const store = await TemporaryStore.open(defer);
+      for (const root of roots) await this.#copyFolder(root, store, signal);
+      return store;
+    } catch (error) {
+      return new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
+  async #copyFolder(root: string, store: TemporaryStore, signal: AbortSignal): Promise<void> {
+    for await (const { path, content } of this.engine.streamFiles(this.id, root)) {
+      signal.throwIfAborted();
+      if (!isAnyDataFile(posix.basename(path))) continue;
+      this.#onCopy(path);
+      await store.add(path, content);
+    }
+  }
+}
+
+function toRuntime(container: ContainerDetails): ServerRuntime {
+  const { name, state, ports, volumes } = container;
+  const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => ANONYMOUS_VOLUME_NAME.test(volume));
+  return {
+    name,
+    state: state === 'running' || state === 'paused' ? state : 'stopped',
+    restarts: container.restarts,
+    exitCode: container.exitCode ?? undefined,
+    isOutOfMemory: container.outOfMemory,
+    health: container.health ?? undefined,
+    memoryLimitBytes: container.memoryBytes === 0 ? undefined : container.memoryBytes,
+    env: container.env,
+    publishedPorts: ports.map(({ containerPort, ...host }) => ({ serverPort: containerPort, ...host })),
+    anonymousVolumes: anonymousVolumes.map(([mountPoint]) => mountPoint),
+    ensemble: container.labels['zkd.cluster'],
+    logCommand: cmd`docker logs --tail 50 ${name}`,
+  };
+}
+
+function toShellProcess(exec: AttachedExec): ShellProcess {
+  async function* readStdout(): AsyncGenerator<Buffer, void, undefined> {
+    for await (const { stream, data } of exec.output) if (stream === 'stdout') yield data;
+  }
+  return {
+    description: 'the shell in the container',
+    stdout: readStdout(),
+    write: (bytes) => exec.write(bytes),
+    close: () => exec.close(),
+  };
+}

@@ -1,0 +1,49 @@
+/** Reads the settings, disks and sockets of a server's process through its shell. */
+import { KIB } from '../runtime/bytes.js';
+import { parsePairs } from '../zookeeper/index.js';
+import READ_FACTS_SCRIPT from './read-inside.sh';
+import { runScript } from './run-script.js';
+import type { ServerAccess } from './server-access.js';
+import { Unavailable } from './unavailable.js';
+
+export interface ProcessFacts {
+  /** The settings from zoo.cfg and Java's options that `read-inside.sh` selects. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The disks of the data folders, or undefined unless `df` has reported each of them. */
+  readonly disks: readonly Disk[] | undefined;
+  /** The ports that listen on the loopback address. */
+  readonly loopbackPorts: readonly number[];
+}
+
+export interface Disk {
+  readonly folder: string;
+  readonly device: string;
+  readonly mountPoint: string;
+  readonly usedBytes: number;
+  readonly freeBytes: number;
+}
+
+export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
+  const output = await runScript(server, READ_FACTS_SCRIPT);
+  if (output instanceof Unavailable) return output;
+  if (output === '') return new Unavailable('requires bash, and exactly one ZooKeeper process with a readable zoo.cfg');
+  const pairs = parsePairs(output);
+  const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
+  const hasAllDisks = disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0);
+  return {
+    settings: pairs,
+    disks: hasAllDisks ? disks : undefined,
+    loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
+  };
+}
+
+/** Returns the pairs whose key starts with `prefix`, without that prefix. */
+function selectPairs(pairs: ReadonlyMap<string, string>, prefix: string): [string, string][] {
+  return [...pairs].filter(([key]) => key.startsWith(prefix)).map(([key, value]) => [key.slice(prefix.length), value]);
+}
+
+/** Parses a line of `df -Pk`. */
+function parseDisk(folder: string, line: string): Disk {
+  const [device = '', , used, free, , mountPoint = ''] = line.split(/\s+/);
+  return { folder, device, mountPoint, usedBytes: KIB * Number(used), freeBytes: KIB * Number(free) };
+}

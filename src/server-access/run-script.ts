@@ -1,0 +1,38 @@
+/** Runs short scripts next to a server. */
+import { withCleanUp } from '../runtime/async/clean-up.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
+import { inShellQuotes } from '../runtime/text/encode-text.js';
+import type { ServerAccess } from './server-access.js';
+import { Unavailable } from './unavailable.js';
+
+const TIMEOUT_SECONDS = 5;
+
+/**
+ * Runs a bash script and returns its stdout, which is empty if the server has no bash. The arguments start at `$0`. A
+ * script that takes too long counts as unavailable.
+ */
+export async function runScript(
+  server: ServerAccess,
+  script: string,
+  args: readonly string[] = [],
+): Promise<string | Unavailable> {
+  const words = [script, ...args].map(inShellQuotes).join(' ');
+  // The script must not read the shell's input, which has the next commands.
+  const command = `timeout ${TIMEOUT_SECONDS} bash -c ${words} </dev/null`;
+  const finished = new AbortController();
+  try {
+    const output = await waitAtMost(1000 * TIMEOUT_SECONDS, runCommand(server, command, finished.signal));
+    return output ?? new Unavailable(`its shell did not respond within ${TIMEOUT_SECONDS}s`);
+  } catch (error) {
+    return new Unavailable('its shell does not start, or has exited', { cause: error });
+  } finally {
+    finished.abort();
+  }
+}
+
+function runCommand(server: ServerAccess, command: string, signal: AbortSignal): Promise<string | Unavailable> {
+  return withCleanUp(async (defer) => {
+    const shell = await server.openShell({ signal, defer });
+    return shell instanceof Unavailable ? shell : shell.readText(command);
+  });
+}

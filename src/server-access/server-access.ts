@@ -1,0 +1,73 @@
+/** The interface to what lies beyond the client port of a server, wherever that server runs. */
+import type { Bytes } from '../runtime/streams/tar.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
+import type { Scope, Shell } from './shell.js';
+import type { Unavailable } from './unavailable.js';
+
+/**
+ * Reads from one server, and changes nothing. A part that cannot be reached is returned as {@link Unavailable}, and
+ * does not affect the other parts. Once a shell or the files are open, a failure to read from them is an error.
+ */
+export interface ServerAccess {
+  readRuntime(): Promise<ServerRuntime | Unavailable>;
+  readLog(options?: LogOptions): Promise<ServerLog | Unavailable>;
+  /** Starts a shell that sees the server's processes, files and network. */
+  openShell(scope: Scope): Promise<Shell | Unavailable>;
+  /** Lists ZooKeeper's data files below `roots`, and possibly other files. A root that does not exist is empty. */
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable>;
+}
+
+/** What the system that runs a server knows about it. */
+export interface ServerRuntime {
+  /** The name under which that system knows the server. */
+  readonly name: string;
+  /** A server that waits for its next restart counts as stopped. */
+  readonly state: 'running' | 'paused' | 'stopped';
+  /** The number of automatic restarts. */
+  readonly restarts: number;
+  /** The exit code of the last run, if it is known. */
+  readonly exitCode: number | undefined;
+  /** Whether the server was killed at its memory limit. */
+  readonly isOutOfMemory: boolean;
+  /** The result of the health check, if there is one. */
+  readonly health: 'healthy' | 'unhealthy' | 'starting' | undefined;
+  readonly memoryLimitBytes: number | undefined;
+  readonly env: Readonly<Record<string, string>>;
+  readonly publishedPorts: readonly PublishedPort[];
+  /** The mount points of the volumes that have no name, so that a replacement of the server would not get them. */
+  readonly anonymousVolumes: readonly string[];
+  /** The name of the server's ensemble, if zkd manages it. */
+  readonly ensemble: string | undefined;
+  /** The command with which the user can read the end of the log. */
+  readonly logCommand: Suggestion;
+}
+
+/** A port of the server that is reachable at an address of its host. */
+export interface PublishedPort {
+  readonly serverPort: number;
+  readonly hostAddress: string;
+  readonly hostPort: number;
+}
+
+export interface LogOptions {
+  /** The number of lines to read from the end. By default, all lines are read. */
+  readonly tail?: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface ServerLog {
+  /** The lines, each with its time in ISO 8601 format if that was recorded separately from the text. */
+  readonly lines: readonly { readonly line: string; readonly time?: string }[];
+  /** Returns the current time of the clock that has timed the lines, in Unix milliseconds. */
+  readClock(): Promise<number>;
+}
+
+/** The sizes of files by their names. */
+export type Listing = ReadonlyMap<string, number>;
+
+/** A folder, a volume or a server that may contain ZooKeeper's files, at any depth. */
+export interface DataLocation {
+  /** The listing of each folder, by its path. */
+  readonly folders: ReadonlyMap<string, Listing>;
+  read(path: string, size: number): Bytes;
+}

@@ -1,0 +1,51 @@
+/** Simulates the shell through which zkd reads from a server. */
+import { posix } from 'node:path';
+import type { AttachedExecOptions } from '../../src/engine/engine.js';
+import type { FakeCommand } from './fake-exec.js';
+import type { FakeFileSystem } from './fake-files.js';
+
+/** Returns the stdout of a command. */
+type RunCommand = (command: string) => Promise<Buffer | undefined>;
+
+export const isServerShell = ({ command, env }: AttachedExecOptions): boolean =>
+  command.join(' ') === 'sh' && env?.['LC_ALL'] === 'C';
+
+/** Returns a shell that runs `ls` and `dd` on the files, and passes every other command to `runOther`. */
+export function createFakeShell(files: FakeFileSystem, runOther: RunCommand): FakeCommand {
+  return async ({ input, write }) => {
+    for await (const text of input) {
+      const [, command = '', endMarker = ''] = /^(.*)\nprintf (\w+)\n$/s.exec(text.toString()) ?? [];
+      const output = readFiles(files, command) ?? (await runOther(command));
+      if (output) await write(output);
+      await write(endMarker);
+    }
+    return 0;
+  };
+}
+
+/** Returns the output of `ls` or `dd`, and undefined for other commands. */
+function readFiles(files: FakeFileSystem, command: string): Buffer | string | undefined {
+  const [program, ...words] = command.split(' ');
+  if (program === 'ls') {
+    const roots = words.slice(1, -1);
+    return roots.map((root) => listing(files, root)).join('\n');
+  }
+  if (program !== 'dd') return undefined;
+  const [, path = '', block, skip, count] = /^dd if=(\S+) bs=(\d+) skip=(\d+) count=(\d+)/.exec(command) ?? [];
+  const start = Number(block) * Number(skip);
+  const end = start + Number(block) * Number(count);
+  return files.get(path)?.content?.subarray(start, end) ?? '';
+}
+
+/** Returns what `ls -lnR` would print. */
+function listing(files: FakeFileSystem, root: string): string {
+  const folders = new Map<string, string>();
+  for (const [path, { length }] of files.files(root)) {
+    const { dir, base } = posix.parse(path);
+    folders.set(
+      dir,
+      `${folders.get(dir) ?? `${dir}:\ntotal 4\n`}-rw-r--r-- 1 1000 1000 ${length} Dec 23 19:52 ${base}\n`,
+    );
+  }
+  return [...folders.values()].join('\n');
+}
