@@ -9,11 +9,11 @@ import type { ShellContext } from './shell/shell-context.js';
 import type { TerminalInputs } from './terminal/terminal.js';
 
 /** An output stream, with the properties that matter if it is a terminal. */
-export type Output = Pick<NodeJS.WriteStream, 'write'> &
+export type OutputStream = Pick<NodeJS.WriteStream, 'write'> &
   TerminalInputs['stdout'] & { readonly columns?: number; readonly rows?: number; readonly writableLength?: number };
 
 /** An input stream, with only the methods for reading. A terminal can also be switched to raw mode. */
-export type Input = TerminalInputs['stdin'] &
+export type InputStream = TerminalInputs['stdin'] &
   Pick<NodeJS.ReadStream, 'on' | 'off' | 'pause' | 'resume' | typeof Symbol.asyncIterator> &
   Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>>;
 
@@ -24,9 +24,9 @@ export interface CommandContext {
   readonly loadCommand?: (id: string) => Promise<unknown>;
   readonly env: NodeJS.ProcessEnv;
   readonly platform: NodeJS.Platform;
-  readonly stdin: Input;
-  readonly stdout: Output;
-  readonly stderr: Output;
+  readonly stdin: InputStream;
+  readonly stdout: OutputStream;
+  readonly stderr: OutputStream;
   openEngine(options: EndpointOptions): Promise<Engine>;
   readonly queryServer: ServerProbe;
   readonly openSession: OpenSession;

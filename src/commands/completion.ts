@@ -34,7 +34,7 @@ export default class Completion extends ZkdCommand<CompletionResult> {
   async run(): Promise<CompletionResult> {
     const { shell } = (await this.parse(Completion)).args;
     const script = await readFile(join(this.config.root, 'bin/completion', `zkd.${shell}`), 'utf8');
-    this.print(script.trimEnd().split('\n'));
+    this.output.print(script.trimEnd().split('\n'));
     return { shell, script };
   }
 }

@@ -78,12 +78,12 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };
     const checks = withSavedLogs(diagnosis.checks, savedLogs).map((check) => ({
       ...check,
-      cures: this.renderSuggestions(check.cures),
+      cures: this.output.suggestions.render(check.cures),
     }));
     const isFolded = this.context.stdout.isTTY === true && !flags.all && queriesServers;
     const render = isFolded ? renderSummary : renderChecks;
-    if (flags.output === 'prometheus') this.print(renderMetrics(checks, diagnosis.servers, diagnosis.ensemble));
-    else this.printReport(render(checks, this.style.stdout));
+    if (flags.output === 'prometheus') this.output.print(renderMetrics(checks, diagnosis.servers, diagnosis.ensemble));
+    else this.output.printReport(render(checks, this.output.style.stdout));
     const hasFailed = checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
     if (hasFailed) this.setExitCode('negative');
     return { checks };
@@ -100,7 +100,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     const connection = await this.connection(flags);
     const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };
-    const progress = flags.deep ? trackNodes(await this.progress(), 'Read the tree') : undefined;
+    const progress = flags.deep ? trackNodes(await this.output.progress(), 'Read the tree') : undefined;
     const request = {
       ...inspectorOptions,
       connection,

@@ -24,7 +24,7 @@ export default class HelpCommand extends ZkdCommand<HelpResult> {
     const { default: Help } = await import('../cli/help.js');
     const help = await new Help(this.config).text(this.argv);
     // Write directly, because the text already has its colours.
-    if (!this.jsonEnabled()) await writeAndWait(this.context.stdout, `${help}\n`);
+    if (!this.output.isJson) await writeAndWait(this.context.stdout, `${help}\n`);
     return { help };
   }
 }

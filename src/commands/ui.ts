@@ -15,7 +15,7 @@ import { openBrowser } from '../ui/open-browser.js';
 import { withSecretFilter } from '../ui/secret-filter.js';
 import { serve } from '../ui/server.js';
 import { formatConnectString } from '../zookeeper/index.js';
-import type { Streamed } from '../cli/base/output-command.js';
+import type { Streamed } from '../cli/output/output.js';
 
 export default class Ui extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
@@ -49,7 +49,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
     // Fail early for an invalid ensemble name or an unreadable file. Unavailable servers are not an error here, because
     // the web UI reports them.
     await this.connection(flags);
-    this.pinTarget();
+    this.output.suggestions.pinTarget();
     const uiContext: UiContext = withSecretFilter({
       name: name ?? remote?.name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
       managedCluster: name === undefined ? undefined : { name, engine: await this.engine(flags) },
@@ -62,16 +62,16 @@ The URL contains an access token. Any user of this machine who knows the URL can
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),
-      renderSuggestions: (commands: readonly Suggestion[]) => this.renderSuggestions(commands),
+      renderSuggestions: (commands: readonly Suggestion[]) => this.output.suggestions.render(commands),
       stopSignal: this.interruption(),
-      report: (text: string) => this.printInfo(text),
+      report: (text: string) => this.output.printInfo(text),
     });
     await withCleanUp(async (defer) => {
       const onListen = async (url: string): Promise<void> => {
-        await this.writePart({ url }, () => url);
-        this.printInfo(`Serving ${uiContext.name}${uiContext.mayWrite ? '' : ' read-only'} until Ctrl-C`);
-        if (this.isDryRun) this.printWarning('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
-        if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, defer);
+        await this.output.writePart({ url }, () => url);
+        this.output.printInfo(`Serving ${uiContext.name}${uiContext.mayWrite ? '' : ' read-only'} until Ctrl-C`);
+        if (this.isDryRun) this.output.printWarning('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
+        if (this.output.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, defer);
       };
       await this.stream((signal) =>
         serve(uiContext, { port: flags.port ?? 0, page: new URL('../page/', import.meta.url), signal, onListen }),

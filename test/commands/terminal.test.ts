@@ -32,14 +32,14 @@ it('keeps messages that are printed during the work, and shows unfinished steps 
   class Reporting extends ZkdCommand<object> {
     override async run(): Promise<object> {
       await this.parse(Reporting);
-      const progress = await this.progress();
+      const progress = await this.output.progress();
       progress.start('pull');
-      this.printWarning('the first');
+      this.output.printWarning('the first');
       progress.end('pull', 'done');
       progress.start('wait');
-      this.printInfo('the second');
-      this.print('result');
-      this.suggestNext('zkd x');
+      this.output.printInfo('the second');
+      this.output.print('result');
+      this.output.suggestNext('zkd x');
       return {};
     }
   }

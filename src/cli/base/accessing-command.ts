@@ -73,7 +73,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
   ): Promise<Values> {
     if (parseVia(flags)) {
       const reason = 'its container connects to ZooKeeper by itself';
-      throw new ZkdError('usage', `"zkd ${this.commandName}" cannot use a tunnel, because ${reason}`);
+      throw new ZkdError('usage', `"zkd ${this.invocation.command}" cannot use a tunnel, because ${reason}`);
     }
     return super.preferClusterForNetwork(flags);
   }

@@ -6,13 +6,15 @@
  * `--json`, but from `oclif.exit` without it. Second, a parse error under `--json` prints the whole parser state.
  * Third, oclif parses and reorders everything after `--`.
  */
+import { Command } from '@oclif/core/command';
 import { ExitError } from '@oclif/core/errors';
 import { boolean } from '@oclif/core/flags';
 import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import type { Engine } from '../../engine/index.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
+import type { Consent } from '../../runtime/consent.js';
+import { formatJson } from '../../runtime/text/encode-text.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { restoreAccountVariables } from '../account-variables.js';
@@ -23,7 +25,7 @@ import { explainFlags } from '../flags/explained.js';
 import { normalizeBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
 import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
-import { readInvocation, type FlagDefinitions, type UsedVariable } from '../input/invocation.js';
+import { readInvocation, type FlagDefinitions, type Invocation, type UsedVariable } from '../input/invocation.js';
 import { hasJsonFlag } from '../flags/output.js';
 import { describeSharedVariable, findSharedVariables } from '../flags/shared-variables.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
@@ -32,16 +34,20 @@ import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns } from '../flags/topic-variables.js';
-import type { CommandContext } from '../command-context.js';
+import { contextOf, type CommandContext } from '../command-context.js';
 import { asMessage } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
-import { TargetCommand } from './target-command.js';
+import { Output } from '../output/output.js';
+import { Signals } from './signals.js';
 import type { ActionContext } from '../../action-context.js';
 
 type Values = Record<string, unknown>;
 
+/** How long an interrupted command waits until its remaining output has been read. That output may include an error. */
+const UNREAD_OUTPUT_TIMEOUT_MS = 500;
+
 /** `Result` is the type of the command's JSON document: `--json` prints what `run()` returns. */
-export abstract class ZkdCommand<Result extends object> extends TargetCommand {
+export abstract class ZkdCommand<Result extends object> extends Command {
   static override enableJsonFlag = true;
   static override baseFlags = {
     quiet: boolean({ char: 'q', env: 'ZKD_QUIET', summary: 'Print only errors on stderr.', helpGroup: 'GLOBAL' }),
@@ -57,7 +63,21 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
    */
   static changes: boolean | readonly string[] = false;
 
+  protected context: CommandContext = contextOf(this.config);
+  protected invocation!: Invocation;
+  protected output!: Output;
+  protected signals!: Signals;
   protected readonly childReport = new ChildReport();
+  /**
+   * Whether the command writes its JSON documents itself, one per line. Then the return value of `run()` is not
+   * printed, and a failure is also one line.
+   */
+  protected isStream = false;
+  /**
+   * Whether a signal is the normal way to stop the command. If so, an interrupted command prints no error, but still
+   * exits with the signal's exit code.
+   */
+  protected runsUntilInterrupted = false;
 
   /** The parsed flags and arguments. */
   protected input: Values = {};
@@ -80,18 +100,26 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     const separatorIndex = this.argv.indexOf('--');
     const child = separatorIndex === -1 ? undefined : this.argv.slice(separatorIndex + 1);
     if (child) this.argv = this.argv.slice(0, separatorIndex);
-    this.invocation = await readInvocation(this.argv, {
-      command: this.commandName,
-      flags: this.definedFlags,
-      env,
-      child,
+    const command = (this.id ?? '').replaceAll(':', ' ');
+    this.invocation = await readInvocation(this.argv, { command, flags: this.definedFlags, env, child });
+    this.signals = new Signals(shell?.interruption);
+    this.output = new Output({
+      context: this.context,
+      invocation: this.invocation,
+      isJson: () => this.jsonEnabled(),
+      getSignal: () => this.signals.current,
     });
-    await this.openOutput();
+    this.output.suggestions.isForShell = shell !== undefined;
+    await this.output.loadStyles();
     normalizeBooleanVariables(this.invocation.flags, env);
     if (child && !(this.ctor as typeof ZkdCommand).takesChild) {
-      throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.commandName}" does not run another command`, {
-        suggestions: [cmd`zkd ${this.commandName.split(' ')} --help`],
-      });
+      throw new ZkdError(
+        'usage',
+        `"--" cannot be used here: "zkd ${this.invocation.command}" does not run another command`,
+        {
+          suggestions: [cmd`zkd ${this.invocation.command.split(' ')} --help`],
+        },
+      );
     }
     // oclif only checks whether the process's own command is deprecated, which takes as long as a read in the shell.
     if (!shell) await super.init();
@@ -113,18 +141,20 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     const parsed = await this.#parseInput(input as unknown as Input<F, B, A>, argv);
     if (shell) {
       Object.assign(parsed.flags, shell.target.flags);
-      this.setTarget(mergeTargets(shell.target.forSuggestions, readTarget(invocation)));
-      this.setTargetName(shell.target.name);
+      this.output.suggestions.target = mergeTargets(shell.target.forSuggestions, readTarget(invocation));
+      this.output.targetName = shell.target.name;
     } else {
-      this.setTarget(readTarget(invocation));
+      this.output.suggestions.target = readTarget(invocation);
     }
     this.input = { ...parsed.args, ...parsed.flags };
+    // In a dry run, suggestions keep the form that has `--dry-run`.
+    if (this.isDryRun) this.output.suggestions.isForShell = false;
     this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
     if (!shell) this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
     if (this.isChanging) await this.#checkVariables();
     for (const { text, isWarning } of explainFlags({ ...this.ctor.flags }, parsed.flags)) {
-      if (isWarning) this.printWarning(text);
-      else this.printInfo(text);
+      if (isWarning) this.output.printWarning(text);
+      else this.output.printInfo(text);
     }
     return parsed;
   }
@@ -162,10 +192,10 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
     if (file && this.invocation.topic !== 'cluster') await rejectSettingsFile(file.value, this.invocation.topic);
     for (const variable of this.#sharedVariables)
-      this.printInfo(describeSharedVariable(variable, this.invocation.topic));
+      this.output.printInfo(describeSharedVariable(variable, this.invocation.topic));
     const isDryRunSet = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
     if (isDryRunSet && !('dry-run' in this.input))
-      this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
+      this.output.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.invocation.command}": this is not a dry run`);
   }
 
   /** Whether this flag was set by an environment variable that the commands of several topics read. */
@@ -182,6 +212,16 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
   /** Whether to print JSON. `--json` counts only before `--`, and is ignored once a child process is using stdout. */
   override jsonEnabled(): boolean {
     return !this.childReport.isStarted && hasJsonFlag(this.argv);
+  }
+
+  override logJson(document: object | undefined): void {
+    if (document === undefined) return;
+    const isOneLine = this.isStream || this.context.shell !== undefined;
+    this.context.stdout.write(`${formatJson(document, isOneLine ? undefined : 2)}\n`);
+  }
+
+  override toSuccessJson(result: unknown): unknown {
+    return this.isStream || this.output.hasWrittenResult ? undefined : result;
   }
 
   /**
@@ -201,10 +241,25 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     return this.isChanging && this.input['dry-run'] === true;
   }
 
+  /** The function that prompts the user for a confirmation, or undefined if there is no terminal. */
+  protected get confirm(): Consent['confirm'] {
+    if (!this.output.terminal.interactive) return undefined;
+    return (question) => {
+      const target = this.output.targetName;
+      const isNamed = target === undefined || question.includes(target);
+      return this.context.promptConsent(isNamed ? question : `On ${target}: ${question}`);
+    };
+  }
+
+  /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
+  protected isExplicit(flag: string): boolean {
+    return this.invocation.isExplicit(flag) || this.context.shell?.target.explicitFlags.has(flag) === true;
+  }
+
   /** The options for modules that call `executeChange` themselves. */
   protected get changeOptions(): ChangeOptions {
     const yes = this.input['yes'] === true;
-    return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.print(steps) };
+    return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.output.print(steps) };
   }
 
   /** Shows, confirms and applies a plan. With `--dry-run`, only shows it. */
@@ -230,21 +285,29 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 
-  /** Returns the observer for modules that report their progress. */
-  protected async observer(): Promise<StepObserver> {
-    const progress = await this.progress();
-    return {
-      start: (step, summary) => progress.start(step, summary),
-      end: (step, outcome, note) => progress.end(step, outcome, note),
-      update: (step, note) => progress.update(step, note),
-      warn: (text, urgency) => (urgency ? this.printUrgentWarning(text) : this.printWarning(text)),
-    };
+  /**
+   * Returns a signal that aborts at the first SIGINT, SIGTERM or SIGHUP. If a second of these arrives, the process
+   * exits at once.
+   */
+  protected interruption(): AbortSignal {
+    return this.signals.listen().signal;
+  }
+
+  /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */
+  protected async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.runsUntilInterrupted = true;
+    const interruption = this.interruption();
+    const signal = AbortSignal.any([interruption, this.output.readerGone]);
+    await work(signal).catch((error: unknown) => {
+      if (error !== signal.reason && error !== interruption.reason) throw error;
+    });
+    interruption.throwIfAborted();
   }
 
   /** Opens the engine and the progress display, and starts to handle signals. */
   protected async actionContext(flags: EngineFlagValues): Promise<ActionContext> {
     const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(flags), this.observer()]);
+    const [engine, observer] = await Promise.all([this.engine(flags), this.output.observer()]);
     return { engine, probe: this.context.queryServer, observer, signal };
   }
 
@@ -253,17 +316,22 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
     // Without this, oclif prints a warning for developers on stderr if NODE_ENV is set to anything but `production`.
     this.parsed = true;
     this.#hasFailed = true;
-    this.closeProgress();
+    this.output.closeProgress();
     const unrendered = await this.#toFailure(error);
     const exitCodeBase = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
     const exitCode = exitCodeBase + unrendered.exitCode;
-    if (this.isDryRun) this.keepDryRunInSuggestions();
-    const rendered: Failure = { ...unrendered, exitCode, suggestions: this.renderSuggestions(unrendered.suggestions) };
+    if (this.isDryRun) this.output.suggestions.keepDryRunOf(this.invocation.command);
+    const rendered: Failure = {
+      ...unrendered,
+      exitCode,
+      suggestions: this.output.suggestions.render(unrendered.suggestions),
+    };
     const { stderr, shell } = this.context;
     const failure = shell?.adaptFailure(rendered) ?? rendered;
+    const isNormalEnd = this.runsUntilInterrupted && error === this.signals.current?.reason;
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else if (!this.isNormalInterruption(error))
-      stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
+    else if (!isNormalEnd)
+      stderr.write(`${formatFailure(failure, error, this.output.style.stderr, widthOf(stderr))}\n`);
     if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asMessage(error.stack)}\n`);
     process.exitCode = exitCode;
     if (this.exitsAsChild) await this.reportFailure(failure);
@@ -271,7 +339,7 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   /** Converts an error into a failure with hints. The hint modules load only for the errors that they can explain. */
   async #toFailure(error: Error): Promise<Failure<Suggestion>> {
-    const name = this.commandName;
+    const name = this.invocation.command;
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
     if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
@@ -297,12 +365,26 @@ export abstract class ZkdCommand<Result extends object> extends TargetCommand {
 
   override async finally(): Promise<void> {
     await this.childReport.close();
-    this.closeProgress();
-    if (this.isDryRun && !this.#hasFailed) this.reportDryRun();
-    this.releaseSignals();
+    this.output.closeProgress();
+    if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
+    this.signals.release();
     const engine = await this.#engine.peek();
     await engine?.close();
-    this.abandonUnreadOutput();
+    this.#abandonUnreadOutput();
+  }
+
+  #reportDryRun(): void {
+    const { targetName } = this.output;
+    const target = targetName === undefined ? '' : ` on ${targetName}`;
+    const cause = this.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    this.output.printInfo(`Dry run${target}: nothing was changed${cause}.`);
+  }
+
+  /** After a signal, exits the process soon even if the reader has not read the remaining output. */
+  #abandonUnreadOutput(): void {
+    const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
+    if (this.signals.current?.aborted && isUnread && !this.context.shell)
+      setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 }
 

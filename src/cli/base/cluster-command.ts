@@ -33,7 +33,7 @@ export abstract class ClusterCommand<Result extends object> extends RemoteComman
       argument: args.name,
       flag: flags.cluster,
       isFlagExplicit: this.isExplicit('cluster'),
-      prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
+      prompt: this.output.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
       requiresExplicitName: options.requiresExplicitName ?? false,
     });
     this.useEnsemble(name);
@@ -57,7 +57,7 @@ export abstract class ClusterCommand<Result extends object> extends RemoteComman
   /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
   protected useEnsemble(name: string): void {
     this.rejectRemote(name);
-    this.setTargetName(`ensemble "${name}"`);
+    this.output.targetName = `ensemble "${name}"`;
   }
 
   /**
@@ -70,7 +70,7 @@ export abstract class ClusterCommand<Result extends object> extends RemoteComman
     if (!member) return;
     const finding = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
     const command = cmd`zkd cluster up ${member.cluster}`;
-    this.printWarning(
+    this.output.printWarning(
       advice`${finding}, but this command treats it as the name of a separate ensemble. For the member's ensemble, run: ${command}`,
     );
   }
@@ -83,9 +83,13 @@ export abstract class ClusterCommand<Result extends object> extends RemoteComman
     if (!this.invocation.child) return undefined;
     const [file, ...rest] = this.invocation.child;
     if (!file) throw new ZkdError('usage', 'No command specified: put it after "--"');
-    rejectOnWindows(this.context.platform, `"zkd ${this.commandName}" with a command after "--"`, 'process-tree');
+    rejectOnWindows(
+      this.context.platform,
+      `"zkd ${this.invocation.command}" with a command after "--"`,
+      'process-tree',
+    );
     // Redrawing the progress list would erase the command's output.
-    this.terminal = { ...this.terminal, animated: false };
+    this.output.terminal = { ...this.output.terminal, animated: false };
     const { dockerHost, context } = engineChoice(flags, this.invocation.isExplicit);
     return {
       command: [file, ...rest],

@@ -64,7 +64,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   protected reportDenied(denied: readonly string[]): void {
-    for (const path of denied) this.printWarning(`"${path}" cannot be read and was skipped`);
+    for (const path of denied) this.output.printWarning(`"${path}" cannot be read and was skipped`);
     if (denied.length > 0) this.setExitCode('partial');
   }
 
@@ -113,17 +113,19 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   private warnAboutFile({ apps, values, ambiguities, warnings }: ConfigurationFile, app: string | undefined): void {
-    for (const warning of warnings.slice(0, MAX_WARNINGS)) this.printWarning(warning);
+    for (const warning of warnings.slice(0, MAX_WARNINGS)) this.output.printWarning(warning);
     if (warnings.length > MAX_WARNINGS)
-      this.printWarning(`${formatCount(warnings.length - MAX_WARNINGS, 'more warning')} about this file omitted`);
+      this.output.printWarning(
+        `${formatCount(warnings.length - MAX_WARNINGS, 'more warning')} about this file omitted`,
+      );
     if (app === undefined && apps.has('spring')) {
       const name = values.get('spring/application.name')?.toString() ?? 'NAME';
-      this.printWarning(
+      this.output.printWarning(
         `The file looks like Spring's application.yml, whose top-level keys are not applications: use --app ${asShellWord(name)}`,
       );
     }
     for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))
-      this.printWarning(`Line ${line} is read as text: if it is a key, add a space after its colon`);
+      this.output.printWarning(`Line ${line} is read as text: if it is a key, add a space after its colon`);
   }
 
   /**
@@ -135,13 +137,13 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     differences: readonly KeyDifference[],
     { root, 'show-secrets': showsSecrets, isBrief = false }: DifferenceOptions,
   ): Promise<string[]> {
-    if (this.jsonEnabled()) return [];
-    if (isBrief) return differences.map((difference) => renderKey(difference, this.style.stdout));
+    if (this.output.isJson) return [];
+    if (isBrief) return differences.map((difference) => renderKey(difference, this.output.style.stdout));
     const keys = differences.map(({ key }) => key);
     const storedKeys = new Map(differences.flatMap(({ key, before }) => (before ? [[key, before]] : [])));
     const secrets = showsSecrets ? new Set() : await findSecrets(session, { root, keys, known: storedKeys });
     return differences.map((difference) =>
-      renderDifference(difference, secrets.has(difference.key), this.style.stdout),
+      renderDifference(difference, secrets.has(difference.key), this.output.style.stdout),
     );
   }
 }

@@ -34,7 +34,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     const [engine, session, observer] = await Promise.all([
       this.engine(flags),
       this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) }),
-      this.observer(),
+      this.output.observer(),
     ]);
     const cluster = await this.identifyCluster(flags);
     // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.

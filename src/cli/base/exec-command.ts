@@ -53,7 +53,7 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
     };
     const { exitCode, startError } = await runAttached(start, this.context, attachment);
     if (startError !== null) {
-      this.printError(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
+      this.output.printError(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
     }
     return this.childReport.exitAsChild({
       source: 'child',

@@ -46,7 +46,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
       report: this.childReport,
       connect: () => this.connect(flags),
       interruption: () => this.interruption(),
-      handOverSignals: () => this.handOverSignals(),
+      handOverSignals: () => this.signals.handOver(),
       startWatchdog: async () => {
         const watchdog = await this.context.startWatchdog();
         this.#watchdogs.push(watchdog);
@@ -54,8 +54,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
       },
       closeWatchdogs: () => this.#closeWatchdogs(),
       info: (text) => this.#reportProgress(text),
-      warn: (text) => this.printWarning(text),
-      reportError: (text) => this.printError(text),
+      warn: (text) => this.output.printWarning(text),
+      reportError: (text) => this.output.printError(text),
     };
   }
 
@@ -64,7 +64,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
    * separate message, because cron sends a mail for any output.
    */
   #reportProgress(text: string): void {
-    this.printInfo(this.#hasNamedTarget ? text : this.withTarget(text));
+    this.output.printInfo(this.#hasNamedTarget ? text : this.output.withTarget(text));
     this.#hasNamedTarget = true;
   }
 
@@ -81,7 +81,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
         details: { override: null },
       });
     }
-    this.printWarning(`${cause}, so it can stop only the command's process group`);
+    this.output.printWarning(`${cause}, so it can stop only the command's process group`);
   }
 
   protected acquireLock(flags: Flags, path: string, contender: ContenderKind): Promise<LockGrant> {

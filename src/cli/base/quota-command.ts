@@ -32,7 +32,7 @@ export abstract class QuotaCommand extends SessionCommand<QuotaCommandResult> {
         const change = await plan(store);
         const { serverPath, limits } = change;
         const usage = await this.execute({ preview: () => null, apply: () => change.apply() });
-        this.summarize(describeLimits(path, limits, this.isDryRun));
+        this.output.summarize(describeLimits(path, limits, this.isDryRun));
         return { path, serverPath, limits, usage, dryRun: this.isDryRun };
       }),
     );

@@ -20,8 +20,8 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
   ): Promise<Registrations> {
     const view = this.engineView(flags);
     const registrations = await listRegistrations(session, query, view);
-    for (const warning of registrations.warnings) this.printWarning(warning);
-    for (const path of registrations.denied) this.printWarning(`"${path}" is not shown: its ACL denies access`);
+    for (const warning of registrations.warnings) this.output.printWarning(warning);
+    for (const path of registrations.denied) this.output.printWarning(`"${path}" is not shown: its ACL denies access`);
     if (registrations.denied.length > 0) this.setExitCode('partial');
     return registrations;
   }

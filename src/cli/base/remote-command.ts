@@ -39,7 +39,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     if (!this.invocation.accepts('connect') && !this.context.shell) return parsed;
     const args: Values = parsed.args;
     const flags: Values = parsed.flags;
-    const argument = this.commandName.startsWith('cluster ') ? (args['name'] as string | undefined) : undefined;
+    const argument = this.invocation.command.startsWith('cluster ') ? (args['name'] as string | undefined) : undefined;
     // A command in the shell has the flags of the shell, in which the remote is already replaced.
     if (!this.context.shell) this.#replaceRemote('', flags, argument);
     this.#replaceRemote('to-', flags, undefined);
@@ -62,7 +62,7 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
     Object.assign(flags, selected.flags);
     this.#replacedFlags.set(`${side}connect`, selected.isExplicit);
     this.#replacedFlags.set(`${side}cluster`, false);
-    this.setRemoteTarget(side, selected.remote);
+    this.output.suggestions.useRemote(side, selected.remote);
   }
 
   /**
@@ -122,11 +122,11 @@ export abstract class RemoteCommand<Result extends object> extends ZkdCommand<Re
   async #protect(remote: Remote, args: Values, yes: boolean): Promise<void> {
     const { changesOnlyFiles } = this.ctor as typeof RemoteCommand;
     if (!remote.isProtected || !this.isChanging || changesOnlyFiles || this.isDryRun || yes) return;
-    if (!this.terminal.interactive) throw Protection.noTerminalError(remote.name);
+    if (!this.output.terminal.interactive) throw Protection.noTerminalError(remote.name);
     const subjects = SUBJECT_ARGUMENTS.map((name) => args[name]).filter((value) => typeof value === 'string');
-    const command = [this.commandName, ...subjects.map(asShellWord)].join(' ');
+    const command = [this.invocation.command, ...subjects.map(asShellWord)].join(' ');
     this.#protection = new Protection(remote.name, command, (question) => {
-      this.closeProgress();
+      this.output.closeProgress();
       return this.context.promptConsent(question, remote.name);
     });
     if (!this.invocation.accepts('dry-run')) await this.#protection.authorize();

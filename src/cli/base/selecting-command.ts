@@ -78,7 +78,8 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
    */
   #nameSide({ names }: TargetSelection, name: string): void {
     this.hasOtherSide ||= names[0] === 'to-connect';
-    if (names[0] === 'to-connect' || !this.hasOtherSide) this.setTargetName(name);
+    if (this.hasOtherSide) this.output.suggestions.isForShell = false;
+    if (names[0] === 'to-connect' || !this.hasOtherSide) this.output.targetName = name;
   }
 
   /**
@@ -96,7 +97,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
     if (!otherOwner) return owners.length > 0;
     const conflict = variableConflictError({ owner: otherOwner.name, cluster, chroot, flags: names });
     if (this.isChanging) throw conflict;
-    this.printWarning(`${conflict.message}. This command reads "${otherOwner.name}"`);
+    this.output.printWarning(`${conflict.message}. This command reads "${otherOwner.name}"`);
     return false;
   }
 
@@ -119,7 +120,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
     const owners = connect && !this.isExplicit('cluster') ? await this.ownersOf(flags, connect.servers) : [];
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (otherOwner)
-      this.printWarning(
+      this.output.printWarning(
         `This command uses ZKD_CLUSTER, which is "${cluster}", but most other commands use ZKD_CONNECT, which points to "${otherOwner.name}"`,
       );
     return { ...flags, connect: undefined };
@@ -177,7 +178,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
     const name = this.#chosenClusters.get(clusterFlag) ?? (await this.#chooseCluster(flags, selection));
     this.rejectRemote(name);
     this.#chosenClusters.set(clusterFlag, name);
-    this.setImpliedTarget(clusterFlag, name);
+    this.output.suggestions.imply(clusterFlag, name);
     return name;
   }
 
@@ -189,7 +190,7 @@ export abstract class SelectingCommand<Result extends object> extends RemoteComm
         argument: undefined,
         flag: cluster,
         isFlagExplicit: this.isExplicit(clusterFlag),
-        prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
+        prompt: this.output.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
         requiresExplicitName: false,
       });
     } catch (error) {

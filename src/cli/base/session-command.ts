@@ -16,7 +16,6 @@ import {
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { LookupContext } from '../../sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../ensemble-variables.js';
@@ -25,7 +24,6 @@ import { OTHER_SIDE_FLAGS } from '../flags/target.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import { adminUrlsOf, rewordForOtherSide, type OtherSideFlagValues } from '../flags/session.js';
 import type { ShellContext } from '../shell/shell-context.js';
-import { suggestInShell } from '../shell/suggestions.js';
 import { AccessingCommand } from './accessing-command.js';
 import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -84,7 +82,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return {
       adminUrls: adminUrlsOf(flags),
       warn: (text) => {
-        if (!reported.has(text)) this.printWarning(text);
+        if (!reported.has(text)) this.output.printWarning(text);
         reported.add(text);
       },
       // Behind a tunnel, the addresses of servers and clients say nothing about the containers of this engine.
@@ -107,7 +105,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       return result;
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (!this.#isEngineUnavailable) this.printWarning(`${consequence}: ${messageOf(error)}`);
+      if (!this.#isEngineUnavailable) this.output.printWarning(`${consequence}: ${messageOf(error)}`);
       this.#isEngineUnavailable = true;
       return undefined;
     }
@@ -171,7 +169,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   #reportOutage(cause: string): void {
-    this.printWarning(`${cause}; retrying`);
+    this.output.printWarning(`${cause}; retrying`);
   }
 
   /**
@@ -235,7 +233,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         signal: this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
       });
-      if (connected.session.isReadOnly) this.printWarning('No server has a quorum: the data may be stale');
+      if (connected.session.isReadOnly) this.output.printWarning('No server has a quorum: the data may be stale');
       return connected;
     } catch (error) {
       // The ensemble may have been converted to TLS since the variables were set.
@@ -254,14 +252,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     this.setExitCode('partial');
     const first = this.#firstSide;
     if (!first || first.session.isSuperUser || !(await this.#isManaged(first.flags))) return;
-    this.suggestNext(this.context.shell ? SHELL_AS_SUPER_USER : USE_SUPER_USER);
-  }
-
-  protected override renderSuggestions(suggestions: readonly Suggestion[]): string[] {
-    if (!this.context.shell || this.hasOtherSide) return super.renderSuggestions(suggestions);
-    return suggestions.flatMap(
-      (suggestion) => suggestInShell(suggestion, this.isDryRun) ?? super.renderSuggestions([suggestion]),
-    );
+    this.output.suggestNext(this.context.shell ? SHELL_AS_SUPER_USER : USE_SUPER_USER);
   }
 
   async #isManaged(flags: Flags): Promise<boolean> {

@@ -125,11 +125,12 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
 
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.buildRequest(parsed, DEFAULT_CLUSTER);
-    const showPlan = (steps: readonly string[]): void => this.printInfo(renderPlan(request.name, steps).join('\n'));
+    const showPlan = (steps: readonly string[]): void =>
+      this.output.printInfo(renderPlan(request.name, steps).join('\n'));
     const context = await this.upContext(parsed.flags);
     const result = await this.applyRequest(request, { ...context, showPlan });
     this.printResult(request, result);
-    if (result.cluster) this.suggestNext(await nextStepOf(request, result, context.engine));
+    if (result.cluster) this.output.suggestNext(await nextStepOf(request, result, context.engine));
     return result;
   }
 
@@ -144,7 +145,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
     this.useEnsemble(name);
-    this.setImpliedTarget('cluster', name);
+    this.output.suggestions.imply('cluster', name);
     const explicitSettings = mergeExplicitSettings(flags, file.settings);
     await this.warnIfContainerName(name, flags);
     return {
@@ -180,14 +181,14 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       );
     }
     if (name !== nameInFile)
-      this.printWarning(
+      this.output.printWarning(
         `ZKD_CLUSTER selects ensemble "${name}", so the name "${nameInFile}" in ${flags.file} is ignored`,
       );
     return name;
   }
 
   protected printResult({ name }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
-    if (!cluster) return this.print(renderPlan(name, plan));
-    this.print(renderUp({ cluster, changed, outages }, this.style.stdout));
+    if (!cluster) return this.output.print(renderPlan(name, plan));
+    this.output.print(renderUp({ cluster, changed, outages }, this.output.style.stdout));
   }
 }

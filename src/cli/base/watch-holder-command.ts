@@ -5,7 +5,7 @@ import type { EngineFlagValues } from '../flags/engine.js';
 import type { SessionFlagValues } from '../flags/session.js';
 import { describeContender } from '../render/contender.js';
 import { SessionCommand } from './session-command.js';
-import type { Streamed } from './output-command.js';
+import type { Streamed } from '../output/output.js';
 
 interface HolderTopic {
   readonly topic: 'lock' | 'election';
@@ -25,23 +25,23 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
       const isFirst = !this.sessions.hasConnected;
       const connected = await this.connect(flags);
       if (isFirst && (await connected.session.exists(path)) === null)
-        this.printInfo(`Watching "${path}", which does not exist yet`);
+        this.output.printInfo(`Watching "${path}", which does not exist yet`);
       return this.lookupContext(flags, connected);
     };
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(isConnected ? 'Reconnected' : 'The session has ended; opening a new one');
+      this.output.printInfo(isConnected ? 'Reconnected' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
       const { reportHolders } = await loadInspection();
       for await (const { type, time, holder } of reportHolders(path, topic, { openLookup, signal, onConnection })) {
         const formatLine = (): string => this.#formatLine(labels[type], time, holder);
-        if (!(await this.writePart({ type, time, path, holder }, formatLine))) break;
+        if (!(await this.output.writePart({ type, time, path, holder }, formatLine))) break;
       }
     });
     return {};
   }
 
   #formatLine(label: string, time: string, holder: Contender): string {
-    const style = this.style.stdout;
+    const style = this.output.style.stdout;
     const { session, mode } = holder;
     const details = style.faint(`  ${mode}, ${session ?? 'no session'}`);
     return `${style.faint(time)} ${label} ${describeContender(holder)}${details}`;

@@ -34,7 +34,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   /** Writes the tree with a progress display, and reports the outcome. */
   protected async applyWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
     const result = await this.#track(step, write);
-    for (const parent of result.parents) this.printInfo(`Created ${describeParent(parent)}`);
+    for (const parent of result.parents) this.output.printInfo(`Created ${describeParent(parent)}`);
     this.#summarize(result);
     return { ...result, dryRun: false };
   }
@@ -42,7 +42,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   /** Lists the znodes that exist only in the target but are kept: ephemeral or unreadable znodes, and their parents. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
     const report = (heading: string, paths: readonly string[]): void => {
-      if (paths.length > 0) this.printInfo(`${heading}: ${listPaths(paths)}`);
+      if (paths.length > 0) this.output.printInfo(`${heading}: ${listPaths(paths)}`);
     };
     report('Ephemeral or unreadable znodes are kept', keptEphemerals);
     report('Their parents are kept', keptParents);
@@ -50,8 +50,8 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
 
   /** Prints the sequence counters that were raised, and warns about those that stay too low. */
   protected reportCounters(counters: CounterReport): void {
-    for (const line of describeRaisedCounters(counters, this.isDryRun)) this.printInfo(line);
-    for (const warning of counterWarnings(counters)) this.printWarning(warning);
+    for (const line of describeRaisedCounters(counters, this.isDryRun)) this.output.printInfo(line);
+    for (const warning of counterWarnings(counters)) this.output.printWarning(warning);
   }
 
   async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
@@ -59,15 +59,15 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     const result = await this.#track(step, write, (path, action) => {
       if (action !== 'unchanged') steps.push({ path, action });
     });
-    this.print(result.parents.map((parent) => `created ${describeParent(parent)}`));
-    for (const { path, action } of steps) this.print(`${action} ${path}`);
+    this.output.print(result.parents.map((parent) => `created ${describeParent(parent)}`));
+    for (const { path, action } of steps) this.output.print(`${action} ${path}`);
     this.#summarize(result);
     const parents = result.parents.map(({ path }): Step => ({ path, action: 'created' }));
     return { ...result, dryRun: true, plan: [...parents, ...steps] };
   }
 
   async #track(step: string, write: Write, onNode?: WriteHooks['onNode']): Promise<WriteTreeResult> {
-    const { onProgress, done } = trackNodes(await this.progress(), step);
+    const { onProgress, done } = trackNodes(await this.output.progress(), step);
     let nodes = 0;
     const result = await write({
       dryRun: this.isDryRun,
@@ -79,7 +79,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       },
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
       onUnfinished: (paths) =>
-        this.printWarning(
+        this.output.printWarning(
           `These unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
             'Run the same command again: it removes the entries once it has written everything below these znodes',
         ),
@@ -106,8 +106,9 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     };
     const totals = Object.entries(counts).flatMap(([label, count]) => (count > 0 ? `${count} ${label}` : []));
     const outcome = totals.length > 0 ? totals.join(', ') : 'nothing to do';
-    this.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
+    this.output.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
     this.reportKept(result);
-    if (kept > 0) this.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
+    if (kept > 0)
+      this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
   }
 }

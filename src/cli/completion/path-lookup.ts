@@ -58,9 +58,9 @@ class PathLookup extends SessionCommand<string[]> {
   }
 
   /** Discards all messages. Without a terminal on stderr, neither zkd nor ssh prompts. */
-  protected override openOutput(): Promise<void> {
+  override init(): Promise<void> {
     this.context = { ...this.context, stderr: { write: () => true, isTTY: false } };
-    return super.openOutput();
+    return super.init();
   }
 
   protected override interruption(): AbortSignal {

@@ -1,7 +1,7 @@
 /** Runs an action of the shell as a command, so that it prints and fails like the `znode` commands. */
 import type { Config } from '@oclif/core/config';
 import { SessionCommand } from '../base/session-command.js';
-import type { Streamed } from '../base/output-command.js';
+import type { Streamed } from '../output/output.js';
 import type { BuiltinContext, BuiltinResult } from './builtins.js';
 
 export type Action = (inSession: BuiltinContext['inSession']) => Promise<BuiltinResult> | BuiltinResult;
@@ -20,9 +20,9 @@ export class ActionCommand extends SessionCommand<Streamed> {
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(ActionCommand);
     const { lines, isProse, document } = await this.#action((work) => this.inSession(flags, work));
-    if (this.jsonEnabled()) this.logJson(document);
-    else if (isProse) this.printReport(lines);
-    else this.print(lines);
+    if (this.output.isJson) this.logJson(document);
+    else if (isProse) this.output.printReport(lines);
+    else this.output.print(lines);
     return {};
   }
 }

@@ -1,13 +1,13 @@
 /** The standard streams of the commands in a shell. */
 import { ZkdError } from '../../errors.js';
-import type { Input, Output } from '../command-context.js';
+import type { InputStream, OutputStream } from '../command-context.js';
 
 type WriteCallback = (error?: Error | null) => void;
 
 const LINE_FEED = 0x0a;
 
 /** Returns a stdin that cannot be read, because the real one has the shell's next lines. */
-export function unreadableInput(isTTY: boolean): Input {
+export function unreadableInput(isTTY: boolean): InputStream {
   const reject = (): never => {
     throw new ZkdError('usage', '"-" cannot be used in the shell, because stdin has its commands', {
       suggestions: ['Put the data into a file, and pass the name of that file'],
@@ -17,15 +17,15 @@ export function unreadableInput(isTTY: boolean): Input {
 }
 
 /** Passes the output of commands on, and notices whether they have ended their last line. */
-export class TrackedOutput implements Output {
+export class TrackedOutput implements OutputStream {
   /** Whether a write has failed, as it does after the reader has closed a pipe. */
   isBroken = false;
   readonly isTTY: boolean;
-  readonly #output: Output;
+  readonly #output: OutputStream;
   /** Undefined if the current command has written nothing, and null if it has written only empty data. */
   #lastByte: number | null | undefined;
 
-  constructor(output: Output) {
+  constructor(output: OutputStream) {
     this.#output = output;
     this.isTTY = output.isTTY === true;
   }

@@ -1,13 +1,13 @@
 /** Reads lines at a terminal, with editing, history and Tab. */
 import { createInterface, type CompleterResult, type Interface } from 'node:readline';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import type { Input, Output } from '../command-context.js';
+import type { InputStream, OutputStream } from '../command-context.js';
 import { asLine } from '../terminal/style.js';
 import { MAX_HISTORY_LINES, type History } from './history.js';
 
 export interface LineEditorOptions {
-  readonly input: Input;
-  readonly output: Output;
+  readonly input: InputStream;
+  readonly output: OutputStream;
   readonly history: History;
   /** Completes the text before the cursor. Never rejects. */
   readonly complete: (line: string) => Promise<CompleterResult>;

@@ -6,11 +6,11 @@ const runsInShell = (command: CommandLine): boolean =>
 
 /**
  * Returns the text of a suggestion whose command can be entered in the shell. Returns undefined for all others, such as
- * those with a pipe or a variable. In a dry run, suggestions keep the form that has `--dry-run`.
+ * those with a pipe or a variable.
  */
-export function suggestInShell(suggestion: Suggestion, isDryRun: boolean): string | undefined {
+export function suggestInShell(suggestion: Suggestion): string | undefined {
   if (typeof suggestion === 'string' || !suggestion.commands.every(runsInShell)) return undefined;
   const needsSystemShell = suggestion.parts.some((part) => typeof part === 'string' && /[|<>]|^[A-Z_]+=/.test(part));
-  if (needsSystemShell || isDryRun) return undefined;
+  if (needsSystemShell) return undefined;
   return suggestion.mapCommands((command) => command.slice(2)).toString();
 }

@@ -1,5 +1,5 @@
 /** Shows a result that is redrawn in place on a terminal. Messages that are printed meanwhile appear above it. */
-import type { Output } from '../command-context.js';
+import type { OutputStream } from '../command-context.js';
 import { createRedraw } from './redraw.js';
 import type { Style } from './style.js';
 import { widthOf } from './terminal.js';
@@ -42,7 +42,7 @@ function cutToFit(lines: readonly string[], width: number, height: number): stri
   return [words.join(' ').trimEnd()];
 }
 
-export async function createLiveView(output: Output, style: Style): Promise<LiveView> {
+export async function createLiveView(output: OutputStream, style: Style): Promise<LiveView> {
   const redraw = await createRedraw(output);
   const getHeight = (): number => (output.rows || Infinity) - ROWS_BELOW_LINES;
   /**

@@ -4,7 +4,7 @@
  */
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { StepObserver, StepSummary } from '../../runtime/step-observer.js';
-import type { Output } from '../command-context.js';
+import type { OutputStream } from '../command-context.js';
 import type { LoggedStep, ProgressLines } from './progress-lines.js';
 import { createRedraw } from './redraw.js';
 import { asMessage, type Style } from './style.js';
@@ -91,7 +91,7 @@ function finishStep(step: Step, outcome: Step['outcome']): void {
 }
 
 /** Creates a list of steps that is redrawn in place. */
-export async function createLiveProgress(stream: Output, style: Style): Promise<Progress> {
+export async function createLiveProgress(stream: OutputStream, style: Style): Promise<Progress> {
   const redraw = await createRedraw(stream);
   const steps = new Map<string, Step>();
   let frame = 0;

@@ -1,6 +1,6 @@
 /** Redraws text in place on a terminal. This is the only importer of log-update, which is loaded at first use. */
 import type { createLogUpdate } from 'log-update';
-import type { Output } from '../command-context.js';
+import type { OutputStream } from '../command-context.js';
 import { asLine } from './style.js';
 
 export interface Redraw {
@@ -12,7 +12,7 @@ export interface Redraw {
   done(): void;
 }
 
-export async function createRedraw(stream: Output): Promise<Redraw> {
+export async function createRedraw(stream: OutputStream): Promise<Redraw> {
   const logUpdate: { createLogUpdate: typeof createLogUpdate } = await import('log-update');
   const draw = logUpdate.createLogUpdate(stream as NodeJS.WriteStream);
   return { draw: (lines) => draw(lines.map(asLine).join('\n')), clear: () => draw.clear(), done: () => draw.done() };

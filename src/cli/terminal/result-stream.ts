@@ -1,5 +1,5 @@
 /** Writes a streamed result to stdout part by part, until the command finishes or the reader closes the pipe. */
-import type { Output } from '../command-context.js';
+import type { OutputStream } from '../command-context.js';
 
 export interface ResultStream {
   /**
@@ -17,7 +17,7 @@ export interface ResultStream {
 }
 
 /** Opens a stream on `output`. Without `blank`, a closed pipe is detected only when the next part is written. */
-export function openResultStream(output: Output, blank = ''): ResultStream {
+export function openResultStream(output: OutputStream, blank = ''): ResultStream {
   const closing = new AbortController();
   let idlePolls = 0;
   const write = (text: string): void => {

@@ -4,7 +4,7 @@
  */
 import type { StatusResult } from '../../cluster/index.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
-import type { Output } from '../command-context.js';
+import type { OutputStream } from '../command-context.js';
 import { createLiveView } from './live-view.js';
 import { renderStatus } from '../render/cluster.js';
 import { openResultStream } from './result-stream.js';
@@ -26,7 +26,7 @@ export interface StatusScreen {
 const printDirectly = (print: () => void): void => print();
 
 /** Formats the status for the current width of the output, which may have changed since the last poll. */
-function statusLines(status: StatusResult<string>, output: Output, style: Style): string[] {
+function statusLines(status: StatusResult<string>, output: OutputStream, style: Style): string[] {
   const width = widthOf(output);
   return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
 }
@@ -35,7 +35,7 @@ function statusLines(status: StatusResult<string>, output: Output, style: Style)
  * Creates a screen that writes one JSON document per line, with the time of the poll. While nothing changes, it writes
  * spaces to detect a closed pipe; JSON parsers ignore them.
  */
-export function createJsonScreen(output: Output): StatusScreen {
+export function createJsonScreen(output: OutputStream): StatusScreen {
   const stream = openResultStream(output, ' ');
   return {
     closed: stream.closed,
@@ -51,7 +51,7 @@ export function createJsonScreen(output: Output): StatusScreen {
 /**
  * Creates a screen that appends a table for each change. Each table has a timestamp above it and an empty line below.
  */
-export function createAppendedScreen(output: Output, style: Style): StatusScreen {
+export function createAppendedScreen(output: OutputStream, style: Style): StatusScreen {
   const stream = openResultStream(output);
   let isSeparated = true;
   const separate = (): void => {
@@ -74,7 +74,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
 }
 
 /** Shows one table and redraws it at every poll. */
-export async function createLiveScreen(output: Output, style: Style): Promise<StatusScreen> {
+export async function createLiveScreen(output: OutputStream, style: Style): Promise<StatusScreen> {
   const view = await createLiveView(output, style);
   return {
     ...view,

@@ -75,7 +75,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     const context = await this.actionContext(flags);
     const plan = await planBackup(
       { name, file, verify: flags.verify, folder: flags.dir, keep: flags.keep },
-      { ...context, writeStdout: (chunk) => this.writeFile(chunk) },
+      { ...context, writeStdout: (chunk) => this.output.writeFile(chunk) },
     );
     const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
@@ -99,7 +99,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
         '--keep cannot be used with --no-verify: older backups are removed only after the new one is verified',
       );
     if (file !== '-') return;
-    if (this.jsonEnabled())
+    if (this.output.isJson)
       throw new ZkdError('usage', 'A backup cannot be written to stdout with --json: pass a FILE');
     if (this.context.stdout.isTTY === true)
       throw new ZkdError('usage', 'A backup cannot be written to a terminal: pass a FILE, or redirect stdout');
@@ -113,7 +113,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     );
     if (!names?.includes(file)) return;
     const command = cmd`zkd cluster backup --cluster ${file}`;
-    this.printUrgentWarning(
+    this.output.printUrgentWarning(
       advice`"${file}" is the name of an ensemble, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
     );
   }
@@ -122,14 +122,14 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     if (!unacceptedLoss) return;
     const finding = `Before this backup, ensemble "${cluster}" ${describeBackupLoss(unacceptedLoss)}`;
     const status = cmd`zkd cluster status ${cluster}`;
-    this.printUrgentWarning(advice`${finding}. Only an older backup may have them. To recover, see ${status}`);
+    this.output.printUrgentWarning(advice`${finding}. Only an older backup may have them. To recover, see ${status}`);
   }
 
   #showPlan({ file, removed, kept }: BackupResult): void {
-    if (file === null) return this.printInfo(this.withTarget('Would write a backup to stdout'));
-    this.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
-    this.print(removed.map((oldFile) => `would remove ${oldFile}`));
-    this.print(kept.map((old) => `would keep ${old.file}: ${old.reason}`));
+    if (file === null) return this.output.printInfo(this.output.withTarget('Would write a backup to stdout'));
+    this.output.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
+    this.output.print(removed.map((oldFile) => `would remove ${oldFile}`));
+    this.output.print(kept.map((old) => `would keep ${old.file}: ${old.reason}`));
   }
 
   #showResult({ file, sizeBytes, backup, removed, kept, tookMs }: BackupResult): void {
@@ -137,11 +137,11 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     const content = znodes === null ? 'not verified' : `verified, ${formatCount(znodes, 'znode')}`;
     const lastChange = `last change ${lastChangeAt ?? 'unknown'} (${zxid})`;
     const facts = [formatSize(sizeBytes), content, lastChange, formatDurationMs(tookMs)].join(', ');
-    if (file === null) return this.printInfo(`Backup of ${backup.cluster}: ${facts}`);
-    warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
-    this.summarize(`${file}: ${facts}`);
-    this.print(removed.map((oldFile) => `removed ${oldFile}`));
-    this.print(kept.map((old) => `kept ${old.file}: ${old.reason}`));
-    this.suggestNext(cmd`zkd cluster backup inspect ${file}`);
+    if (file === null) return this.output.printInfo(`Backup of ${backup.cluster}: ${facts}`);
+    warnIfUnprotected(this.context.platform, file, (text) => this.output.printWarning(text));
+    this.output.summarize(`${file}: ${facts}`);
+    this.output.print(removed.map((oldFile) => `removed ${oldFile}`));
+    this.output.print(kept.map((old) => `kept ${old.file}: ${old.reason}`));
+    this.output.suggestNext(cmd`zkd cluster backup inspect ${file}`);
   }
 }

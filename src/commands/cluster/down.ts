@@ -38,15 +38,15 @@ If other containers still use the network, nothing is removed unless you pass --
     const { show } = this.changeOptions;
     const result = await takeDown({ name, volumes, force, dryRun }, { ...context, show });
     if (dryRun) {
-      this.print(renderRemoval(result));
+      this.output.print(renderRemoval(result));
       return result;
     }
     const hasKeptVolumes = result.kept.length > 0;
     if (result.changed) {
-      this.print(`${name}: down`);
-      if (hasKeptVolumes) this.suggestNext(cmd`zkd cluster up ${name}`);
+      this.output.print(`${name}: down`);
+      if (hasKeptVolumes) this.output.suggestNext(cmd`zkd cluster up ${name}`);
     } else if (hasKeptVolumes) {
-      this.printInfo(`Nothing to do: ensemble "${name}" is already down, and its data volumes are kept`);
+      this.output.printInfo(`Nothing to do: ensemble "${name}" is already down, and its data volumes are kept`);
     } else {
       await this.#reportMissing(name, context.engine);
     }
@@ -55,10 +55,10 @@ If other containers still use the network, nothing is removed unless you pass --
 
   /** Reports that the ensemble does not exist, and checks whether the user has named a member's container instead. */
   async #reportMissing(name: string, engine: Engine): Promise<void> {
-    this.printInfo(`Nothing to do: ensemble "${name}" does not exist`);
+    this.output.printInfo(`Nothing to do: ensemble "${name}" does not exist`);
     const member = await findMemberByContainer(engine, name);
     if (!member) return;
-    this.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
-    this.suggestNext(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
+    this.output.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
+    this.output.suggestNext(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
   }
 }

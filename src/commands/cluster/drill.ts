@@ -84,18 +84,18 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
     const names = scenarios.map((scenario) => scenario.name);
     const drill = async (onProgress?: DrillProgress): Promise<DrillResult> => {
       const finished = await plan.apply(onProgress);
-      this.printReport(renderDrill(finished, this.layout));
+      this.output.printReport(renderDrill(finished, this.output.layout));
       return finished;
     };
     const apply = () => (junit === undefined ? drill() : withJunitReport(junit, { cluster: name, names }, drill));
     const result = await this.execute({ ...plan, apply });
     if (result.dryRun) {
-      this.summarize(`Would run: ${names.join(', ')}`);
-      if (junit !== undefined) this.print(`${junit}: would be written`);
+      this.output.summarize(`Would run: ${names.join(', ')}`);
+      if (junit !== undefined) this.output.print(`${junit}: would be written`);
       return result;
     }
     if (!result.passed) this.setExitCode('negative');
-    this.suggestNext(cmd`zkd cluster trace ${name}`);
+    this.output.suggestNext(cmd`zkd cluster trace ${name}`);
     return result;
   }
 }

@@ -49,11 +49,13 @@ Apache Curator connects to the members by their container names. To use it on th
     const environment = await readEnvironment(await this.engine(parsed.flags), name);
     const text = formatEnvironment(environment, format);
     if (format === 'github' && target) await append(target, text);
-    else this.print(text.split('\n'));
+    else this.output.print(text.split('\n'));
     if (format === 'shell' && this.context.stdout.isTTY) {
       if (environment.HOSTS_ENTRY !== '')
-        this.printInfo(`Java clients on this machine: add HOSTS_ENTRY to /etc/hosts, or use ensembleTracker(false)`);
-      this.suggestNext(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
+        this.output.printInfo(
+          `Java clients on this machine: add HOSTS_ENTRY to /etc/hosts, or use ensembleTracker(false)`,
+        );
+      this.output.suggestNext(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
     }
     return environment;
   }

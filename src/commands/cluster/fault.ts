@@ -76,8 +76,8 @@ You must name the ensemble with --cluster or ZKD_CLUSTER.`;
     const result = await (request
       ? injectFault({ name, ...request }, context)
       : expireSessions({ name, container }, context));
-    this.print(renderFault(result));
-    if (kind) this.suggestNext(cmd`zkd cluster heal ${name}`);
+    this.output.print(renderFault(result));
+    if (kind) this.output.suggestNext(cmd`zkd cluster heal ${name}`);
     return result;
   }
 }

@@ -18,8 +18,8 @@ export default class ClusterInspect extends ClusterCommand<ClusterSettings> {
     const parsed = await this.parse(ClusterInspect);
     const name = await this.clusterName(parsed);
     const { document, file, warnings } = await inspectEnsemble(await this.engine(parsed.flags), name);
-    this.print(file.trimEnd().split('\n'));
-    for (const warning of warnings) this.printWarning(warning);
+    this.output.print(file.trimEnd().split('\n'));
+    for (const warning of warnings) this.output.printWarning(warning);
     return document;
   }
 }

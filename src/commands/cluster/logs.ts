@@ -19,7 +19,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { parsePointInTime, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 
 export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
@@ -91,35 +91,37 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       show: this.changeOptions.show,
     });
     if (result.dryRun) {
-      this.print(`${request.name}: would write an export into ${result.dir}`);
+      this.output.print(`${request.name}: would write an export into ${result.dir}`);
       return result;
     }
-    for (const { file, error } of result.missing) this.printWarning(`${file} is missing: ${error}`);
-    this.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
-    this.suggestNext(cmd`cat ${request.directory}/export.json`);
+    for (const { file, error } of result.missing) this.output.printWarning(`${file} is missing: ${error}`);
+    this.output.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
+    this.output.suggestNext(cmd`cat ${request.directory}/export.json`);
     return result;
   }
 
   async #stream(request: LogsRequest, flags: EngineFlagValues & { readonly timestamps: boolean }): Promise<void> {
     const signal = this.interruption();
-    const isJson = this.jsonEnabled();
+    const isJson = this.output.isJson;
     const { timestamps } = flags;
     const context = {
       engine: await this.engine(flags),
       signal,
       onEngineAvailability: (isAvailable: boolean) =>
-        this.printInfo(
+        this.output.printInfo(
           isAvailable
             ? 'The container engine is available again'
             : 'The container engine is unavailable: waiting for it',
         ),
-      onNoContainers: () => this.printInfo(`Ensemble "${request.name}" has no containers with a log`),
+      onNoContainers: () => this.output.printInfo(`Ensemble "${request.name}" has no containers with a log`),
     };
     const print = async (): Promise<void> => {
       for await (const lines of readLogs(request, context)) {
-        const texts = isJson ? lineDocuments(lines) : renderLines(lines, { style: this.style.stdout, timestamps });
+        const texts = isJson
+          ? lineDocuments(lines)
+          : renderLines(lines, { style: this.output.style.stdout, timestamps });
         // Stop once the reader has closed stdout.
-        if (!(await this.writeLines(...texts))) return;
+        if (!(await this.output.writeLines(...texts))) return;
       }
     };
     await (request.follow ? this.stream(print) : print());

@@ -24,13 +24,13 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
     const { flags } = await this.parse(ClusterLs);
     const engine = await this.engine(flags);
     const clusters = await listClusters(engine, (name) => {
-      this.printWarning(
+      this.output.printWarning(
         `Ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
       );
     });
-    await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
+    await this.output.printList(clusters, { clusters }, clusterList(this.output.style.stdout), flags.output);
     if (clusters.length > 0) return { clusters };
-    this.explainIfEmpty(clusters, {
+    this.output.explainIfEmpty(clusters, {
       explanation:
         'This engine has no ensembles managed by zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
       next: await suggestFirstEnsemble(engine),

@@ -26,8 +26,13 @@ export default class ClusterPs extends ClusterCommand<PsResult> {
     const parsed = await this.parse(ClusterPs);
     const name = await this.clusterName(parsed);
     const members = await listMembers(await this.engine(parsed.flags), name);
-    await this.printList(members, { members }, memberList(this.style.stdout, members), parsed.flags.output);
-    this.explainIfEmpty(members, {
+    await this.output.printList(
+      members,
+      { members },
+      memberList(this.output.style.stdout, members),
+      parsed.flags.output,
+    );
+    this.output.explainIfEmpty(members, {
       explanation: `Ensemble "${name}" has no containers; its data volumes are kept`,
       next: cmd`zkd cluster up ${name}`,
     });

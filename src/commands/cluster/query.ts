@@ -73,7 +73,9 @@ crst and srst require a confirmation, because they reset counters that your moni
       );
     const targets = selectTargets(servers, ids);
     for (const { address } of targets.filter(({ isBalanced }) => isBalanced))
-      this.printWarning(`${address} is a load balancer for several servers, and only one of them receives "${word}"`);
+      this.output.printWarning(
+        `${address} is a load balancer for several servers, and only one of them receives "${word}"`,
+      );
     const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
@@ -81,27 +83,27 @@ crst and srst require a confirmation, because they reset counters that your moni
     await this.#printResponses(members);
     await this.#reportFailures(result, ensemble);
     if (word.startsWith('wch'))
-      this.printInfo(`"${word}" does not list child watches. zk_watch_count in "mntr" includes them.`);
-    if (this.isChanging) this.printInfo(this.withTarget(`Sent "${word}"`));
+      this.output.printInfo(`"${word}" does not list child watches. zk_watch_count in "mntr" includes them.`);
+    if (this.isChanging) this.output.printInfo(this.output.withTarget(`Sent "${word}"`));
     return result;
   }
 
   async #printResponses(members: readonly MemberResponse[]): Promise<void> {
-    if (this.jsonEnabled()) return;
+    if (this.output.isJson) return;
     if (members.length > 1) {
-      this.print(renderAnswers(members, this.style.stdout));
+      this.output.print(renderAnswers(members, this.output.style.stdout));
       return;
     }
     const answer = members[0]?.answer ?? '';
-    await this.writeFile(answer.endsWith('\n') ? answer : `${answer}\n`);
+    await this.output.writeFile(answer.endsWith('\n') ? answer : `${answer}\n`);
   }
 
   async #reportFailures(result: QueryResult, ensemble: Ensemble): Promise<void> {
     const failed = result.members.filter(({ answer }) => answer === null);
     if (failed.length === 0) return;
     this.setExitCode('partial');
-    for (const member of failed) this.printError(describeFailure(member));
-    for (const suggestion of await suggestFixes(result, ensemble)) this.suggestNext(suggestion);
+    for (const member of failed) this.output.printError(describeFailure(member));
+    for (const suggestion of await suggestFixes(result, ensemble)) this.output.suggestNext(suggestion);
   }
 }
 

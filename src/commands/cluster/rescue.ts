@@ -40,9 +40,9 @@ The command refuses while enough members for a quorum have their data. In that c
       { name, timeoutMs: timeout, yes, dryRun, fromMember },
       await this.upContext(parsed.flags),
     );
-    this.printReport(renderRescue(name, result, this.layout));
+    this.output.printReport(renderRescue(name, result, this.output.layout));
     const choice = fromMember === undefined ? [] : ['--from-member', fromMember];
-    this.suggestNext(dryRun ? cmd`zkd cluster rescue ${name} ${choice}` : cmd`zkd cluster status ${name}`);
+    this.output.suggestNext(dryRun ? cmd`zkd cluster rescue ${name} ${choice}` : cmd`zkd cluster status ${name}`);
     return result;
   }
 }

@@ -40,8 +40,8 @@ An ensemble with only one or two voting members is unavailable meanwhile.`;
     const context = await this.actionContext(parsed.flags);
     const { member, force, timeout } = parsed.flags;
     const result = await restartMembers({ name, members: repeatedValues(member), force, timeoutMs: timeout }, context);
-    this.print([renderActions(result, 'restart', this.style.stdout), ...renderOutages(result.outages)]);
-    this.suggestNext(cmd`zkd cluster status ${name}`);
+    this.output.print([renderActions(result, 'restart', this.output.style.stdout), ...renderOutages(result.outages)]);
+    this.output.suggestNext(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

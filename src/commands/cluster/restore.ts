@@ -139,7 +139,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
       await this.upContext(flags),
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
-    this.setTargetName(`ensemble "${target}"`);
+    this.output.targetName = `ensemble "${target}"`;
     this.#showResult(target, result);
     return result;
   }
@@ -185,12 +185,12 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     const size = znodes === null ? '' : `, ${formatCount(znodes, 'znode')}`;
     const origin = inexact ? `not exact, from a snapshot at about ${lastChange}` : `as of ${lastChange}`;
     const data = `data: ${origin}${size}`;
-    if (!cluster) return this.print([...plan, data, `${name}: would be restored`]);
-    this.print([
-      ...renderUp({ cluster, changed, outages }, this.style.stdout),
+    if (!cluster) return this.output.print([...plan, data, `${name}: would be restored`]);
+    this.output.print([
+      ...renderUp({ cluster, changed, outages }, this.output.style.stdout),
       data,
       ...(saved === null ? [] : [`backup of the previous data: ${saved}`]),
     ]);
-    this.suggestNext(cmd`zkd cluster status ${cluster.name}`);
+    this.output.suggestNext(cmd`zkd cluster status ${cluster.name}`);
   }
 }

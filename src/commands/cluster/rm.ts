@@ -41,7 +41,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
       { name, members: repeatedValues(member), force, volumes, dryRun },
       { ...context, show: this.changeOptions.show },
     );
-    this.print(renderRemoval(result));
+    this.output.print(renderRemoval(result));
     return result;
   }
 }

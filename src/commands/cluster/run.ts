@@ -72,7 +72,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
   }
 
   async #runChild(child: ChildOptions): Promise<boolean> {
-    this.handOverSignals();
+    this.signals.handOver();
 
     this.childReport.isStarted = true;
     const { exitCode, startError } = await runInForeground({
@@ -81,7 +81,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
     });
     // Handle signals in zkd again. Otherwise one more signal would kill zkd before it has removed the ensemble.
     this.interruption();
-    if (startError !== null) this.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
+    if (startError !== null) this.output.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
     await this.childReport.exitAsChild({ source: 'child', code: exitCode });
     return exitCode === 0;
   }

@@ -32,8 +32,8 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
     const context = await this.actionContext(parsed.flags);
     const { member, wait, timeout } = parsed.flags;
     const result = await startMembers({ name, members: repeatedValues(member), wait, timeoutMs: timeout }, context);
-    this.print(renderActions(result, 'start', this.style.stdout));
-    this.suggestNext(cmd`zkd cluster status ${name}`);
+    this.output.print(renderActions(result, 'start', this.output.style.stdout));
+    this.output.suggestNext(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

@@ -67,17 +67,17 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
         : checkStatus(await this.engine(parsed.flags), name, probe, after);
     if (watch) return this.#watch(check, interval, servers?.tunnel ? 'tunnel' : 'container engine');
     const { status: result, view } = await check();
-    this.printReport(renderStatus(this.#withTargetFlags(result), this.layout));
+    this.output.printReport(renderStatus(this.#withTargetFlags(result), this.output.layout));
     if (!result.healthy) {
       this.setExitCode('negative');
-      if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.suggestNext(WAIT_LONGER);
-      for (const suggestion of result.suggestions) this.suggestNext(suggestion);
+      if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.output.suggestNext(WAIT_LONGER);
+      for (const suggestion of result.suggestions) this.output.suggestNext(suggestion);
     }
     return this.#withTargetFlags(result);
   }
 
   #withTargetFlags(status: StatusResult): StatusResult<string> {
-    return withRenderedSuggestions(status, (suggestions) => this.renderSuggestions(suggestions));
+    return withRenderedSuggestions(status, (suggestions) => this.output.suggestions.render(suggestions));
   }
 
   /**
@@ -106,14 +106,15 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
 
   #openScreen(): Promise<StatusScreen> | StatusScreen {
     const { stdout } = this.context;
-    if (this.jsonEnabled()) return createJsonScreen(stdout);
-    if (this.terminal.animated && stdout.isTTY === true) return createLiveScreen(stdout, this.style.stdout);
-    return createAppendedScreen(stdout, this.style.stdout);
+    if (this.output.isJson) return createJsonScreen(stdout);
+    if (this.output.terminal.animated && stdout.isTTY === true)
+      return createLiveScreen(stdout, this.output.style.stdout);
+    return createAppendedScreen(stdout, this.output.style.stdout);
   }
 
   #reportOutage(update: Exclude<StatusUpdate, { kind: 'status' }>, source: string): void {
-    if (update.kind === 'back') this.printInfo(`The ${source} is available again`);
-    else this.printWarning(`${update.error.message}; retrying until it responds`);
+    if (update.kind === 'back') this.output.printInfo(`The ${source} is available again`);
+    else this.output.printWarning(`${update.error.message}; retrying until it responds`);
   }
 
   override async finally(): Promise<void> {

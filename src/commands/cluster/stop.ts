@@ -37,8 +37,8 @@ With --member, the command refuses to stop members that the quorum needs, unless
     const context = await this.actionContext(parsed.flags);
     const { member, force } = parsed.flags;
     const result = await stopMembers({ name, members: repeatedValues(member), force }, context);
-    this.print(renderActions(result, 'stop', this.style.stdout));
-    if (result.changed) this.suggestNext(cmd`zkd cluster start ${name}`);
+    this.output.print(renderActions(result, 'stop', this.output.style.stdout));
+    if (result.changed) this.output.suggestNext(cmd`zkd cluster start ${name}`);
     return result;
   }
 }

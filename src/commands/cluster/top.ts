@@ -8,7 +8,6 @@ import { renderLoad } from '../../cli/render/top.js';
 import { createLiveView, type LiveView } from '../../cli/terminal/live-view.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { watchLoad, type LoadReport } from '../../top/index.js';
 
 const numberFlag = custom<number>({
@@ -62,34 +61,30 @@ Works with any ZooKeeper, and opens no session. If a server does not allow the f
         }
       } finally {
         this.#view?.close();
-        this.#view = undefined;
+        this.output.foreground = undefined;
       }
     };
     await this.stream(watch).finally(() => finished.abort());
     return lastReport as LoadReport;
   }
 
-  protected override printWarning(warning: Suggestion): void {
-    if (this.#view) this.#view.printAbove(() => super.printWarning(warning));
-    else super.printWarning(warning);
-  }
-
   async #openView(intervalMs: number): Promise<void> {
     const { stdout } = this.context;
     // A terminal without a size cannot be redrawn.
-    if (!this.terminal.animated || stdout.isTTY !== true || !stdout.rows) return;
-    this.#view = await createLiveView(stdout, this.style.stdout);
-    this.#view.show([this.style.stdout.faint(`Measuring for ${formatDurationMs(intervalMs)}`)]);
+    if (!this.output.terminal.animated || stdout.isTTY !== true || !stdout.rows) return;
+    this.#view = await createLiveView(stdout, this.output.style.stdout);
+    this.output.foreground = this.#view;
+    this.#view.show([this.output.style.stdout.faint(`Measuring for ${formatDurationMs(intervalMs)}`)]);
   }
 
   async #show(load: LoadReport): Promise<void> {
-    const style = this.style.stdout;
+    const style = this.output.style.stdout;
     if (this.#view) {
-      this.#view.show(renderLoad(load, this.layout, this.#view.getHeight()), load.time);
-    } else if (this.jsonEnabled()) {
-      await this.writePart(load, () => '');
+      this.#view.show(renderLoad(load, this.output.layout, this.#view.getHeight()), load.time);
+    } else if (this.output.isJson) {
+      await this.output.writePart(load, () => '');
     } else {
-      await this.writeLines(style.faint(load.time), ...renderLoad(load, this.layout), '');
+      await this.output.writeLines(style.faint(load.time), ...renderLoad(load, this.output.layout), '');
     }
   }
 }

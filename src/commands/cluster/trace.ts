@@ -8,7 +8,7 @@ import { traceSavedLogs, type TraceEvent } from '../../server-log/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parsePointInTime } from '../../runtime/text/quantities.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 
 export default class ClusterTrace extends ClusterCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
@@ -54,7 +54,7 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
     const { since, follow, 'from-dir': folder } = parsed.flags;
     const output = {
       show: (events: readonly TraceEvent[]) => this.#show(events),
-      warn: (text: string) => this.printWarning(text),
+      warn: (text: string) => this.output.printWarning(text),
     };
     const files = repeatedValues(parsed.flags.log);
     if (folder === undefined && files.length === 0) {
@@ -70,14 +70,16 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
     } else {
       await traceFolder(folder, since, output);
     }
-    if (!this.#hasEvents && !follow) this.printInfo('The logs show no election in this period');
+    if (!this.#hasEvents && !follow) this.output.printInfo('The logs show no election in this period');
     return {};
   }
 
   async #show(events: readonly TraceEvent[]): Promise<void> {
     if (events.length === 0) return;
-    if (!this.#hasEvents) this.print(this.style.stdout.strong(TRACE_HEADER));
+    if (!this.#hasEvents) this.output.print(this.output.style.stdout.strong(TRACE_HEADER));
     this.#hasEvents = true;
-    await this.writeParts(events, (event) => this.wrap(renderTraceEvent(event, this.style.stdout)));
+    await this.output.writeParts(events, (event) =>
+      this.output.wrap(renderTraceEvent(event, this.output.style.stdout)),
+    );
   }
 }

@@ -100,6 +100,6 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
 
   protected override printResult(request: UpRequest, result: ClusterUpResult): void {
     super.printResult(request, result);
-    if (result.saved !== undefined) this.print([`backup before the downgrade: ${result.saved}`]);
+    if (result.saved !== undefined) this.output.print([`backup before the downgrade: ${result.saved}`]);
   }
 }

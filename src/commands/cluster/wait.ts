@@ -48,15 +48,17 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
       );
     let result: WaitResult;
     if (servers) {
-      const observer = await this.observer();
+      const observer = await this.output.observer();
       const context = { probe: this.context.queryServer, observer, signal: this.interruption() };
       result = await waitForServers(servers, timeoutMs, context);
     } else {
       const name = await this.clusterName(parsed);
       result = await waitForEnsemble({ name, for: state, timeoutMs }, await this.upContext(parsed.flags));
     }
-    this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
-    if (state === 'ready') this.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
+    this.output.print(
+      `${this.output.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`,
+    );
+    if (state === 'ready') this.output.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;
   }
 

@@ -69,7 +69,7 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
       .map(({ value, description }) => ({ value: `${prefix}${value}`, description: description.replace(/\s+/g, ' ') }))
       .filter((candidate) => complete === 'znodes' || isPlain(candidate));
     const candidates = flags.shell === 'bash' ? this.#prepareForBash(matches) : matches;
-    this.print([complete, ...candidates.map(({ value, description }) => `${value}\t${description}`)]);
+    this.output.print([complete, ...candidates.map(({ value, description }) => `${value}\t${description}`)]);
     return { complete, candidates };
   }
 

@@ -48,13 +48,13 @@ The top level of the file names the applications. For a file that has the keys o
       if (prune) this.reportDenied(comparison.denied);
       const { differences, ephemeral } = comparison;
       if (prune && ephemeral.length > 0)
-        this.printWarning(
+        this.output.printWarning(
           `--prune keeps ${formatKeyCount(ephemeral.length)}, such as "${ephemeral[0]}": it never removes ephemeral znodes or their parents`,
         );
       const applied = differences.filter((difference) => prune || !isExtra(difference));
       const keptCount = differences.length - applied.length;
       if (keptCount > 0)
-        this.printInfo(
+        this.output.printInfo(
           `${formatKeyCount(keptCount)} not in the file; use --prune to remove ${pluralize(keptCount, 'it', 'them')}`,
         );
       // Omit the values for a large change. Nobody would read them, and finding out which are secret takes as long as
@@ -71,7 +71,7 @@ The top level of the file names the applications. For a file that has the keys o
       }).catch((error: unknown) => {
         throw withLineOfKey(error, comparison.file);
       });
-      this.summarize(summaryOf(result));
+      this.output.summarize(summaryOf(result));
       return result;
     });
   }

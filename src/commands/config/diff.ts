@@ -42,9 +42,11 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
       const comparison = await this.compare(session, flags.root, interpretations);
       this.reportDenied(comparison.denied);
       const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
-      this.print(await this.describeDifferences(session, differences, flags));
+      this.output.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
-        this.printInfo('The only differences are keys that are not in the file; use --ignore-extra to ignore them');
+        this.output.printInfo(
+          'The only differences are keys that are not in the file; use --ignore-extra to ignore them',
+        );
       return differences;
     });
     if (different.length > 0) this.setExitCode('negative');

@@ -105,7 +105,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     const finished = new AbortController();
     const signal = AbortSignal.any([this.interruption(), finished.signal]);
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(
+      this.output.printInfo(
         isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the command keeps running',
       );
     const configurations =
@@ -137,16 +137,16 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     const action = onChange === 'restart' ? 'restarting the command' : `sending ${onChange}`;
     return {
       onStart: () => {
-        this.handOverSignals();
+        this.signals.handOver();
         this.#running = finished;
         this.childReport.isStarted = true;
       },
       onOtherUser: (processes) =>
-        this.printWarning(
+        this.output.printWarning(
           `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, so it cannot stop or restart the command: run zkd as ${processes[0]?.user}`,
         ),
-      onChange: () => this.printInfo(`The keys have changed: ${action}`),
-      onError: (message) => this.printWarning(`The command keeps running unchanged: ${message}`),
+      onChange: () => this.output.printInfo(`The keys have changed: ${action}`),
+      onError: (message) => this.output.printWarning(`The command keeps running unchanged: ${message}`),
     };
   }
 

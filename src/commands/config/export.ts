@@ -39,7 +39,7 @@ export default class ConfigExport extends ConfigurationCommand<ExportResult> {
       return { ...configuration, secrets };
     });
     const values = Array.from(keys.values(), ({ key, value }) => [key, secrets.has(key) ? null : value] as const);
-    if (!this.jsonEnabled()) await this.writeFile(await formatYaml(new Map(values)));
+    if (!this.output.isJson) await this.output.writeFile(await formatYaml(new Map(values)));
     const exported = values.map(([key, value]) => {
       const { data, base64 } = value === null ? { data: null, base64: null } : dataDocument(value);
       return { key, value: data, base64, secret: value === null };

@@ -35,7 +35,7 @@ export default class ConfigGet extends SessionCommand<GetResult> {
     const { key, value, version, mtime } = await this.inSession(flags, (session, signal) =>
       getKey(session, { root, key: args.key, signal }),
     );
-    if (!this.jsonEnabled()) await this.#printValue(value);
+    if (!this.output.isJson) await this.#printValue(value);
     const { data, base64 } = dataDocument(value);
     return { key, value: data, base64, version, mtime };
   }
@@ -43,11 +43,11 @@ export default class ConfigGet extends SessionCommand<GetResult> {
   async #printValue(value: Buffer): Promise<void> {
     const { stdout } = this.context;
     if (stdout.isTTY === true && !isPrintable(value)) {
-      this.print(renderHex(value));
+      this.output.print(renderHex(value));
       return;
     }
-    await this.writeFile(value);
+    await this.output.writeFile(value);
     // End the line for the shell's prompt, but on stderr, so that the value itself stays unchanged.
-    if (stdout.isTTY === true && value.length > 0 && value.at(-1) !== 0x0a) this.printInfo('');
+    if (stdout.isTTY === true && value.length > 0 && value.at(-1) !== 0x0a) this.output.printInfo('');
   }
 }

@@ -28,8 +28,8 @@ export default class ConfigLs extends ConfigurationCommand<LsResult> {
     );
     const rows = [...keys.values()];
     const result = { keys: rows.map(({ key, version, value }) => ({ key, version, dataLength: value.length })) };
-    await this.printList(rows, result, keyList, flags.output);
-    this.explainIfEmpty(rows, {
+    await this.output.printList(rows, result, keyList, flags.output);
+    this.output.explainIfEmpty(rows, {
       explanation: 'No keys were found. They may be below another prefix or --root',
       next: cmd`zkd config set APP/KEY VALUE`,
     });

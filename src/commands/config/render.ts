@@ -91,7 +91,7 @@ With --out, the file is replaced atomically, and only if its content changes. If
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
       const { isDryRun: dryRun } = this;
       if (outFile) return { out: outFile.path, changed: await this.#updateOutFile(content, outFile), revision, dryRun };
-      if (!this.jsonEnabled()) await this.writeFile(content);
+      if (!this.output.isJson) await this.output.writeFile(content);
       return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
     if (!watch || this.isDryRun) {
@@ -99,7 +99,7 @@ With --out, the file is replaced atomically, and only if its content changes. If
       return this.#reportResult(result);
     }
     const onConnection = (isConnected: boolean): void =>
-      this.printInfo(
+      this.output.printInfo(
         isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the file is left unchanged',
       );
     const isUnfinished = outFile && (() => isReloadDue(outFile));
@@ -116,15 +116,15 @@ With --out, the file is replaced atomically, and only if its content changes. If
     if (flags.exec !== undefined) rejectOnWindows(platform, '--exec', 'shell');
     // On Windows, Node would kill the process instead of sending the signal.
     if (flags.signal !== undefined) rejectOnWindows(platform, '--signal', 'signals');
-    warnIfUnprotected(platform, out, (text) => this.printWarning(text));
+    warnIfUnprotected(platform, out, (text) => this.output.printWarning(text));
   }
 
   #updateOutFile(content: Uint8Array, outFile: OutputFile): Promise<boolean> {
     const preview = async (): Promise<boolean> => {
       const isChanged = await previewFileUpdate(content, outFile);
-      if (isChanged && outFile.check) this.print('Would check the new file with --check');
+      if (isChanged && outFile.check) this.output.print('Would check the new file with --check');
       const needsReload = isChanged ? outFile.reload !== undefined : await isReloadDue(outFile);
-      if (needsReload) this.print('Would notify the program with --exec or --signal');
+      if (needsReload) this.output.print('Would notify the program with --exec or --signal');
       return isChanged;
     };
     return this.execute({ preview, apply: () => updateFile(content, outFile) });
@@ -132,8 +132,8 @@ With --out, the file is replaced atomically, and only if its content changes. If
 
   #reportResult(rendered: RenderResult): RenderResult {
     const { out, changed, dryRun } = rendered;
-    if (changed === true) this.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
-    if (changed === false) this.printInfo(this.withTarget(`${out}: already up to date`));
+    if (changed === true) this.output.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
+    if (changed === false) this.output.printInfo(this.output.withTarget(`${out}: already up to date`));
     return rendered;
   }
 
@@ -147,7 +147,7 @@ With --out, the file is replaced atomically, and only if its content changes. If
         const rendered = await write(sources).catch((error: unknown) => {
           if (isFirst || signal.aborted) throw error;
           // Report the same problem only once, not at every retry.
-          if (messageOf(error) !== lastErrorMessage) this.printWarning(messageOf(error));
+          if (messageOf(error) !== lastErrorMessage) this.output.printWarning(messageOf(error));
           lastErrorMessage = messageOf(error);
         });
         if (!rendered) continue;
@@ -164,6 +164,6 @@ With --out, the file is replaced atomically, and only if its content changes. If
   #writeEvent(rendered: RenderResult, isFirst: boolean): Promise<boolean> {
     const document = { time: new Date().toISOString(), ...rendered };
     const line = `${rendered.out}: ${rendered.changed === true ? 'written' : 'up to date'}`;
-    return this.writePart(document, () => (isFirst ? this.withTarget(line) : line));
+    return this.output.writePart(document, () => (isFirst ? this.output.withTarget(line) : line));
   }
 }

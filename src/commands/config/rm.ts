@@ -59,7 +59,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
         '--version cannot be used with --recursive, because a version belongs to a single key',
       );
     if (!recursive) return this.inSession(flags, (session) => this.#removeKey(session, root, key, version));
-    if (!flags.yes && !this.isDryRun && !this.terminal.interactive) {
+    if (!flags.yes && !this.isDryRun && !this.output.terminal.interactive) {
       throw new ZkdError('usage', `To remove all keys below "${key}" without a terminal, confirm it with --yes`, {
         suggestions: [cmd`zkd config rm ${key} --recursive --yes`],
       });
@@ -69,10 +69,10 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
 
   async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
     const found = await getKey(session, { root, key, signal: this.interruption() });
-    if (found.isEphemeral) this.printWarning(`"${key}" is an ephemeral znode of a live session`);
+    if (found.isEphemeral) this.output.printWarning(`"${key}" is an ephemeral znode of a live session`);
     const changes = [{ ...removalOf(found), expected: version ?? found.version }];
     const result = await this.change(session, { root, changes });
-    this.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
+    this.output.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
     return { ...result, ephemeral: found.isEphemeral ? 1 : 0 };
   }
 
@@ -87,8 +87,8 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
       steps: ephemeral.map(({ key }) => `${key} is an ephemeral znode of a live session`),
       questions: [{ text: `Remove ${subject}?` }],
     });
-    this.print(result.changed.map((changed) => renderChangedKey(changed, result.dryRun)));
-    this.summarize(`${result.dryRun ? 'Would remove' : 'Removed'} ${subject}`);
+    this.output.print(result.changed.map((changed) => renderChangedKey(changed, result.dryRun)));
+    this.output.summarize(`${result.dryRun ? 'Would remove' : 'Removed'} ${subject}`);
     if (!result.dryRun) await this.#reportNewKeys(session, root, prefix);
     return { ...result, ephemeral: ephemeral.length };
   }
@@ -97,7 +97,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     const { keys } = await readConfiguration(session, { root, prefix, signal: this.interruption() });
     if (keys.size === 0) return;
     const [first] = keys.keys();
-    this.printWarning(
+    this.output.printWarning(
       `zkd did not remove ${formatKeyCount(keys.size)} that appeared while this command was running, such as "${first}"`,
     );
   }

@@ -55,7 +55,7 @@ Pass a secret on stdin or with --file, because other users can see the arguments
     // Editors and "echo" add a trailing line break. In a password it is rarely intended, and would make logins fail for
     // no visible reason.
     if (isFromStream && !flags.trim && isSingleLine(input))
-      this.printInfo('The value ends with a line break; use --trim to remove it');
+      this.output.printInfo('The value ends with a line break; use --trim to remove it');
     return this.inSession(flags, async (session) => {
       if (!isFromStream) {
         const secrets = await findSecrets(session, { root, keys: [key] });
@@ -63,7 +63,7 @@ Pass a secret on stdin or with --file, because other users can see the arguments
       }
       const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
       const [changed] = result.changed;
-      this.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
+      this.output.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
       return result;
     });
   }

@@ -68,22 +68,22 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
       await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, targetsToForget) });
       const names = [...new Set(targetsToForget.map(({ name }) => name))];
       const verb = this.isDryRun ? 'Would forget' : 'Forgot';
-      if (names.length > 0) this.printInfo(this.withTarget(`${verb}: ${names.join(', ')}`));
+      if (names.length > 0) this.output.printInfo(this.output.withTarget(`${verb}: ${names.join(', ')}`));
       const localEngine = view && { engine: await this.engine(flags), view };
       const status = await readDeliveryStatus(session, localEngine, signal, this.isDryRun ? targetsToForget : []);
       return { ...status, forgotten: names };
     });
     for (const target of denied)
-      this.printWarning(`No permission to read the delivery record of "${target}", so it is not shown`);
-    for (const message of newer) this.printWarning(message);
+      this.output.printWarning(`No permission to read the delivery record of "${target}", so it is not shown`);
+    for (const message of newer) this.output.printWarning(message);
     if (denied.length + newer.length > 0) this.setExitCode('partial');
     if (targets.some(({ inStep }) => !inStep)) this.setExitCode('negative');
     const result = { targets, forgotten, dryRun: this.isDryRun };
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { targetList } = await import('../../cli/render/delivery.js');
-    const style = this.style.stdout;
-    await this.printList(targets, result, targetList(style, new Date()), flags.output);
-    this.explainIfEmpty(targets, {
+    const style = this.output.style.stdout;
+    await this.output.printList(targets, result, targetList(style, new Date()), flags.output);
+    this.output.explainIfEmpty(targets, {
       explanation: 'No deliveries to containers are recorded',
       next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,
     });

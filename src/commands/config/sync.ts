@@ -107,7 +107,7 @@ Containers are updated one at a time, and each must be healthy again before the 
         signal,
         allowsMissing: flags.watch,
         onContainer: (outcome) => this.#printOutcome(outcome),
-        onMissing: (error) => this.printWarning(messageOf(error)),
+        onMissing: (error) => this.output.printWarning(messageOf(error)),
       });
       const apply = (): Promise<DeliveryOutcome[]> => {
         signal.throwIfAborted();
@@ -120,10 +120,13 @@ Containers are updated one at a time, and each must be healthy again before the 
     });
     const { isDryRun: dryRun } = this;
     if (outcomes.some(({ outcome }) => outcome === 'failed')) throw deliveryFailedError(version, outcomes, dryRun);
-    if (dryRun) this.print(outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.style.stdout)));
+    if (dryRun)
+      this.output.print(
+        outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.output.style.stdout)),
+      );
     const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
-    this.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
-    if (!dryRun) this.suggestNext(cmd`zkd config status`);
+    this.output.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
+    if (!dryRun) this.output.suggestNext(cmd`zkd config status`);
     return { version, containers: outcomes.map(documentOf), dryRun };
   }
 
@@ -136,9 +139,9 @@ Containers are updated one at a time, and each must be healthy again before the 
         signal,
         onContainer: (outcome) =>
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
-        onError: (error) => this.printWarning(messageOf(error)),
+        onError: (error) => this.output.printWarning(messageOf(error)),
         onConnection: (isConnected) =>
-          this.printInfo(
+          this.output.printInfo(
             isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the containers keep their files',
           ),
       }),
@@ -158,18 +161,18 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   #printOutcome(outcome: DeliveryOutcome): void {
     // Failures are reported at the end.
-    if (outcome.error === null) this.print(renderDelivery(outcome, this.style.stdout));
-    if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
+    if (outcome.error === null) this.output.print(renderDelivery(outcome, this.output.style.stdout));
+    if (outcome.warning !== null) this.output.printWarning(`${outcome.container}: ${outcome.warning}`);
   }
 
   /** Prints one event of `--watch`. Returns false if stdout was closed. */
   #writeEvent(outcome: DeliveryOutcome): Promise<boolean> {
-    if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
+    if (outcome.warning !== null) this.output.printWarning(`${outcome.container}: ${outcome.warning}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };
-    const delivery = renderDelivery(outcome, this.style.stdout);
-    const line = this.#hasPrintedTarget ? delivery : this.withTarget(delivery);
+    const delivery = renderDelivery(outcome, this.output.style.stdout);
+    const line = this.#hasPrintedTarget ? delivery : this.output.withTarget(delivery);
     this.#hasPrintedTarget = true;
-    return this.writePart(document, () => line);
+    return this.output.writePart(document, () => line);
   }
 
   /**

@@ -4,7 +4,7 @@ import { renderKeyEvent } from '../../cli/render/configuration.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 export default class ConfigWatch extends SessionCommand<Streamed> {
@@ -31,9 +31,9 @@ export default class ConfigWatch extends SessionCommand<Streamed> {
         open: this.sessionOpener(flags),
         signal,
         onConnection: (isConnected) =>
-          this.printInfo(isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; reconnecting'),
-        onDenied: (denied) => this.printWarning(`No permission to read "${denied}", so it is not watched`),
-        onStart: (count) => this.printInfo(`Watching ${formatCount(count, 'key')}`),
+          this.output.printInfo(isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; reconnecting'),
+        onDenied: (denied) => this.output.printWarning(`No permission to read "${denied}", so it is not watched`),
+        onStart: (count) => this.output.printInfo(`Watching ${formatCount(count, 'key')}`),
       },
       { root: flags.root, prefix: args.prefix },
     );
@@ -45,6 +45,6 @@ export default class ConfigWatch extends SessionCommand<Streamed> {
 
   /** Prints one event. Returns false if stdout was closed. */
   #writeEvent(event: KeyEvent): Promise<boolean> {
-    return this.writePart(event, () => renderKeyEvent(event, this.style.stdout));
+    return this.output.writePart(event, () => renderKeyEvent(event, this.output.style.stdout));
   }
 }

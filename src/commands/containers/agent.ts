@@ -97,7 +97,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     if (advertise === 'host' && hostAddress === undefined)
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
-      this.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
+      this.output.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
     const rules: AgentRules = { ...flagRules, cluster: await this.identifyCluster(flags) };
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
@@ -124,31 +124,31 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       const result = this.#printResult(await previewAgent(rules, engine, session));
       const balancers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names: [] });
       for (const { name } of balancers)
-        this.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
+        this.output.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
       return result;
     });
   }
 
   #printResult(result: RegisterOnceResult): PassResult {
-    for (const { container, problem } of result.problems) this.printWarning(`${container}: ${problem}`);
-    for (const note of result.notes) this.printWarning(note);
+    for (const { container, problem } of result.problems) this.output.printWarning(`${container}: ${problem}`);
+    for (const note of result.notes) this.output.printWarning(note);
     const { changes, registered } = result;
-    this.print(renderRecordChanges(changes, this.style.stdout, this.isDryRun));
+    this.output.print(renderRecordChanges(changes, this.output.style.stdout, this.isDryRun));
     const total = `${registered} ${this.isDryRun ? 'would be registered' : 'registered'}`;
-    this.summarize(changes.length === 0 ? `${total}, nothing to do` : total);
+    this.output.summarize(changes.length === 0 ? `${total}, nothing to do` : total);
     return { ...result, dryRun: this.isDryRun };
   }
 
   /** Prints a log entry. Changes of records are the result and go to stdout; everything else goes to stderr. */
   #printEntry(logged: AgentLogEntry): void {
     const isStart = logged.event === 'leading' || logged.event === 'standing-by';
-    const entry = isStart ? { ...logged, message: this.withTarget(logged.message) } : logged;
+    const entry = isStart ? { ...logged, message: this.output.withTarget(logged.message) } : logged;
     const time = new Date().toISOString();
-    if (this.jsonEnabled()) return this.logJson({ time, ...entry });
+    if (this.output.isJson) return this.logJson({ time, ...entry });
     const isChange = 'path' in entry;
-    const style = isChange ? this.style.stdout : this.style.stderr;
+    const style = isChange ? this.output.style.stdout : this.output.style.stderr;
     const line = renderAgentEntry(entry, time, style);
-    if (isChange) this.print(line);
-    else this.printInfo(line);
+    if (isChange) this.output.print(line);
+    else this.output.printInfo(line);
   }
 }

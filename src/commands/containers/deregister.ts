@@ -40,7 +40,7 @@ A running agent registers the container again. To keep it out of service, use "z
     const removed = await this.inSession(flags, async (session) =>
       this.execute(await planDeregistration(session, flags.root, args.instance)),
     );
-    for (const path of removed) this.summarize(`${path}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
+    for (const path of removed) this.output.summarize(`${path}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
     return { removed, dryRun: this.isDryRun };
   }
 }

@@ -49,16 +49,18 @@ export default class ContainersDiff extends SessionCommand<DiffResult> {
     const cluster = await this.identifyCluster(flags);
     const rules = { advertise, isExplicit, network, root, cluster, hostAddress, tags: [], payload: 'none' } as const;
     const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
-    for (const { container, problem } of problems) this.printWarning(`${container}: ${problem}`);
-    for (const path of denied) this.printWarning(`"${path}" was not compared: no permission to read it`);
+    for (const { container, problem } of problems) this.output.printWarning(`${container}: ${problem}`);
+    for (const path of denied) this.output.printWarning(`"${path}" was not compared: no permission to read it`);
     if (denied.length > 0) this.setExitCode('partial');
     if (drift.length > 0) this.setExitCode('negative');
-    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((difference) => this.#formatLine(difference)));
+    this.output.printReport(
+      drift.length === 0 ? ['no drift'] : drift.map((difference) => this.#formatLine(difference)),
+    );
     return { drift };
   }
 
   #formatLine({ kind, service, id, container }: Drift): string {
     const suffix = container === null ? '' : ` (${container})`;
-    return `${this.style.stdout.bad(kind.padEnd('unregistered'.length))} ${service}/${id}${suffix}: ${DESCRIPTIONS[kind]}`;
+    return `${this.output.style.stdout.bad(kind.padEnd('unregistered'.length))} ${service}/${id}${suffix}: ${DESCRIPTIONS[kind]}`;
   }
 }

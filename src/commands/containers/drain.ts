@@ -28,11 +28,11 @@ The container stays drained until you run "zkd containers undrain", even if it o
     const { args, flags } = await this.parse(ContainersDrain);
     const result = await this.execute(await planDrain(args.container, await this.deploymentContext(flags)));
     if (this.isDryRun) {
-      this.summarize(`${result.container}: ${result.changed ? 'would be drained' : 'already drained'}`);
+      this.output.summarize(`${result.container}: ${result.changed ? 'would be drained' : 'already drained'}`);
       return { ...result, dryRun: true };
     }
-    this.summarize(`${result.container}: drained`);
-    this.suggestNext(cmd`zkd containers undrain ${result.container}`);
+    this.output.summarize(`${result.container}: drained`);
+    this.output.suggestNext(cmd`zkd containers undrain ${result.container}`);
     return { ...result, dryRun: false };
   }
 }

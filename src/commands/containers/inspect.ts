@@ -72,7 +72,7 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
       });
     }
     const { renderRegistration } = await import('../../cli/render/registration.js');
-    this.printReport(renderRegistration(registration, this.style.stdout));
+    this.output.printReport(renderRegistration(registration, this.output.style.stdout));
     return { registration };
   }
 }

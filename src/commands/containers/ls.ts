@@ -31,11 +31,11 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
       this.registrations(flags, session, { root: flags.root, service: args.service }),
     );
     const result = { containers: registrations };
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { registrationList } = await import('../../cli/render/registration.js');
-    const style = this.style.stdout;
-    await this.printList(registrations, result, registrationList(style, new Date()), flags.output);
-    this.explainIfEmpty(registrations, {
+    const style = this.output.style.stdout;
+    await this.output.printList(registrations, result, registrationList(style, new Date()), flags.output);
+    this.output.explainIfEmpty(registrations, {
       explanation:
         'No registered containers were found. Check that an agent is running, and that it uses the same --root',
       next: cmd`zkd containers agent`,

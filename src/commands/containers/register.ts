@@ -91,16 +91,16 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
       isPersistent,
       ...instanceDetailsOf(flags),
     };
-    if (payload === 'spring') this.printWarning(springPayloadWarning(service));
+    if (payload === 'spring') this.output.printWarning(springPayloadWarning(service));
     return this.inSession(flags, async (session, signal) => {
       const plan = await planRegistration(session, engine, args.container, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
-      this.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);
+      this.output.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);
       if (isPersistent || this.isDryRun) return registered;
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
       this.runsUntilInterrupted = true;
-      if (this.jsonEnabled()) this.logJson(registered);
+      if (this.output.isJson) this.logJson(registered);
       await this.#hold(session, engine, registered, signal);
       return registered;
     });
@@ -113,9 +113,9 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     signal: AbortSignal,
   ): Promise<void> {
     const held = holdNode(session, path, (isConnected) => {
-      if (isConnected) this.printInfo('Connected again');
+      if (isConnected) this.output.printInfo('Connected again');
       else
-        this.printWarning(
+        this.output.printWarning(
           'The connection was lost; the record will be removed unless the connection is restored in time',
         );
     });
@@ -123,13 +123,13 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     const stop = (): void => controller.abort();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      const onOutage = (cause: string): void => this.printWarning(`${cause}; the container stays registered`);
+      const onOutage = (cause: string): void => this.output.printWarning(`${cause}; the container stays registered`);
       await Promise.race([held, waitForContainerExit(engine, container, controller.signal, onOutage)]);
     } finally {
       stop();
       void markHandled(held);
     }
     signal.throwIfAborted();
-    this.printInfo(`Container "${container}" has exited, so its record is removed`);
+    this.output.printInfo(`Container "${container}" has exited, so its record is removed`);
   }
 }

@@ -66,7 +66,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
       if (flags.all && usable.length > 0) return usable;
       return [await chooseInstance(service, registrations, { strategy, key }, { session, root })];
     });
-    this.print(found.map(({ address, port }) => formatServer({ host: address, port })));
+    this.output.print(found.map(({ address, port }) => formatServer({ host: address, port })));
     const [first] = found;
     return flags.all || !first ? { instances: found.map(toResolvedInstance) } : toResolvedInstance(first);
   }

@@ -73,13 +73,13 @@ Settings that you omit keep their values, and a new command follows "--". The on
         },
       );
     if (image === undefined && this.isExplicit('pull')) throw new ZkdError('usage', '--pull requires --image');
-    if (flags.payload === 'spring') this.printWarning(springPayloadWarning(service));
+    if (flags.payload === 'spring') this.output.printWarning(springPayloadWarning(service));
 
     const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };
     const result = await this.execute(await planRollout(request, await this.deploymentContext(flags)));
     const subject = undo ? 'the previous settings' : (image ?? 'the new settings');
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;
-    this.summarize(`${service}: ${result.changed ? outcome : 'nothing to do'}`);
+    this.output.summarize(`${service}: ${result.changed ? outcome : 'nothing to do'}`);
     return { ...result, dryRun: this.isDryRun };
   }
 }

@@ -134,7 +134,7 @@ Running the command again creates missing containers and starts stopped ones, bu
     // Validate the service name now. Otherwise `--wait` would reject a reserved name only after the containers have
     // started.
     if (flags.wait) servicePath(flags.root, desired.service);
-    if (desired.payload === 'spring') this.printWarning(springPayloadWarning(desired.service));
+    if (desired.payload === 'spring') this.output.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine(flags);
     const target = await this.#resolveTarget(engine, flags);
     const userFolder = flags['user-files'];
@@ -145,16 +145,17 @@ Running the command again creates missing containers and starts stopped ones, bu
     const signal = this.interruption();
     const plan = await planContainers(
       { ...desired, ...target, container, files: user?.files },
-      { engine, signal, pull: flags.pull, observer: await this.observer() },
+      { engine, signal, pull: flags.pull, observer: await this.output.observer() },
     );
     const result = await this.execute(plan);
     if ('plan' in result) {
-      this.summarize(`${desired.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
+      this.output.summarize(`${desired.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
       return { ...result, dryRun: true };
     }
     if (session) await this.#waitForRegistrations(session, engine, result, flags);
-    for (const { name, action } of result.containers) this.summarize(`${this.style.stdout.strong(name)}: ${action}`);
-    this.suggestNext(cmd`zkd containers ls ${desired.service}`);
+    for (const { name, action } of result.containers)
+      this.output.summarize(`${this.output.style.stdout.strong(name)}: ${action}`);
+    this.output.suggestNext(cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
   }
 
@@ -164,7 +165,7 @@ Running the command again creates missing containers and starts stopped ones, bu
     { service, containers }: RunResult,
     { root, timeout: timeoutMs }: { readonly root: string; readonly timeout: number },
   ): Promise<void> {
-    const observer = await this.observer();
+    const observer = await this.output.observer();
     const signal = this.interruption();
     const stepName = `wait for ${formatCount(containers.length, 'registration')} of ${service}`;
     const onWait = (missing: number): void => observer.update(stepName, `${missing} remaining`);
@@ -199,11 +200,11 @@ Running the command again creates missing containers and starts stopped ones, bu
         });
       }
       if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
-        this.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      this.setTargetName(connect);
+        this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
+      this.output.targetName = connect;
       return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root } };
     }
-    this.setTargetName(`ensemble "${cluster}"`);
+    this.output.targetName = `ensemble "${cluster}"`;
     const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
     const owner = { cluster, ensembleId, root: flags.root };
     if (explicitNetwork === undefined || explicitNetwork === access.network)

@@ -26,7 +26,7 @@ export default class ContainersUndrain extends DeploymentCommand<ContainersUndra
     const { args, flags } = await this.parse(ContainersUndrain);
     const result = await this.execute(await planUndrain(args.container, await this.deploymentContext(flags)));
     const prediction = result.changed ? 'would be put into service' : 'not drained';
-    this.summarize(`${result.container}: ${this.isDryRun ? prediction : 'in service'}`);
+    this.output.summarize(`${result.container}: ${this.isDryRun ? prediction : 'in service'}`);
     return { ...result, dryRun: this.isDryRun };
   }
 }

@@ -4,7 +4,7 @@ import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { renderRegistrationEvent } from '../../cli/render/registration.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { watchRegistrations, type RegistrationEvent } from '../../registry/index.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 
 export default class ContainersWatch extends RegistryCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied'];
@@ -31,10 +31,10 @@ export default class ContainersWatch extends RegistryCommand<Streamed> {
         open: () => this.session(flags),
         signal,
         view: () => this.engineView(flags),
-        onRegistered: ({ length }) => this.printInfo(`Watching: ${length} registered`),
+        onRegistered: ({ length }) => this.output.printInfo(`Watching: ${length} registered`),
         onConnection: (isConnected) =>
-          this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
-        onDenied: (denied) => this.printWarning(`"${denied}" is not watched: no permission to read it`),
+          this.output.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
+        onDenied: (denied) => this.output.printWarning(`"${denied}" is not watched: no permission to read it`),
       },
     );
     await this.stream(async () => {
@@ -46,6 +46,8 @@ export default class ContainersWatch extends RegistryCommand<Streamed> {
   /** Prints an event. Returns false if the reader has closed stdout. */
   #printEvent(event: RegistrationEvent): Promise<boolean> {
     const { type, time, registration } = event;
-    return this.writePart({ type, time, registration }, () => renderRegistrationEvent(event, this.style.stdout));
+    return this.output.writePart({ type, time, registration }, () =>
+      renderRegistrationEvent(event, this.output.style.stdout),
+    );
   }
 }

@@ -20,10 +20,10 @@ export default class LbLs extends ZkdCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(LbLs);
-    const balancers = await listBalancers(await this.engine(flags), ({ message }) => this.printWarning(message));
-    const style = this.style.stdout;
-    await this.printList(balancers, { balancers }, balancerList(style), flags.output);
-    this.explainIfEmpty(balancers, {
+    const balancers = await listBalancers(await this.engine(flags), ({ message }) => this.output.printWarning(message));
+    const style = this.output.style.stdout;
+    await this.output.printList(balancers, { balancers }, balancerList(style), flags.output);
+    this.output.explainIfEmpty(balancers, {
       explanation: 'This engine has no zkd load balancers',
       next: cmd`zkd lb up SERVICE --publish 127.0.0.1:8080`,
     });

@@ -41,9 +41,11 @@ export default class LbRm extends ZkdCommand<RmResult> {
     const engine = await this.engine(flags);
     const balancer = await getBalancer(engine, args.name);
     const { name, creation } = balancer;
-    this.setTargetName(describeRegistry(creation.registry));
+    this.output.targetName = describeRegistry(creation.registry);
     await this.execute(await planRemoval(engine, balancer, { force: flags.force }));
-    this.summarize(`${this.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
+    this.output.summarize(
+      `${this.output.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`,
+    );
     return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };
   }
 }

@@ -65,17 +65,18 @@ export default class LbSync extends SessionCommand<SyncResult> {
     });
     for (const { name, servers, error } of balancers) {
       if (servers) this.#printOutcome(name, servers);
-      else this.printWarning(`${name}: ${error}`);
+      else this.output.printWarning(`${name}: ${error}`);
     }
-    if (balancers.length === 0) this.printInfo(this.withTarget('No balancer on this engine follows this registry'));
+    if (balancers.length === 0)
+      this.output.printInfo(this.output.withTarget('No balancer on this engine follows this registry'));
     if (!flags.watch && balancers.some(({ error }) => error !== null)) this.setExitCode('partial');
     return { balancers, dryRun: this.isDryRun };
   }
 
   #printOutcome(name: string, servers: SyncOutcome): void {
-    this.summarize(renderSynced(name, servers, this.style.stdout, this.isDryRun));
+    this.output.summarize(renderSynced(name, servers, this.output.style.stdout, this.isDryRun));
     for (const address of servers.leftOut)
-      this.printWarning(`${name}: "${address}" is registered, but the balancer cannot use this address`);
+      this.output.printWarning(`${name}: "${address}" is registered, but the balancer cannot use this address`);
   }
 
   async #watch(flags: Parameters<LbSync['session']>[0], names: readonly string[]): Promise<SyncResult> {
@@ -85,7 +86,7 @@ export default class LbSync extends SessionCommand<SyncResult> {
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
       const followers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names });
       const id = await identifyRegistry(session);
-      this.printInfo(this.withTarget(`Watching: ${formatCount(followers.length, 'balancer')}`));
+      this.output.printInfo(this.output.withTarget(`Watching: ${formatCount(followers.length, 'balancer')}`));
       return { registryId: id, windowMs: session.timeoutMs };
     });
     await this.stream((signal) =>
@@ -108,13 +109,15 @@ export default class LbSync extends SessionCommand<SyncResult> {
       synced: ({ name, creation }, synced) => {
         const time = new Date().toISOString();
         const document = { time, name, service: creation.service, changed: true, servers: synced, error: null };
-        const written = this.writePart(document, () => renderSynced(name, synced, this.style.stdout));
+        const written = this.output.writePart(document, () => renderSynced(name, synced, this.output.style.stdout));
         written.catch(ignoreError('The command exits anyway after an interruption'));
       },
-      failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
-      recovered: (name) => this.printInfo(`${name}: recovered`),
+      failed: (name, error) => this.output.printWarning(`${name}: ${messageOf(error)}`),
+      recovered: (name) => this.output.printInfo(`${name}: recovered`),
       connection: (isConnected) =>
-        this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; the servers are left unchanged'),
+        this.output.printInfo(
+          isConnected ? 'Connected again' : 'The connection was lost; the servers are left unchanged',
+        ),
     };
   }
 }

@@ -143,8 +143,8 @@ Run the command again to change a setting; those that you omit keep their values
       engine,
       session,
       signal,
-      observer: await this.observer(),
-      onWait: (other) => this.printInfo(`Waiting for another zkd lb up: ${other}`),
+      observer: await this.output.observer(),
+      onWait: (other) => this.output.printInfo(`Waiting for another zkd lb up: ${other}`),
     });
     const outcome = await this.execute(plan);
     if (!('balancer' in outcome)) {
@@ -154,7 +154,7 @@ Run the command again to change a setting; those that you omit keep their values
     const { networksToJoin, ...result } = outcome;
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
-      this.printWarning(`The balancer keeps its ${balancer.slots} slots, because --slots can only be increased`);
+      this.output.printWarning(`The balancer keeps its ${balancer.slots} slots, because --slots can only be increased`);
     this.#warnAboutIneffectiveFlags(explicitFlags, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin) this.#warnAboutNetwork(other);
@@ -163,26 +163,28 @@ Run the command again to change a setting; those that you omit keep their values
   }
 
   #printPreview({ name, changed, plan }: UpPreview): void {
-    this.print(plan);
-    this.summarize(`${this.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`);
+    this.output.print(plan);
+    this.output.summarize(
+      `${this.output.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`,
+    );
   }
 
   #warnAboutNetwork(network: string): void {
-    this.printWarning(
+    this.output.printWarning(
       `The servers are on network "${network}", but the balancer is not: run the command again with --network ${network}`,
     );
   }
 
   #warnAboutExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
     const warning = certificate && expiryWarning(certificate);
-    if (warning) this.printWarning(warning.charAt(0).toUpperCase() + warning.slice(1));
+    if (warning) this.output.printWarning(warning.charAt(0).toUpperCase() + warning.slice(1));
   }
 
   /** Warns about explicit flags that have no effect with the balancer's other settings. */
   #warnAboutIneffectiveFlags(explicitFlags: object, { checkPath, mode }: UpResult['balancer']): void {
     const warnIfSet = (flags: readonly string[], requirement: string): void => {
       for (const flag of flags)
-        if (flag in explicitFlags) this.printWarning(`--${flag} has no effect without ${requirement}`);
+        if (flag in explicitFlags) this.output.printWarning(`--${flag} has no effect without ${requirement}`);
     };
     if (checkPath === null) warnIfSet(['check-host', 'check-status'], '--check-path');
     if (mode === 'tcp') warnIfSet(['request-timeout'], '--mode http');
@@ -193,16 +195,18 @@ Run the command again to change a setting; those that you omit keep their values
   }
 
   #printResult({ balancer, changed, plan, servers }: UpResult): void {
-    const style = this.style.stdout;
+    const style = this.output.style.stdout;
     const { name, service, publish, up, total, failedChecks } = balancer;
     for (const address of servers.leftOut)
-      this.printWarning(`"${address}" is registered, but the balancer cannot use this address`);
-    if (failedChecks.length > 0) this.printWarning(renderFailedChecks(failedChecks));
-    if (total === 0) this.printWarning(`Service "${service}" has no available instance yet`);
-    if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
+      this.output.printWarning(`"${address}" is registered, but the balancer cannot use this address`);
+    if (failedChecks.length > 0) this.output.printWarning(renderFailedChecks(failedChecks));
+    if (total === 0) this.output.printWarning(`Service "${service}" has no available instance yet`);
+    if (servers.how === 'reload') this.output.print(renderSynced(name, servers, style));
     const changes = changed ? renderApplied(plan) : 'nothing to do';
-    this.summarize(`${style.strong(name)}: ${changes}`);
-    this.print(`${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`);
-    this.suggestNext(cmd`zkd lb ls`);
+    this.output.summarize(`${style.strong(name)}: ${changes}`);
+    this.output.print(
+      `${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`,
+    );
+    this.output.suggestNext(cmd`zkd lb ls`);
   }
 }

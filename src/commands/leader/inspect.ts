@@ -40,11 +40,11 @@ Without PATH, it searches the whole tree and shows all elections.`;
       if (args.path === undefined) return { elections: await reportElections(lookup, '/') };
       return reportElection(lookup, args.path);
     });
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { renderElection } = await import('../../cli/render/contender.js');
     const states = 'elections' in result ? result.elections : [result.election, ...(result.others ?? [])];
-    for (const state of states) this.printReport(renderElection(state, this.style.stdout));
-    this.explainIfEmpty(states, NO_ELECTIONS);
+    for (const state of states) this.output.printReport(renderElection(state, this.output.style.stdout));
+    this.output.explainIfEmpty(states, NO_ELECTIONS);
     return result;
   }
 }

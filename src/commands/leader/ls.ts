@@ -31,11 +31,11 @@ zkd recognises an election by the names of its znodes. Some recipes use the same
       (await loadInspection()).reportElections(lookup, args.path),
     );
     const result = { elections };
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { electionList } = await import('../../cli/render/lock-list.js');
-    const style = this.style.stdout;
-    await this.printList(elections, result, electionList(style), flags.output);
-    this.explainIfEmpty(elections, NO_ELECTIONS);
+    const style = this.output.style.stdout;
+    await this.output.printList(elections, result, electionList(style), flags.output);
+    this.output.explainIfEmpty(elections, NO_ELECTIONS);
     return result;
   }
 }

@@ -98,8 +98,8 @@ This works only for a leader that was started with "zkd leader run".`;
       });
       return { path, resigned: addOwner(leader), leader: nextLeader && addOwner(nextLeader), dryRun: this.isDryRun };
     });
-    this.summarize(summaryOf(result));
-    this.suggestNext(cmd`zkd leader inspect ${path}`);
+    this.output.summarize(summaryOf(result));
+    this.output.suggestNext(cmd`zkd leader inspect ${path}`);
     return result;
   }
 }

@@ -58,21 +58,23 @@ With --force, a holder that is still alive may keep working, so two processes ca
     });
     const { isDryRun: dryRun } = this;
     for (const holder of holders)
-      this.summarize(`${dryRun ? 'Would release' : 'Released'} ${holder.node}, held by ${describeContender(holder)}`);
+      this.output.summarize(
+        `${dryRun ? 'Would release' : 'Released'} ${holder.node}, held by ${describeContender(holder)}`,
+      );
     if (minimumHold) {
       const { node, until } = minimumHold;
-      this.summarize(
+      this.output.summarize(
         dryRun
           ? `Would remove ${node}, which holds the lock until ${until}`
           : `Removed ${node}, which held the lock until ${until}`,
       );
     }
-    if (holders.length === 0 && !minimumHold) this.printInfo(this.withTarget(`Nobody holds "${path}"`));
+    if (holders.length === 0 && !minimumHold) this.output.printInfo(this.output.withTarget(`Nobody holds "${path}"`));
     if (holders.length > 0 && flags.force)
-      this.printWarning(
+      this.output.printWarning(
         'The old holder may still be alive and keep working as if it held the lock. A disconnected zkd stops within its session timeout, but other programs may never stop',
       );
-    this.suggestNext(cmd`zkd lock inspect ${path}`);
+    this.output.suggestNext(cmd`zkd lock inspect ${path}`);
     return {
       path,
       broken: holders.length > 0 || minimumHold !== undefined,

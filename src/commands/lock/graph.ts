@@ -27,14 +27,14 @@ A deadlock can be a false alarm if a client shares one session among several thr
     const result = await this.withLookup(flags, async (lookup) =>
       (await loadInspection()).reportGraph(lookup, args.path),
     );
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     if (flags.dot) {
-      this.print((await loadInspection()).toDot(result, sessionLabels(result)));
+      this.output.print((await loadInspection()).toDot(result, sessionLabels(result)));
       return result;
     }
-    const lines = renderWaitGraph(result, this.style.stdout);
-    if (lines.length === 0) this.printInfo('No session is waiting for a lock');
-    else this.printReport(lines);
+    const lines = renderWaitGraph(result, this.output.style.stdout);
+    if (lines.length === 0) this.output.printInfo('No session is waiting for a lock');
+    else this.output.printReport(lines);
     return result;
   }
 }

@@ -8,7 +8,7 @@ import { fencingToken, keepLock, lockLostError } from '../../recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 import { protectionYesFlag } from '../../cli/flags/confirm.js';
 
 export default class LockHold extends HoldCommand<Streamed> {
@@ -66,12 +66,14 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
     const holding = await keepLock(session, acquired.node, rules, {
       readTicks,
       onSuspend: () =>
-        this.printWarning(`ZooKeeper is not confirming the session: "${args.path}" will be lost if this continues`),
+        this.output.printWarning(
+          `ZooKeeper is not confirming the session: "${args.path}" will be lost if this continues`,
+        ),
     });
     await this.stream(async () => {
       const { path, node, acquiredMs } = acquired;
       const document = { path, node, session: session.id, token: fencingToken(holding.czxid), acquiredMs };
-      await this.writePart(document, () => node);
+      await this.output.writePart(document, () => node);
       const loss = await unlessAborted(Promise.race([holding.lost, ...processExits]), signal);
       if (loss !== null) throw lockLostError('lock', acquired, loss);
     }).finally(() => holding.stop());

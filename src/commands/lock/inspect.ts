@@ -56,10 +56,11 @@ Without PATH, it searches the whole tree and shows all locks.`;
     const selectedLocks = 'locks' in result ? result.locks : [result.lock];
     const others = 'locks' in result ? [] : (result.others ?? []);
     if (flags.check && selectedLocks.some(({ held }) => held)) this.setExitCode('negative');
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { renderLock } = await import('../../cli/render/contender.js');
-    for (const state of [...selectedLocks, ...others]) this.printReport(renderLock(state, this.style.stdout));
-    this.explainIfEmpty(selectedLocks, NO_LOCKS);
+    for (const state of [...selectedLocks, ...others])
+      this.output.printReport(renderLock(state, this.output.style.stdout));
+    this.output.explainIfEmpty(selectedLocks, NO_LOCKS);
     return result;
   }
 }

@@ -28,11 +28,11 @@ zkd recognises a lock by the names of its znodes. Some recipes use the same name
       (await loadInspection()).reportLocks(lookup, args.path),
     );
     const result = { locks };
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { lockList } = await import('../../cli/render/lock-list.js');
-    const style = this.style.stdout;
-    await this.printList(locks, result, lockList(style), flags.output);
-    this.explainIfEmpty(locks, NO_LOCKS);
+    const style = this.output.style.stdout;
+    await this.output.printList(locks, result, lockList(style), flags.output);
+    this.output.explainIfEmpty(locks, NO_LOCKS);
     return result;
   }
 }

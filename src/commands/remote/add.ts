@@ -134,12 +134,12 @@ A remote stores the paths of credential files, never their contents. It ignores 
     const action = await this.execute(planAddition({ file, remote, replace: flags.replace }));
     const changed = action !== 'unchanged';
     const outcome = changed ? `${this.isDryRun ? 'would be' : 'was'} ${action}` : 'already has these settings';
-    this.print(`Remote "${name}" ${outcome}: ${remote.connect}${remote.isProtected ? ', protected' : ''}`);
+    this.output.print(`Remote "${name}" ${outcome}: ${remote.connect}${remote.isProtected ? ', protected' : ''}`);
     this.#warnAboutDroppedFlags(droppedFlags);
     this.#warnAboutIgnoredCredentials(access);
     // The name stands for the flags of this command, so the suggested command must not repeat them.
-    this.setTarget({ topic: 'remote', explicit: {}, implied: {} });
-    if (!this.isDryRun) this.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
+    this.output.suggestions.target = { topic: 'remote', explicit: {}, implied: {} };
+    if (!this.isDryRun) this.output.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
     return { remote: remoteDocument(remote), changed, dryRun: this.isDryRun };
   }
 
@@ -159,12 +159,12 @@ A remote stores the paths of credential files, never their contents. It ignores 
   #warnAboutDroppedFlags(flags: readonly string[]): void {
     if (flags.length === 0) return;
     const verb = this.isDryRun ? 'would lose' : 'loses';
-    this.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps no earlier setting`);
+    this.output.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps no earlier setting`);
   }
 
   #warnAboutIgnoredCredentials(access: AccessSettings): void {
     const { ZKD_AUTH: credentials, ZKD_AUTH_FILE: file } = this.context.env;
     if (access['auth-file'] !== undefined || !(credentials || file)) return;
-    this.printWarning(`The remote has no credentials, and ignores ${file ? 'ZKD_AUTH_FILE' : 'ZKD_AUTH'}`);
+    this.output.printWarning(`The remote has no credentials, and ignores ${file ? 'ZKD_AUTH_FILE' : 'ZKD_AUTH'}`);
   }
 }

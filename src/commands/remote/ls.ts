@@ -29,8 +29,8 @@ export default class RemoteLs extends ZkdCommand<LsResult> {
     const { flags } = await this.parse(RemoteLs);
     const { env } = this.context;
     const result = { remotes: listRemotes(env).map(remoteDocument), file: remotesFile(env) };
-    await this.printList(result.remotes, result, REMOTE_LIST, flags.output);
-    this.explainIfEmpty(result.remotes, {
+    await this.output.printList(result.remotes, result, REMOTE_LIST, flags.output);
+    this.output.explainIfEmpty(result.remotes, {
       explanation: 'There are no remotes',
       next: cmd`zkd remote add NAME --connect HOST:PORT`,
     });

@@ -27,7 +27,7 @@ export default class RemoteRm extends ZkdCommand<RmResult> {
     const { remote: name } = (await this.parse(RemoteRm)).args;
     const { planRemoval } = await loadRemoteChanges();
     await this.execute(planRemoval(remotesFile(this.context.env), name));
-    this.print(`Remote "${name}" ${this.isDryRun ? 'would be' : 'was'} removed`);
+    this.output.print(`Remote "${name}" ${this.isDryRun ? 'would be' : 'was'} removed`);
     return { name, dryRun: this.isDryRun };
   }
 }

@@ -67,14 +67,14 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
     const ephemeralPaths = view.ephemerals === null ? null : (view.ephemerals.get(id) ?? []);
     const watchedPaths = watchedPathsOf(id, view);
     const result = { session: { ...entry, ephemeralPaths, watchedPaths } };
-    if (!this.jsonEnabled()) this.#show(result);
+    if (!this.output.isJson) this.#show(result);
     return result;
   }
 
   #show({ session }: InspectResult): void {
     const { id, address, connected, member, timeoutMs, lastOperation, owner } = session;
     const { containerGone, ephemeralPaths, watchedPaths, childWatches } = session;
-    const style = this.style.stdout;
+    const style = this.output.style.stdout;
     const facts: readonly (readonly [string, string])[] = [
       ['Session', id],
       ['Address', address ?? (connected === false ? 'none: it has no connection' : 'not known')],
@@ -89,7 +89,7 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
       ...(watchedPaths === null ? [] : listRows('Watches', [...watchedPaths, ...describeChildWatches(childWatches)])),
     ];
     const width = Math.max(...facts.map(([name]) => name.length));
-    this.printReport(facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`));
+    this.output.printReport(facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`));
   }
 }
 

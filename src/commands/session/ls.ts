@@ -27,10 +27,10 @@ The servers must allow the four-letter words cons, dump and conf, or zkd must re
     const { flags } = await this.parse(SessionLs);
     const { sessions, ownId } = await this.reportSessions(flags, flags.watches);
     const result = { sessions };
-    if (this.jsonEnabled()) return result;
+    if (this.output.isJson) return result;
     const { sessionList } = await import('../../cli/render/lock-list.js');
-    const style = this.style.stdout;
-    await this.printList(sessions, result, sessionList(style, flags.watches, ownId), flags.output);
+    const style = this.output.style.stdout;
+    await this.output.printList(sessions, result, sessionList(style, flags.watches, ownId), flags.output);
     return result;
   }
 }

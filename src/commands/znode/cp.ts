@@ -40,7 +40,7 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     const { from, to } = args;
     const writeOptions = writeTreeOptions(flags);
     const onOpenParent = (path: string): void =>
-      this.printWarning(
+      this.output.printWarning(
         `The parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
           'zkd cannot read its ACL. To protect it, use "znode acl set"',
       );
@@ -53,7 +53,7 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     }).catch(async (error: unknown) => {
       const isSourceMissing = error instanceof ZkdError && error.code === 'not-found' && error.details['path'] === from;
       if (isSourceMissing && (await isFolder(from)))
-        this.printWarning(
+        this.output.printWarning(
           advice`"${from}" is a local folder. To upload it, run ${cmd`zkd znode import ${from} ${to}`}`,
         );
       throw error;

@@ -124,17 +124,18 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
       const path = await createNode(session, request).catch((error: unknown) => {
         throw flags.ttl === undefined ? error : explainTtlError(error);
       });
-      this.print(path);
-      if (!this.jsonEnabled()) this.printInfo(this.withTarget(`${path}: created`));
+      this.output.print(path);
+      if (!this.output.isJson) this.output.printInfo(this.output.withTarget(`${path}: created`));
       // In the shell, the shell's own session keeps an ephemeral znode.
       if (!flags.ephemeral || this.context.shell) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
       this.runsUntilInterrupted = true;
-      if (this.jsonEnabled()) this.logJson({ path });
+      if (this.output.isJson) this.logJson({ path });
       return holdNode(session, path, (isConnected) => {
-        if (isConnected) this.printInfo('Connected again');
-        else this.printWarning('The connection was lost: the znode will be removed unless zkd reconnects in time');
+        if (isConnected) this.output.printInfo('Connected again');
+        else
+          this.output.printWarning('The connection was lost: the znode will be removed unless zkd reconnects in time');
       });
     });
   }

@@ -69,11 +69,11 @@ An argument that starts with a slash is a znode. For a file with an absolute pat
       for await (const difference of diffTrees(first, second)) {
         this.setExitCode('negative');
         // With --json, collect the differences for one document. Otherwise print each line at once.
-        if (this.jsonEnabled()) {
+        if (this.output.isJson) {
           different.push(difference);
           continue;
         }
-        const isOutputOpen = await this.writeLines(renderDifference(difference, this.style.stdout));
+        const isOutputOpen = await this.output.writeLines(renderDifference(difference, this.output.style.stdout));
         if (!isOutputOpen) return;
       }
     }).catch(async (error: unknown) => {

@@ -38,9 +38,9 @@ export default class ZnodeDu extends SessionCommand<DuResult> {
       (flags.count ? countUsage : measureUsage)(session, args.path, { depth, signal }),
     );
     const result = { path: args.path, ...usage };
-    await this.printList([...usage.entries, usage.root], result, usageList, output);
+    await this.output.printList([...usage.entries, usage.root], result, usageList, output);
     for (const path of usage.denied)
-      this.printWarning(`Nodes below "${path}" were not counted: access control denies listing them`);
+      this.output.printWarning(`Nodes below "${path}" were not counted: access control denies listing them`);
     if (usage.denied.length > 0) await this.reportPartialAccess();
     return result;
   }

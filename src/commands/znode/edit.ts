@@ -46,20 +46,22 @@ export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
     const result = await editNode(args.path, {
       ...this.changeOptions,
       open: () => this.session(flags),
-      prompt: this.terminal.interactive ? (question) => this.context.promptConsent(question) : undefined,
-      warn: (text) => this.printWarning(text),
+      prompt: this.output.terminal.interactive ? (question) => this.context.promptConsent(question) : undefined,
+      warn: (text) => this.output.printWarning(text),
       runEditor: (file) =>
-        this.withForegroundProgram(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),
+        this.signals.withForegroundProgram(() =>
+          runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env }),
+        ),
     });
     const { path, changed, stat, unsaved } = result;
     if (unsaved) {
-      this.print(renderTextChange(unsaved.before, unsaved.after, this.style.stdout));
-      this.summarize(`${path}: would be written; the new data is in ${unsaved.file}`);
-      this.suggestNext(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
+      this.output.print(renderTextChange(unsaved.before, unsaved.after, this.output.style.stdout));
+      this.output.summarize(`${path}: would be written; the new data is in ${unsaved.file}`);
+      this.output.suggestNext(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
     } else if (changed) {
-      this.summarize(`${path}: written, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
+      this.output.summarize(`${path}: written, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
     } else {
-      this.printInfo(this.withTarget(`${path}: no changes were made`));
+      this.output.printInfo(this.output.withTarget(`${path}: no changes were made`));
     }
     return { path, changed, stat, dryRun: this.isDryRun, ...(unsaved && { file: unsaved.file }) };
   }

@@ -75,7 +75,7 @@ An export is not a snapshot: it may or may not include changes that are made whi
     if (dir !== undefined && args.file !== undefined) throw new ZkdError('usage', '--dir cannot be used with a FILE');
     if (dir === '') throw new ZkdError('usage', '--dir requires the name of a folder');
     if (dir !== undefined) return this.#exportToFolder(flags, path, dir, ephemerals);
-    if (file === undefined && this.jsonEnabled()) {
+    if (file === undefined && this.output.isJson) {
       throw new ZkdError(
         'usage',
         '--json requires a FILE for the export, because the JSON result is written to stdout',
@@ -84,7 +84,7 @@ An export is not a snapshot: it may or may not include changes that are made whi
     const outputClosed = new AbortController();
     const exportTo: ExportTo = (write) =>
       this.inSession(flags, async (session, interrupted, connection) => {
-        const { onProgress, done } = trackNodes(await this.progress(), `Export ${path}`);
+        const { onProgress, done } = trackNodes(await this.output.progress(), `Export ${path}`);
         const signal = AbortSignal.any([interrupted, outputClosed.signal]);
         const exported = await exportTree(session, path, write, {
           ephemerals,
@@ -111,7 +111,7 @@ An export is not a snapshot: it may or may not include changes that are made whi
         questions: overwrites.length > 0 ? [question] : [],
         preview: () => plan.preview(),
         apply: async () => {
-          const { onProgress, done } = trackNodes(await this.progress(), `Export ${root}`);
+          const { onProgress, done } = trackNodes(await this.output.progress(), `Export ${root}`);
           const exported = await plan.apply(onProgress);
           done();
           return exported;
@@ -127,20 +127,22 @@ An export is not a snapshot: it may or may not include changes that are made whi
 
   /** Prints why znodes are missing from the folder. The error itself explains only the first one. */
   #warnOfOtherFailures(error: unknown): void {
-    if (!hasCode(error, 'partial') || this.jsonEnabled()) return;
+    if (!hasCode(error, 'partial') || this.output.isJson) return;
     const failures = (error as ZkdError).details['failed'] as readonly { readonly message: string }[];
-    for (const { message } of failures.slice(1, MAX_EXPLAINED_FAILURES)) this.printWarning(message);
+    for (const { message } of failures.slice(1, MAX_EXPLAINED_FAILURES)) this.output.printWarning(message);
   }
 
   #summarize({ root, nodes, bytes }: ExportResult | FolderExportResult, destination: string): void {
     const verb = this.isDryRun ? 'would be written to' : 'in';
-    this.summarize(`${root}: ${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data ${verb} ${destination}`);
+    this.output.summarize(
+      `${root}: ${formatNodeCount(nodes)}, ${formatCount(bytes, 'byte')} of data ${verb} ${destination}`,
+    );
   }
 
   /** Writes the export to stdout. Aborts `outputClosed`, which stops the export, if stdout is closed early. */
   async #exportToStdout(exportTo: ExportTo, outputClosed: AbortController): Promise<ExportCommandResult> {
     const write = async (text: string): Promise<void> => {
-      const isOutputOpen = await this.writeFile(text);
+      const isOutputOpen = await this.output.writeFile(text);
       if (!isOutputOpen) outputClosed.abort();
     };
     try {

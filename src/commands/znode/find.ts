@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/find.js';
@@ -120,17 +120,17 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
         if (!isOutputOpen) break;
       }
     } finally {
-      for (const warning of hints.warnings) this.printWarning(warning);
+      for (const warning of hints.warnings) this.output.printWarning(warning);
     }
     return {};
   }
 
   #printMatch(node: FoundNode, display: FindDisplay): Promise<boolean> {
-    if (!this.jsonEnabled()) return this.writeLines(...renderMatch(node, display, this.style.stdout));
+    if (!this.output.isJson) return this.output.writeLines(...renderMatch(node, display, this.output.style.stdout));
     const document: FoundDocument = display.decode
       ? { ...node, decodedName: urlDecodeName(nodeName(node.path)) }
       : node;
-    return this.writePart(document, () => node.path);
+    return this.output.writePart(document, () => node.path);
   }
 
   async #delete(search: Search, isRecursive: boolean): Promise<DeleteResult> {
@@ -140,11 +140,12 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const { stat } = await session.get(path);
     const { trees, kept, unreadable, ephemerals } = plan;
     const failures = unreadable.map(({ message }) => message);
-    for (const warning of [...hints.warnings, ...failures, ...describeKeptMatches(kept)]) this.printWarning(warning);
+    for (const warning of [...hints.warnings, ...failures, ...describeKeptMatches(kept)])
+      this.output.printWarning(warning);
     const removed = await this.#remove(search, plan);
     if (kept.some(({ reason }) => reason === 'unmatched')) {
       this.setExitCode('partial');
-      this.suggestNext('To remove the matches with everything below them, add --recursive');
+      this.output.suggestNext('To remove the matches with everything below them, add --recursive');
     }
     if (unreadable.length > 0 || kept.some(({ reason }) => reason === 'denied')) await this.reportPartialAccess();
     return {
@@ -162,22 +163,26 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
   async #remove(search: Search, plan: MatchRemovalPlan): Promise<number> {
     const { session, signal, path } = search;
     if (plan.nodes === 0) {
-      this.summarize(`${path}: nothing to remove below it`);
+      this.output.summarize(`${path}: nothing to remove below it`);
       return 0;
     }
     const count = describeRemovalCount(plan);
     return this.execute({
-      steps: plan.trees.map((tree) => renderPlannedTree(tree, search, this.style.stdout)),
+      steps: plan.trees.map((tree) => renderPlannedTree(tree, search, this.output.style.stdout)),
       questions: [{ text: `Remove the matches below "${path}" (${count})?` }],
       preview: () => {
-        this.summarize(`${path}: matches would be removed, ${count}`);
+        this.output.summarize(`${path}: matches would be removed, ${count}`);
         return plan.nodes;
       },
       apply: async () => {
-        const { onProgress, done } = trackNodes(await this.progress(), `Remove matches below ${path}`, plan.nodes);
+        const { onProgress, done } = trackNodes(
+          await this.output.progress(),
+          `Remove matches below ${path}`,
+          plan.nodes,
+        );
         const { removed } = await removeMatches(session, plan, { signal, onProgress });
         done();
-        this.summarize(`${path}: matches removed, ${formatNodeCount(removed)}`);
+        this.output.summarize(`${path}: matches removed, ${formatNodeCount(removed)}`);
         return removed;
       },
     });

@@ -55,10 +55,10 @@ export default class ZnodeGet extends SessionCommand<GetResult> {
     const { data, stat } = await this.inSession(flags, (session) => session.get(args.path)).catch((error: unknown) => {
       throw explainWildcard(error, args.path, ({ parent }) => cmd`zkd znode ls ${parent} --data`);
     });
-    if (!this.jsonEnabled()) {
+    if (!this.output.isJson) {
       const content = flags.pretty ? await this.#decompress(args.path, data) : data;
       await this.#printData(content, flags);
-      if (flags.stat) this.print(renderStat(stat, this.style.stdout));
+      if (flags.stat) this.output.print(renderStat(stat, this.output.style.stdout));
     }
     return { path: args.path, ...dataDocument(data), stat };
   }
@@ -68,7 +68,7 @@ export default class ZnodeGet extends SessionCommand<GetResult> {
     try {
       return decompress(path, data).data;
     } catch (error) {
-      this.printWarning(messageOf(error));
+      this.output.printWarning(messageOf(error));
       return data;
     }
   }
@@ -76,13 +76,13 @@ export default class ZnodeGet extends SessionCommand<GetResult> {
   async #printData(data: Buffer, { pretty, stat }: DisplayFlags): Promise<void> {
     const { stdout } = this.context;
     if (pretty || (stdout.isTTY === true && !isPrintable(data))) {
-      this.print(pretty ? renderPretty(data) : renderHex(data));
+      this.output.print(pretty ? renderPretty(data) : renderHex(data));
       return;
     }
-    await this.writeFile(data);
+    await this.output.writeFile(data);
     if (data.length === 0 || data.at(-1) === 0x0a) return;
-    if (stat) await this.writeFile('\n');
+    if (stat) await this.output.writeFile('\n');
     // End the line for the shell's prompt, but on stderr, so that the data itself stays unchanged.
-    else if (stdout.isTTY === true) this.printInfo('');
+    else if (stdout.isTTY === true) this.output.printInfo('');
   }
 }

@@ -18,7 +18,7 @@ import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { readOwners } from '../../sessions/index.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -57,7 +57,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     const signal = this.interruption();
     const context = {
       signal,
-      observer: await this.observer(),
+      observer: await this.output.observer(),
       probe: this.context.queryServer,
       openEngine: () => this.engine(flags),
     };
@@ -67,7 +67,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
         openData(origin, ['datalog'], { ...context, defer }),
         ownerLookup?.catch(ignoreError('The history can be listed without the owners of the sessions')),
       ]);
-      (await this.progress()).close();
+      (await this.output.progress()).close();
       const isComplete = await this.#printHistory(
         history,
         withProgress(source, signal, this.#createProgressPrinter()),
@@ -86,29 +86,30 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   ): Promise<boolean> {
     let count = 0;
     const onFault = ({ kind, message }: LogFault): void => {
-      if (kind !== 'loss') return this.printWarning(message);
-      this.printError(`The history is incomplete: ${message}`);
+      if (kind !== 'loss') return this.output.printWarning(message);
+      this.output.printError(`The history is incomplete: ${message}`);
       this.setExitCode('partial');
     };
-    const lineOf = (document: HistoryDocument): string => this.wrap(renderHistory(document, this.style.stdout));
+    const lineOf = (document: HistoryDocument): string =>
+      this.output.wrap(renderHistory(document, this.output.style.stdout));
     for await (const entries of history.read(source, onFault)) {
       count += entries.length;
-      if (!(await this.writeParts(entries.map(describe), lineOf))) return false;
+      if (!(await this.output.writeParts(entries.map(describe), lineOf))) return false;
     }
     const { first, last } = history;
     if (first && history.startsBeforeLogs)
-      this.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
+      this.output.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
     const range = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
-    this.printInfo(`${formatCount(count, 'change')}. The logs ${range}`);
+    this.output.printInfo(`${formatCount(count, 'change')}. The logs ${range}`);
     return true;
   }
 
   #suggestUndo({ deletions }: History, path: string): void {
     const choice = chooseUndo(deletions);
-    if (!choice || this.jsonEnabled()) return;
+    if (!choice || this.output.isJson) return;
     const { notes, next } = renderUndo(choice, path);
-    for (const note of this.renderSuggestions(notes)) this.printInfo(note);
-    if (next) this.suggestNext(next);
+    for (const note of this.output.suggestions.render(notes)) this.output.printInfo(note);
+    if (next) this.output.suggestNext(next);
   }
 
   /** Returns a callback that prints progress as plain lines, because a redrawn display would mix with the result. */
@@ -117,7 +118,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return (note) => {
       if (performance.now() - printedAt < PROGRESS_INTERVAL_MS) return;
       printedAt = performance.now();
-      this.printInfo(note);
+      this.output.printInfo(note);
     };
   }
 }

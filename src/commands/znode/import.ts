@@ -69,7 +69,7 @@ export default class ZnodeImport extends WriteTreeCommand {
       throw new ZkdError('usage', `"${folder}" is a folder, so the PATH to write to is required`);
     const scan = await scanFolder(folder, this.interruption());
     const skipped = scan.hidden.map((path) => path.slice(1));
-    if (skipped.length > 0) this.printInfo(`Names that start with a dot are skipped: ${listPaths(skipped)}`);
+    if (skipped.length > 0) this.output.printInfo(`Names that start with a dot are skipped: ${listPaths(skipped)}`);
     const result = await this.inSession(flags, async (session) => {
       await checkFolderFits(session, scan, target);
       return this.writeTree(`Import ${folder}`, (options) =>

@@ -69,7 +69,7 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ZnodeLs);
     const { path } = args;
-    const output = this.jsonEnabled() ? 'json' : flags.output;
+    const output = this.output.isJson ? 'json' : flags.output;
     const isLong = flags.long || flags.output === 'wide';
     const request: LsRequest = {
       path,
@@ -85,10 +85,10 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
       },
     );
     for (const deniedPath of listing.denied)
-      this.printWarning(`"${deniedPath}" is listed incompletely: access control denies reading it`);
+      this.output.printWarning(`"${deniedPath}" is listed incompletely: access control denies reading it`);
     if (listing.denied.length > 0) await this.reportPartialAccess();
     const result = resultOf(listing, request);
-    if (!this.jsonEnabled()) await this.#printResult(result, listing, request);
+    if (!this.output.isJson) await this.#printResult(result, listing, request);
     return result;
   }
 
@@ -118,7 +118,7 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
         nodes.push({ name, stat, ...(request.withData && this.#describeData(node, request.format)) });
         continue;
       }
-      const isOutputOpen = await this.writeLines(labelOf(name, request));
+      const isOutputOpen = await this.output.writeLines(labelOf(name, request));
       if (!isOutputOpen) break;
     }
     return { nodes, denied };
@@ -131,20 +131,20 @@ export default class ZnodeLs extends SessionCommand<LsResult> {
     try {
       return { summary: summarizeData(decompress(path, data).data) };
     } catch (error) {
-      this.printWarning(messageOf(error));
+      this.output.printWarning(messageOf(error));
       return { summary: summarizeData(data) };
     }
   }
 
   async #printResult(result: LsResult, { nodes }: Listing, request: LsRequest): Promise<void> {
     if (request.format === 'name') {
-      this.print(result.decodedChildren ?? result.children);
+      this.output.print(result.decodedChildren ?? result.children);
       return;
     }
     // Load this only here, because the table library takes time to load.
     const { nodeList } = await import('../../cli/render/znode-list.js');
     const rows = nodes.map((node) => ({ ...node, label: labelOf(node.name, request) }));
-    await this.printList(rows, result, nodeList(request, this.style.stdout), request.format);
+    await this.output.printList(rows, result, nodeList(request, this.output.style.stdout), request.format);
   }
 }
 

@@ -58,8 +58,8 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
       const plan = await planMove(session, connection, { ...request, signal });
       const { preview } = plan;
       const atomicity = describeAtomicity(preview);
-      for (const warning of moveWarnings(preview)) this.printWarning(warning);
-      this.printInfo(MOVE_LIMITS);
+      for (const warning of moveWarnings(preview)) this.output.printWarning(warning);
+      this.output.printInfo(MOVE_LIMITS);
       await this.execute({
         steps: describeMoveSteps(preview),
         questions: preview.atomic ? [] : [{ text: `The move is ${atomicity}. Move "${from}" to "${to}"?` }],
@@ -67,7 +67,7 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
         apply: () => this.#move(session, plan, flags['counter-limit']),
       });
       const verb = this.isDryRun ? 'would be moved' : 'moved';
-      this.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
+      this.output.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
       return { ...preview, dryRun: this.isDryRun };
     }).catch((error: unknown) => {
       if (this.#hasStarted) this.#warnOfUnfinishedMove(from, to);
@@ -77,12 +77,12 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
 
   #warnOfUnfinishedMove(from: string, to: string): void {
     const state = `"${from}" and "${to}" may each have only a part of the tree`;
-    this.printWarning(`The move is unfinished: ${state}. Run the same command again to finish it`);
+    this.output.printWarning(`The move is unfinished: ${state}. Run the same command again to finish it`);
   }
 
   async #move(session: ZooKeeperSession, plan: MovePlan, counterLimit: number): Promise<void> {
     const { from, nodes } = plan.preview;
-    const { onProgress, done } = trackNodes(await this.progress(), `Move ${from}`, nodes);
+    const { onProgress, done } = trackNodes(await this.output.progress(), `Move ${from}`, nodes);
     try {
       await applyMove(session, plan, {
         signal: this.interruption(),
@@ -95,7 +95,7 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
     } catch (error) {
       const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
       if (counters && plan.keepCounters)
-        for (const warning of counterWarnings(counters as CounterReport)) this.printWarning(warning);
+        for (const warning of counterWarnings(counters as CounterReport)) this.output.printWarning(warning);
       throw error;
     }
     done();

@@ -72,8 +72,8 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const cluster = await this.findOwnCluster(flags);
     const origin = files ?? ensembleOrigin(cluster);
     const signal = this.interruption();
-    const observer = await this.observer();
-    const progress = await this.progress();
+    const observer = await this.output.observer();
+    const progress = await this.output.progress();
     const isSuperUser = cluster !== undefined && cluster === (await this.findClusterForSuperUser(flags));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
     const request = { path, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
@@ -89,7 +89,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
       });
       const outcome = await this.#executePlan(path, plan, flags);
       const result = { ...outcome, zxid: plan.zxid, different: plan.different };
-      await this.writeLongResult(result);
+      await this.output.writeLongResult(result);
       return result;
     });
   }
@@ -103,25 +103,27 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const counters = counterOptions(flags);
     const lowCounterCount = flags['keep-counters'] ? plan.lowCounterCount : 0;
     if (lowCounterCount > 0)
-      this.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
+      this.output.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
     // A dry run lists the counters after the plan instead.
     if (plan.hasCounterGaps && !this.isDryRun)
-      this.printInfo('To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
+      this.output.printInfo(
+        'To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit',
+      );
     const count = changeCount + parents.length + lowCounterCount;
     const newerCount = prune ? 0 : differentCount - changeCount;
     if (newerCount > 0)
-      this.printInfo(
+      this.output.printInfo(
         `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
       );
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);
-      this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
+      this.output.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
     };
     const onDrift = (paths: readonly string[], total: number): void =>
-      this.printWarning(
+      this.output.printWarning(
         `These znodes have changed since the plan was shown, and are skipped: ${listPaths(paths, total)}`,
       );
     // With --yes, the planned paths are restored even if they have changed since the plan was made. Otherwise a
@@ -139,14 +141,14 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
 
   /** Prints one line for each change of the plan. */
   async #printPlan({ changes, parents }: RevertPlan): Promise<void> {
-    if (this.jsonEnabled()) return;
-    const style = this.style.stdout;
+    if (this.output.isJson) return;
+    const style = this.output.style.stdout;
     const inverseKinds = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
-    this.closeProgress();
-    this.print(parents.map((parent) => style.good(`+ ${describeParent(parent)}`)));
+    this.output.closeProgress();
+    this.output.print(parents.map((parent) => style.good(`+ ${describeParent(parent)}`)));
     for await (const batch of inBatches(changes, LINES_PER_WRITE)) {
       const lines = batch.map((change) => renderDifference({ ...change, kind: inverseKinds[change.kind] }, style));
-      if (!(await this.writeLines(...lines))) return;
+      if (!(await this.output.writeLines(...lines))) return;
     }
   }
 }

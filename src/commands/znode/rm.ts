@@ -80,12 +80,12 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     return this.execute<RemovalCounts>({
       preview: async () => {
         await checkNodeRemoval(session, path, version);
-        this.summarize(`${path}: would be removed`);
+        this.output.summarize(`${path}: would be removed`);
         return { removed: 1 };
       },
       apply: async () => {
         await session.delete(path, version === undefined ? {} : { version });
-        this.summarize(`${path}: removed`);
+        this.output.summarize(`${path}: removed`);
         return { removed: 1 };
       },
     });
@@ -97,7 +97,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     yes: boolean,
     signal: AbortSignal,
   ): Promise<RemovalCounts> {
-    if (!this.isDryRun && !yes && !this.terminal.interactive) {
+    if (!this.isDryRun && !yes && !this.output.terminal.interactive) {
       await checkExists(session, path);
       throw new ZkdError('usage', `Removing "${path}" and everything below it requires confirmation: use --yes`, {
         suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],
@@ -106,18 +106,18 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     // With --yes, the whole tree is removed, even znodes that change after this count. So no revisions are recorded.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;
-    if (!this.isDryRun) this.printInfo(`"${path}": ${describeRemovalCount(plan)}`);
+    if (!this.isDryRun) this.output.printInfo(`"${path}": ${describeRemovalCount(plan)}`);
     return this.execute({
       questions: [{ text: `Remove "${path}" and everything below it (${describeRemovalCount(plan)})?` }],
       preview: () => {
-        this.summarize(`${path}: would be removed, ${describeRemovalCount(plan)}`);
+        this.output.summarize(`${path}: would be removed, ${describeRemovalCount(plan)}`);
         return { removed: nodes, ephemerals };
       },
       apply: async () => {
-        const { onProgress, done } = trackNodes(await this.progress(), `Remove ${path}`, nodes);
+        const { onProgress, done } = trackNodes(await this.output.progress(), `Remove ${path}`, nodes);
         const { removed } = await removeTree(session, path, { signal, onProgress, planned: revisions });
         done();
-        this.summarize(`${path}: removed, ${formatNodeCount(removed)}`);
+        this.output.summarize(`${path}: removed, ${formatNodeCount(removed)}`);
         return { removed, ephemerals };
       },
     });

@@ -61,13 +61,13 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
           const action = created
             ? 'created'
             : `overwritten (version ${stat.version}, ${formatCount(stat.dataLength, 'byte')})`;
-          this.summarize(`${path}: would be ${action} with ${formatCount(input.length, 'byte')}`);
+          this.output.summarize(`${path}: would be ${action} with ${formatCount(input.length, 'byte')}`);
           return { path, created, stat, dryRun: true };
         },
         apply: async () => {
           const { created, stat } = await writeNode(session, request);
           const action = created ? 'created' : 'written';
-          this.summarize(`${path}: ${action}, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
+          this.output.summarize(`${path}: ${action}, version ${stat.version}, ${formatCount(stat.dataLength, 'byte')}`);
           return { path, created, stat, dryRun: false };
         },
       }),

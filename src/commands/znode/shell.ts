@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 import { firstSide, type Flags } from '../../cli/base/selecting-command.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { engineChoice } from '../../cli/flags/engine.js';
@@ -8,7 +8,6 @@ import { superUserFlag } from '../../cli/flags/super-user.js';
 import { readOnlyFlag } from '../../cli/flags/znode.js';
 import { Catalog } from '../../cli/shell/catalog.js';
 import { Interpreter } from '../../cli/shell/interpreter.js';
-import type { LineEditor } from '../../cli/shell/line-editor.js';
 import { runScript } from '../../cli/shell/run-script.js';
 import type { ShellTarget } from '../../cli/shell/shell-context.js';
 import { ShellSession, type OpenOnConnection } from '../../cli/shell/shell-session.js';
@@ -56,7 +55,6 @@ With piped input, it prints only the results, and stops at the first error.`;
 
   protected override isStream = true;
   #hasParsedFlags = false;
-  #editor: LineEditor | undefined;
 
   /** Each line confirms its own changes. But the shell selects the target, so its variables must agree. */
   protected override get isChanging(): boolean {
@@ -76,10 +74,10 @@ With piped input, it prints only the results, and stops at the first error.`;
   async #open(flags: Flags & { readonly yes: boolean }): Promise<Shell> {
     const { config, context } = this;
     const connected = await this.connect(flags);
-    const onOutage = (cause: string): void => this.printWarning(`${cause}; retrying`);
+    const onOutage = (cause: string): void => this.output.printWarning(`${cause}; retrying`);
     const open: OpenOnConnection = async (auth, signal) =>
       (await this.sessions.open(connected.connection, { auth, signal, onOutage })).session;
-    const session = new ShellSession(connected, open, (text) => this.printWarning(text));
+    const session = new ShellSession(connected, open, (text) => this.output.printWarning(text));
     const definitions = targetFlagDefinitions();
     const names = definitions.map(([name]) => name);
     const catalog = new Catalog(config, context, names);
@@ -90,7 +88,7 @@ With piped input, it prints only the results, and stops at the first error.`;
       trustsZkCli: context.stdin.isTTY !== true && flags.remote?.isProtected !== true,
     };
     const outputFlags = ['quiet', 'no-color'].filter(this.invocation.isExplicit).map((name) => `--${name}`);
-    if (this.jsonEnabled()) outputFlags.push('--json');
+    if (this.output.isJson) outputFlags.push('--json');
     const target = this.#describeTarget(flags, names);
     const interpreter = new Interpreter({ config, context, target, session, rules, outputFlags });
     return { interpreter, session, catalog, abandonment: delayed(this.interruption(), COMMAND_STOP_TIMEOUT_MS) };
@@ -108,22 +106,22 @@ With piped input, it prints only the results, and stops at the first error.`;
         context,
       },
       explicitFlags: new Set(names.filter((name) => this.isExplicit(name))),
-      forSuggestions: this.target.flags,
-      name: this.target.name ?? '',
+      forSuggestions: this.output.suggestions.target,
+      name: this.output.targetName ?? '',
     };
   }
 
   #runScript(shell: Shell): Promise<number> {
     const interruption: Interruption = {
       signal: this.interruption(),
-      ignoreTerminalSignals: (work) => this.withForegroundProgram(work),
+      ignoreTerminalSignals: (work) => this.signals.withForegroundProgram(work),
       release: () => undefined,
     };
     return runScript({
       ...shell,
       input: this.context.stdin,
       interruption,
-      printError: (text) => this.printError(text),
+      printError: (text) => this.output.printError(text),
     });
   }
 
@@ -135,28 +133,23 @@ With piped input, it prints only the results, and stops at the first error.`;
       context: this.context,
       termination: this.interruption(),
       promptFor: (path) => asLine(`${label} ${path}> `),
-      warn: (text) => this.printWarning(text),
+      warn: (text) => this.output.printWarning(text),
     });
-    this.#editor = terminal.editor;
-    this.printInfo(`Connected to ${this.target.name}. Enter "help" for the commands, and Ctrl-D to exit.`);
+    this.output.foreground = terminal.editor;
+    this.output.printInfo(`Connected to ${this.output.targetName}. Enter "help" for the commands, and Ctrl-D to exit.`);
     // Ctrl-C cancels a command, not the shell.
-    await this.withForegroundProgram(() => terminal.run());
+    await this.signals.withForegroundProgram(() => terminal.run());
   }
 
   /** Returns the short name of the target for the prompt. */
   #label(flags: Flags): string {
-    const style = this.style.stderr;
+    const style = this.output.style.stderr;
     const { remote, connect } = flags;
     if (remote) return remote.isProtected ? style.bad(`${remote.name} (protected)`) : style.strong(remote.name);
     const cluster = this.chosenCluster(firstSide(flags));
     if (cluster !== undefined || !connect) return style.strong(cluster ?? '');
     const [first, ...others] = connect.servers.map(formatServer);
     return style.strong(`${first}${others.length > 0 ? ',...' : ''}${connect.chroot ?? ''}`);
-  }
-
-  protected override printInfo(text: string): void {
-    if (this.#editor) this.#editor.printAbove(() => super.printInfo(text));
-    else super.printInfo(text);
   }
 }
 

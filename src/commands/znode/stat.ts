@@ -29,7 +29,7 @@ export default class ZnodeStat extends SessionCommand<StatResult> {
     if (!stat) {
       throw new ZkdError('not-found', `Znode "${path}" does not exist`, { details: { reason: 'no-node', path } });
     }
-    this.print(renderStat(stat, this.style.stdout));
+    this.output.print(renderStat(stat, this.output.style.stdout));
     return { path, stat };
   }
 }

@@ -33,7 +33,7 @@ export default class ZnodeTree extends SessionCommand<TreeResult> {
     const view = await this.inSession(flags, (session, signal) =>
       viewTree(session, args.path, { ...limits, decodesNames: flags.decode, signal }),
     );
-    this.print(renderTree(view, this.style.stdout));
+    this.output.print(renderTree(view, this.output.style.stdout));
     if (view.denied.length > 0) await this.reportPartialAccess();
     return { path: args.path, ...view };
   }

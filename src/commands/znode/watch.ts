@@ -8,7 +8,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { watchTree, type WatchContext, type ZnodeEvent } from '../../znodes/index.js';
-import type { Streamed } from '../../cli/base/output-command.js';
+import type { Streamed } from '../../cli/output/output.js';
 
 export default class ZnodeWatch extends SessionCommand<Streamed> {
   static override takesChild = true;
@@ -46,10 +46,10 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
       open: () => this.session(flags),
       signal,
       onStart: (isPresent) =>
-        this.printInfo(isPresent ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
+        this.output.printInfo(isPresent ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
       onConnection: (isConnected) =>
-        this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
-      onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
+        this.output.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
+      onDenied: (denied) => this.output.printWarning(`"${denied}" is not watched: access control denies reading it`),
     };
     await this.stream(async () => {
       for await (const event of watchTree({ path, recursive: flags.recursive }, context)) {
@@ -63,7 +63,7 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
 
   /** Prints the event. Returns false if stdout was closed. */
   #printEvent(event: ZnodeEvent): Promise<boolean> {
-    return this.writePart(eventDocument(event), () => renderEvent(event, this.style.stdout));
+    return this.output.writePart(eventDocument(event), () => renderEvent(event, this.output.style.stdout));
   }
 
   /** Runs the user's command for the event. Returns false if the command failed. */
@@ -71,7 +71,7 @@ With COMMAND, zkd runs it for each change instead. The command gets the new data
     const env = { ...this.context.env, ZKD_EVENT: event.type, ZKD_PATH: event.path };
     const { exitCode, startError } = await runChild({ command, input: stateBytes(event), env, signal });
     signal.throwIfAborted();
-    if (startError !== null) this.printError(`Cannot run ${JSON.stringify(command[0])}: ${startError}`);
+    if (startError !== null) this.output.printError(`Cannot run ${JSON.stringify(command[0])}: ${startError}`);
     if (exitCode === 0) return true;
     await this.childReport.exitAsChild({ source: 'child', code: exitCode });
     return false;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { openResultStream } from '../../../src/cli/terminal/result-stream.js';
-import type { Output } from '../../../src/cli/command-context.js';
+import type { OutputStream } from '../../../src/cli/command-context.js';
 
 /** Returns a stream whose reader can close it, after which writes fail. */
 function leavable() {
@@ -11,7 +11,7 @@ function leavable() {
     done(isLeft ? Object.assign(new Error('EPIPE'), { code: 'EPIPE' }) : undefined);
     return true;
   };
-  return { output: { write } as unknown as Output, parts, leave: () => (isLeft = true) };
+  return { output: { write } as unknown as OutputStream, parts, leave: () => (isLeft = true) };
 }
 
 it('writes the text unchanged', () => {

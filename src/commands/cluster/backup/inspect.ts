@@ -25,8 +25,8 @@ export default class ClusterBackupInspect extends ZkdCommand<InspectResult> {
   async run(): Promise<InspectResult> {
     const { args } = await this.parse(ClusterBackupInspect);
     const backup = await readBackup(args.file);
-    this.printReport(renderBackup(backup));
-    this.suggestNext(cmd`zkd cluster restore ${args.file}`);
+    this.output.printReport(renderBackup(backup));
+    this.output.suggestNext(cmd`zkd cluster restore ${args.file}`);
     return { file: args.file, sizeBytes: (await stat(args.file)).size, backup };
   }
 }

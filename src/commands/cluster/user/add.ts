@@ -61,17 +61,17 @@ On a swarm, or before ZooKeeper 3.8.5, the members restart one at a time. Add se
       await this.upContext(flags),
     );
     if (dryRun) {
-      this.print(result.plan);
-      this.summarize(`${names.join(', ')}: would be ${renew ? 'renewed' : 'added'}`);
+      this.output.print(result.plan);
+      this.output.summarize(`${names.join(', ')}: would be ${renew ? 'renewed' : 'added'}`);
       return result;
     }
     for (const { folder } of result.users)
-      warnIfUnprotected(this.context.platform, folder, (text) => this.printWarning(text));
+      warnIfUnprotected(this.context.platform, folder, (text) => this.output.printWarning(text));
     for (const { name, folder, expiresAt } of result.users)
-      this.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
+      this.output.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
     for (const name of renew ? names : []) {
       const removal = cmd`zkd cluster user rm ${name} --old --cluster ${cluster}`;
-      this.suggestNext(advice`when all of the user's clients have the new files: ${removal}`);
+      this.output.suggestNext(advice`when all of the user's clients have the new files: ${removal}`);
     }
     return result;
   }

@@ -31,9 +31,14 @@ export default class UserLs extends ClusterCommand<LsResult> {
     const users = rows.filter(isInRecord);
     const removals = rows.filter(isRemoval);
     const result = { users, removals };
-    await this.printList(flags.output === 'name' ? users : rows, result, userList(this.style.stdout), flags.output);
+    await this.output.printList(
+      flags.output === 'name' ? users : rows,
+      result,
+      userList(this.output.style.stdout),
+      flags.output,
+    );
     this.suggestFinishing(rows, cluster);
-    this.explainIfEmpty(rows, {
+    this.output.explainIfEmpty(rows, {
       explanation: `Ensemble "${cluster}" has no users; zkd itself needs none`,
       next: cmd`zkd cluster user add NAME --out DIR --cluster ${cluster}`,
     });
@@ -49,6 +54,7 @@ export default class UserLs extends ClusterCommand<LsResult> {
       const hasOther = rows.some((row) => row.name === name && isInRecord(row));
       return hasOther ? cmd`zkd cluster up ${cluster}` : cmd`zkd cluster user rm ${name} --cluster ${cluster}`;
     });
-    for (const command of uniqueSuggestions(commands)) this.suggestNext(advice`to finish the change: ${command}`);
+    for (const command of uniqueSuggestions(commands))
+      this.output.suggestNext(advice`to finish the change: ${command}`);
   }
 }

@@ -47,8 +47,8 @@ If a member is down and cannot start, the others restart without it. zkd asks fo
       { cluster, name, onlyOld: flags.old, timeoutMs: flags.timeout, dryRun: flags['dry-run'], yes: flags.yes },
       await this.upContext(flags),
     );
-    if (result.dryRun) this.print(result.plan);
-    this.summarize(`${name}: ${describeOutcome(result, flags.old)}`);
+    if (result.dryRun) this.output.print(result.plan);
+    this.output.summarize(`${name}: ${describeOutcome(result, flags.old)}`);
     return result;
   }
 }

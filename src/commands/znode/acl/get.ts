@@ -27,7 +27,7 @@ export default class ZnodeAclGet extends SessionCommand<AclResult> {
   async run(): Promise<AclResult> {
     const { args, flags } = await this.parse(ZnodeAclGet);
     const { acl, stat } = await this.inSession(flags, (session) => session.getAcl(args.path));
-    this.print(acl.map(formatAclEntry));
+    this.output.print(acl.map(formatAclEntry));
     return { path: args.path, acl, stat };
   }
 }

@@ -92,14 +92,14 @@ Keep the admin permission for yourself. Without it, only the super user can chan
       preview: async () => {
         const current = await session.getAcl(path);
         checkVersion(path, version, current.stat.aversion);
-        this.print(current.acl.map((entry) => `- ${formatAclEntry(entry)}`));
-        this.print(acl.map((entry) => `+ ${formatAclEntry(entry)}`));
-        this.summarize(`${path}: ACL would be replaced`);
+        this.output.print(current.acl.map((entry) => `- ${formatAclEntry(entry)}`));
+        this.output.print(acl.map((entry) => `+ ${formatAclEntry(entry)}`));
+        this.output.summarize(`${path}: ACL would be replaced`);
         return current.stat;
       },
       apply: async () => {
         const newStat = await session.setAcl(path, acl, version === undefined ? {} : { version });
-        this.summarize(`${path}: ACL written, version ${newStat.aversion}`);
+        this.output.summarize(`${path}: ACL written, version ${newStat.aversion}`);
         return newStat;
       },
     });
@@ -120,14 +120,14 @@ Keep the admin permission for yourself. Without it, only the super user can chan
       steps: renderTreeAclPlan(plan),
       questions: plan.changes > 0 ? [{ text: question }] : [],
       preview: () => {
-        this.summarize(`${path}: ACL would be replaced, ${describeCount(plan.changes)}`);
+        this.output.summarize(`${path}: ACL would be replaced, ${describeCount(plan.changes)}`);
         return plan.changes;
       },
       apply: async () => {
-        const { onProgress, done } = trackNodes(await this.progress(), `Set the ACLs of ${path}`, plan.changes);
+        const { onProgress, done } = trackNodes(await this.output.progress(), `Set the ACLs of ${path}`, plan.changes);
         const count = await setTreeAcl(session, plan, { signal, onProgress, checksRevisions: !yes });
         done();
-        this.summarize(`${path}: ACL written, ${describeCount(count)}`);
+        this.output.summarize(`${path}: ACL written, ${describeCount(count)}`);
         return count;
       },
     });
@@ -137,8 +137,8 @@ Keep the admin permission for yourself. Without it, only the super user can chan
   #warnOfLimits({ acl, nodes, changes }: TreeAclPlan): void {
     const denied = nodes.filter(({ isDenied }) => isDenied).map(({ path }) => path);
     if (denied.length > 0)
-      this.printWarning(`Children that may not be listed keep their ACLs: those of ${listPaths(denied)}`);
+      this.output.printWarning(`Children that may not be listed keep their ACLs: those of ${listPaths(denied)}`);
     const lockOut = describeLockOut(acl);
-    if (lockOut !== undefined && changes > 0) this.printWarning(lockOut);
+    if (lockOut !== undefined && changes > 0) this.output.printWarning(lockOut);
   }
 }

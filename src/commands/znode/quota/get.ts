@@ -29,8 +29,8 @@ export default class ZnodeQuotaGet extends SessionCommand<QuotaGetResult> {
       withQuotaStore(session, connection, (store) => listQuotas(store, args.path ?? '/')),
     );
     if (quotas.length === 0 && args.path !== undefined) throw noQuotaError(args.path);
-    await this.printList(quotas, { quotas }, quotaList, flags.output);
-    if (quotas.length === 0 && !this.jsonEnabled()) this.printInfo('There are no quotas.');
+    await this.output.printList(quotas, { quotas }, quotaList, flags.output);
+    if (quotas.length === 0 && !this.output.isJson) this.output.printInfo('There are no quotas.');
     return { quotas };
   }
 }

@@ -60,8 +60,8 @@ Quotas have no effect unless the servers run with enforceQuota=true. It is off b
     if (Object.values(changes).every((limit) => limit === undefined))
       throw new ZkdError('usage', 'A quota requires a limit: use --count, --bytes, --hard-count or --hard-bytes');
     const result = await this.changeQuota(flags, args.path, (store) => planQuotaUpdate(store, args.path, changes));
-    for (const warning of exceededLimitWarnings(result.limits, result.usage)) this.printWarning(warning);
-    this.printInfo(ENFORCEMENT_NOTE);
+    for (const warning of exceededLimitWarnings(result.limits, result.usage)) this.output.printWarning(warning);
+    this.output.printInfo(ENFORCEMENT_NOTE);
     return result;
   }
 }

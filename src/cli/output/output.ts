@@ -1,0 +1,284 @@
+/**
+ * The output of one command. Stdout carries the result, which is text, or exactly one JSON document with `--json`.
+ * Stderr carries everything else: messages, progress and suggestions.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { formatJson } from '../../runtime/text/encode-text.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { OutputFormat } from '../flags/output.js';
+import type { Invocation } from '../input/invocation.js';
+import { writeAndWait } from '../terminal/write-and-wait.js';
+import type { CommandContext } from '../command-context.js';
+import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
+import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
+import type { EmptyList } from '../render/empty-list.js';
+import type { ListView } from '../render/list.js';
+import { asLine, asMessage, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
+import type { TableLayout } from '../terminal/table.js';
+import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
+import { wrapLine, wrapMessage } from '../terminal/wrap.js';
+import { SuggestionRenderer } from './suggestion-renderer.js';
+
+/** The result of a command that has already written its JSON documents, one per line. */
+export type Streamed = Record<string, never>;
+
+export interface OutputOptions {
+  readonly context: Pick<CommandContext, 'env' | 'stdin' | 'stdout' | 'stderr' | 'shell'>;
+  readonly invocation: Invocation;
+  /** Returns whether stdout carries JSON. That ends when a child process starts to use stdout. */
+  readonly isJson: () => boolean;
+  /** Returns the signal that interrupts a write to a slow reader, if the command handles signals. */
+  readonly getSignal: () => AbortSignal | undefined;
+}
+
+/** Something that occupies the last lines of the terminal, such as a prompt or a view that is redrawn. */
+interface Foreground {
+  printAbove(print: () => void): void;
+}
+
+export class Output {
+  terminal: Terminal;
+  style: { stdout: Style; stderr: Style } = { stdout: PLAIN_STYLE, stderr: PLAIN_STYLE };
+  readonly suggestions = new SuggestionRenderer();
+  /** The name of the target in prompts and summaries, such as `ensemble "zk"`. */
+  targetName: string | undefined;
+  /** While this is set, messages are printed above it. */
+  foreground: Foreground | undefined;
+
+  readonly #options: OutputOptions;
+  readonly #context: OutputOptions['context'];
+  readonly #quiet: boolean;
+  readonly #readerGone = new AbortController();
+  #hasWrittenResult = false;
+  #progress: Progress | undefined;
+
+  constructor(options: OutputOptions) {
+    const { context, invocation, isJson } = options;
+    this.#options = options;
+    this.#context = context;
+    this.#quiet = invocation.isExplicit('quiet') || parseBoolean(context.env['ZKD_QUIET'] ?? '') === true;
+    const noColor = invocation.isExplicit('no-color');
+    this.terminal = describeTerminal({ ...context, json: isJson(), noColor, quiet: this.#quiet });
+  }
+
+  /** Loads the colours. Call this before any output. */
+  async loadStyles(): Promise<void> {
+    const { color } = this.terminal;
+    const [stdout, stderr] = await Promise.all([loadStyle(color.stdout), loadStyle(color.stderr)]);
+    this.style = { stdout, stderr };
+  }
+
+  get isJson(): boolean {
+    return this.#options.isJson();
+  }
+
+  /** Aborts when a write finds that the reader has closed stdout. */
+  get readerGone(): AbortSignal {
+    return this.#readerGone.signal;
+  }
+
+  /** Whether {@link writeLongResult} has written the command's JSON document. */
+  get hasWrittenResult(): boolean {
+    return this.#hasWrittenResult;
+  }
+
+  /**
+   * With `--json`, writes the result to stdout before `run()` returns it, and only as fast as it is read. Use this for
+   * lists that may not fit in memory: fields that are asynchronous iterables are written as arrays.
+   */
+  async writeLongResult(result: object): Promise<void> {
+    if (!this.isJson) return;
+    this.closeProgress();
+    this.#hasWrittenResult = true;
+    const { jsonParts } = await import('../render/json-parts.js');
+    for await (const part of jsonParts(result)) {
+      // The shell prints each document on one line, and ends that line itself.
+      const text = this.#context.shell ? part.replace(/\n */g, '') : part;
+      if (!(await this.#write(text))) return;
+    }
+  }
+
+  /**
+   * Closes the progress display, and writes the human-readable result to stdout. Writes nothing with `--json`. Each
+   * string becomes exactly one line, whatever it contains, so pass several lines as an array.
+   */
+  print(lines: string | readonly string[]): void {
+    if (this.isJson || lines.length === 0) return;
+    this.closeProgress();
+    const texts = typeof lines === 'string' ? [lines] : lines;
+    this.#context.stdout.write(`${texts.map(asLine).join('\n')}\n`);
+  }
+
+  /**
+   * Prints like {@link print}, and wraps the lines on a terminal. Do not use it for data, because wrapping adds spaces.
+   */
+  printReport(lines: readonly string[]): void {
+    this.print(lines.map((line) => this.wrap(line)));
+  }
+
+  /** Wraps a line between words if stdout is a terminal. */
+  wrap(line: string): string {
+    return wrapLine(line, widthOf(this.#context.stdout));
+  }
+
+  /** The colours and the width for a table on stdout. */
+  get layout(): TableLayout {
+    return { style: this.style.stdout, width: widthOf(this.#context.stdout) };
+  }
+
+  /**
+   * Writes a list to stdout in the requested format, only as fast as it is read. Writes nothing with `--json`. The
+   * formats `json` and `yaml` print `document` instead of `rows`.
+   */
+  async printList<Row>(
+    rows: readonly Row[],
+    document: object,
+    view: ListView<Row>,
+    format: OutputFormat,
+  ): Promise<void> {
+    if (this.isJson) return;
+    this.#progress?.close();
+    if (format === 'json') {
+      await this.#write(`${formatJson(document, 2)}\n`);
+      return;
+    }
+    const { listParts } = await import('../render/list.js');
+    const signal = this.#options.getSignal();
+    const dropped: string[] = [];
+    const layout: TableLayout = { ...this.layout, onDropped: (titles) => dropped.push(...titles) };
+    for await (const lines of listParts(rows, document, view, format, layout)) {
+      await setImmediate();
+      signal?.throwIfAborted();
+      if (!(await this.writeLines(...lines))) return;
+    }
+    if (dropped.length > 0) this.printInfo(this.style.stderr.faint(`Use -o wide to also see ${dropped.join(', ')}.`));
+  }
+
+  /**
+   * Writes one part of a streamed result: its JSON document with `--json`, otherwise a line. Returns false once the
+   * reader has closed stdout.
+   */
+  writePart(document: object, line: () => string): Promise<boolean> {
+    return this.writeParts([document], line);
+  }
+
+  writeParts<Part extends object>(documents: readonly Part[], line: (part: Part) => string): Promise<boolean> {
+    const format = (part: Part): string => (this.isJson ? formatJson(part) : asLine(line(part)));
+    return this.#write(documents.map((part) => `${format(part)}\n`).join(''));
+  }
+
+  /**
+   * Writes lines of a streamed result, and waits until they are flushed. Returns false once the reader has closed
+   * stdout.
+   */
+  async writeLines(...lines: readonly string[]): Promise<boolean> {
+    return lines.length === 0 || this.#write(`${lines.map(asLine).join('\n')}\n`);
+  }
+
+  /**
+   * Writes a file to stdout byte for byte, except that control characters are escaped on a terminal. Returns false once
+   * the reader has closed stdout.
+   */
+  writeFile(content: string | Uint8Array): Promise<boolean> {
+    if (this.#context.stdout.isTTY !== true) return this.#write(content);
+    return this.#write(Buffer.from(content).toString().split(/\r?\n/).map(asLine).join('\n'));
+  }
+
+  /** Writes to stdout and waits for the reader. If a signal arrives meanwhile, rejects with the signal's reason. */
+  async #write(data: string | Uint8Array): Promise<boolean> {
+    const pendingWrite = writeAndWait(this.#context.stdout, data);
+    const signal = this.#options.getSignal();
+    const wasWritten = await (signal ? unlessAborted(pendingWrite, signal) : pendingWrite);
+    if (!wasWritten) this.#readerGone.abort();
+    return wasWritten;
+  }
+
+  /** Writes a message to stderr, unless `--quiet` is set. */
+  printInfo(text: string): void {
+    if (!this.#quiet) this.#printMessage(text);
+  }
+
+  #printMessage(text: string): void {
+    const { stderr } = this.#context;
+    const message = wrapMessage(text, widthOf(stderr));
+    const print = (): void => {
+      if (this.#progress) this.#progress.printLine(message);
+      else stderr.write(`${asMessage(message)}\n`);
+    };
+    if (this.foreground) this.foreground.printAbove(print);
+    else print();
+  }
+
+  /** Writes an error message to stderr, even with `--quiet`. */
+  printError(text: string): void {
+    const message = wrapMessage(`Error: ${text}`, widthOf(this.#context.stderr));
+    this.#context.stderr.write(`${asMessage(message)}\n`);
+  }
+
+  printWarning(warning: Suggestion): void {
+    for (const text of this.#renderWarning(warning)) this.printInfo(text);
+  }
+
+  /** Prints a warning even with `--quiet`. It is for data at risk, which an unattended job must not hide. */
+  printUrgentWarning(warning: Suggestion): void {
+    for (const text of this.#renderWarning(warning)) this.#printMessage(text);
+  }
+
+  #renderWarning(warning: Suggestion): string[] {
+    const label = this.style.stderr.warning('Warning:');
+    return this.suggestions.render([warning]).map((text) => `${label} ${text}`);
+  }
+
+  /** Suggests the next useful command, ready to paste into a shell. Call this last, after a success. */
+  suggestNext(suggestion: Suggestion): void {
+    if (this.isJson) return;
+    for (const text of this.suggestions.render([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
+  }
+
+  /** If the list is empty, prints the likely reason and suggests a command. */
+  explainIfEmpty(list: readonly unknown[], { explanation, next }: EmptyList): void {
+    if (list.length > 0 || this.isJson) return;
+    this.printInfo(explanation);
+    this.suggestNext(next);
+  }
+
+  /** Adds the name of the target to the summary of a change. */
+  withTarget(summary: string): string {
+    return this.targetName === undefined ? summary : `${summary} (on ${this.targetName})`;
+  }
+
+  /** Prints the summary of a change or of its dry run, with the name of the target. */
+  summarize(summary: string): void {
+    this.print(this.withTarget(summary));
+  }
+
+  async progress(): Promise<Progress> {
+    if (this.#quiet) return SILENT_PROGRESS;
+    const { invocation } = this.#options;
+    const isSummary = invocation.accepts('verbose') && !invocation.isExplicit('verbose');
+    const lines = isSummary ? summaryLines() : VERBOSE_LINES;
+    this.#progress ??= this.terminal.animated
+      ? await createLiveProgress(this.#context.stderr, this.style.stderr)
+      : createLineProgress((line) => void this.#context.stderr.write(`${asMessage(line)}\n`), lines);
+    return this.#progress;
+  }
+
+  closeProgress(): void {
+    this.#progress?.close();
+    this.#progress = undefined;
+  }
+
+  /** Returns the observer for modules that report their progress. */
+  async observer(): Promise<StepObserver> {
+    const progress = await this.progress();
+    return {
+      start: (step, summary) => progress.start(step, summary),
+      end: (step, outcome, note) => progress.end(step, outcome, note),
+      update: (step, note) => progress.update(step, note),
+      warn: (text, urgency) => (urgency ? this.printUrgentWarning(text) : this.printWarning(text)),
+    };
+  }
+}

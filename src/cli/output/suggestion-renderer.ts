@@ -1,0 +1,44 @@
+/** Renders the suggestions of one command, with the flags that make them work on the command's target. */
+import type { Remote } from '../../remotes/index.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { Side } from '../flags/remote.js';
+import { withRemote, type CommandTarget } from '../flags/target.js';
+import { suggestInShell } from '../shell/suggestions.js';
+import { renderSuggestion, withImplied } from '../suggestion.js';
+
+export class SuggestionRenderer {
+  /** The flags that select the target, as far as they are known. */
+  target: CommandTarget = { topic: '', explicit: {}, implied: {} };
+  /** Whether a `znode` command is suggested as a line of `znode shell`, which needs no flags for the target. */
+  isForShell = false;
+
+  render(suggestions: readonly Suggestion[]): string[] {
+    return suggestions.flatMap((suggestion) => {
+      const line = this.isForShell ? suggestInShell(suggestion) : undefined;
+      return line ?? renderSuggestion(suggestion, this.target);
+    });
+  }
+
+  /** Records the value of a flag that zkd has chosen itself, such as the ensemble's name. */
+  imply(flag: string, value: string): void {
+    this.target = { ...this.target, implied: { ...this.target.implied, [flag]: value } };
+  }
+
+  /** Records that one side is a remote, so that suggested commands name it, and use only its own credentials. */
+  useRemote(side: Side, remote: Remote): void {
+    this.target = withRemote(this.target, side, remote);
+  }
+
+  /**
+   * Makes all later suggestions name the target, even if it came from a variable or was the only ensemble. This is for
+   * commands that are pasted into another shell, which may have other variables.
+   */
+  pinTarget(): void {
+    this.target = { ...this.target, explicit: withImplied(this.target) };
+  }
+
+  /** Adds `--dry-run` to all later suggestions that repeat this command. */
+  keepDryRunOf(command: string): void {
+    this.target = { ...this.target, dryRunOf: command };
+  }
+}
