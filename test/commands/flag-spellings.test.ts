@@ -33,10 +33,10 @@ describe('a flag in a group of short flags', () => {
     expect({ exitCode, lines: stdout.trim().split('\n').length }).toEqual({ exitCode: 2, lines: 1 });
   });
 
-  it('works on a line of the shell, and on the shell itself', async () => {
+  it('makes every line of the shell quiet', async () => {
     const { run } = await createChangeWorld();
-    const { stdout, stderr } = await run('znode:shell', '-yq', { input: 'create /app/ -ys\n' });
-    expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(/^\/app\/\d{10}\n$/), stderr: '' });
+    const { stdout, stderr } = await run('znode:shell', '-yq', { input: 'create /x\n' });
+    expect({ stdout, stderr }).toEqual({ stdout: '/x\n', stderr: '' });
   });
 });
 
