@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
-import { setAccountFallbacks } from './cli/account-variables.js';
+import { setAccountFallbacks } from './cli/input/account-variables.js';
 
 // On SIGUSR1, Node would open its debugger and continue. Exit like any other program, unless a command handles it.
 process.on('SIGUSR1', () => {

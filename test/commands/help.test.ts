@@ -4,7 +4,7 @@ import ZkdHelp from '../../src/cli/help.js';
 import { replaceContext } from '../../src/cli/command-context.js';
 import { flagsOf, loadCommand, loadCommands } from '../support/commands.js';
 import { fakePorts, loadConfig } from '../support/run-command.js';
-import { topicVariableOf } from '../../src/cli/flags/topic-variables.js';
+import { topicVariableOf } from '../../src/cli/input/topic-variables.js';
 
 async function fresh() {
   const { ports, stdout, stderr } = fakePorts(new Error('nobody may open the engine'));

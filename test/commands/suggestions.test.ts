@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { renderSuggestion } from '../../src/cli/suggestion.js';
+import { renderSuggestion } from '../../src/cli/output/suggestion.js';
 import { ZkdError } from '../../src/errors.js';
 import { isOneLine } from '../../src/runtime/text/encode-text.js';
 import { advice, cmd, type Advice } from '../../src/runtime/text/suggestion.js';

@@ -7,7 +7,7 @@ import { formatServer, sharesServer, type ConnectTarget, type TlsOptions } from 
 import type { OtherSideFlagValues } from '../flags/session.js';
 import { hasTls, readTls } from '../flags/tls.js';
 import { missingConnectError, parseVia } from '../flags/via.js';
-import { Tunnels } from '../tunnels.js';
+import { Tunnels } from '../target/tunnels.js';
 import { SelectingCommand, type Flags, type TargetSelection } from './selecting-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 

@@ -10,7 +10,7 @@ import type { Consent } from '../../runtime/consent.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { selectRemote, type RemoteFlagValues, type Side } from '../flags/remote.js';
 import { hasTls } from '../flags/tls.js';
-import { Protection } from '../protection.js';
+import { Protection } from '../target/protection.js';
 import { ZkdCommand } from './base-command.js';
 import { explainRemoteSettings, listRemoteNames, suggestSimilarRemote, type Sides } from '../hints/remotes.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';

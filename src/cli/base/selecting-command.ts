@@ -5,7 +5,7 @@
 import type { AddressOwner } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatServer, sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
-import { findOwners, variableConflictError } from '../ensemble-variables.js';
+import { findOwners, variableConflictError } from '../target/ensemble-variables.js';
 import { RemoteCommand } from './remote-command.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { sessionFlags, type SessionFlagValues } from '../flags/session.js';

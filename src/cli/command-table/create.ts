@@ -1,5 +1,5 @@
 /** Derives the table in `commands.json` from oclif's manifest. `bin/lib/generate.js` writes it. Pure. */
-import { ACCESS_FLAGS, ENGINE_FLAGS, ENSEMBLE_FLAGS, OTHER_SIDE_FLAGS } from '../flags/target.js';
+import { ACCESS_FLAGS, ENGINE_FLAGS, ENSEMBLE_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
 
 /** The facts about a command that do not concern its target flags. */
 export interface CommandRow {

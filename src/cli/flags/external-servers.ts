@@ -2,7 +2,7 @@
 import { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import type { CommandContext } from '../command-context.js';
-import type { Tunnels } from '../tunnels.js';
+import type { Tunnels } from '../target/tunnels.js';
 import { sessionFlags, type SessionFlagValues } from './session.js';
 import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 import { missingConnectError, parseVia, viaFlags, type ViaFlagValues } from './via.js';

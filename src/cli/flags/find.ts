@@ -8,7 +8,7 @@ import type { NodeKind } from '../../zookeeper/index.js';
 import type { Explainable } from './explained.js';
 import { advanced } from './help-group.js';
 import { sessionIdCandidates } from './session-id.js';
-import { withTopicVariables } from './topic-variables.js';
+import { withTopicVariables } from '../input/topic-variables.js';
 import { limitFlag } from './znode.js';
 
 const KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const;

@@ -2,7 +2,7 @@
 import type { Command } from '@oclif/core/command';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { compare } from '../../runtime/compare.js';
-import { topicVariableOf } from '../flags/topic-variables.js';
+import { topicVariableOf } from '../input/topic-variables.js';
 import { guideOf } from './guides.js';
 
 /** The values of `helpGroup` for flags that `zkd help connection` and the help of zkd itself explain. */

@@ -6,8 +6,8 @@
 import type { FlagInput } from '@oclif/core/interfaces';
 import { parse } from '@oclif/core/parser';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
-import { dropExcludedVariables } from '../flags/exclusive.js';
-import { withTopicVariables } from '../flags/topic-variables.js';
+import { dropExcludedVariables } from './excluded-variables.js';
+import { withTopicVariables } from './topic-variables.js';
 
 /** The part of a flag's definition used here. */
 export interface FlagDefinition {

@@ -2,9 +2,9 @@
 import type { Remote } from '../../remotes/index.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { Side } from '../flags/remote.js';
-import { withRemote, type CommandTarget } from '../flags/target.js';
+import { withRemote, type CommandTarget } from './target-flags.js';
 import { suggestInShell } from '../shell/suggestions.js';
-import { renderSuggestion, withImplied } from '../suggestion.js';
+import { renderSuggestion, withImplied } from './suggestion.js';
 
 export class SuggestionRenderer {
   /** The flags that select the target, as far as they are known. */

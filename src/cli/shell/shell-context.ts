@@ -3,7 +3,7 @@ import type { ArgInput } from '@oclif/core/interfaces';
 import type { ConnectedSession, Credentials } from '../../connection/index.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
 import type { Failure } from '../failure.js';
-import type { CommandTarget } from '../flags/target.js';
+import type { CommandTarget } from '../output/target-flags.js';
 import type { Invocation } from '../input/invocation.js';
 
 /** The ZooKeeper that the shell has selected at its start. */

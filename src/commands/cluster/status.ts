@@ -19,7 +19,7 @@ import {
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
-import { Tunnels } from '../../cli/tunnels.js';
+import { Tunnels } from '../../cli/target/tunnels.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];

@@ -6,7 +6,7 @@ import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
-import { Tunnels } from '../../cli/tunnels.js';
+import { Tunnels } from '../../cli/target/tunnels.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { queryOptionalEngine } from '../../cli/ensemble-variables.js';
+import { queryOptionalEngine } from '../../cli/target/ensemble-variables.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { externalServerFlags } from '../../cli/flags/external-servers.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { normalizeBooleanVariables } from '../../../src/cli/flags/boolean.js';
+import { normalizeBooleanVariables } from '../../../src/cli/input/boolean-variables.js';
 import { parseBoolean } from '../../../src/runtime/text/parse-boolean.js';
 
 const FLAGS = {

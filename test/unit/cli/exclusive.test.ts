@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { dropExcludedVariables } from '../../../src/cli/flags/exclusive.js';
+import { dropExcludedVariables } from '../../../src/cli/input/excluded-variables.js';
 
 const flags = {
   wait: { env: 'ZKD_WAIT', exclusive: ['no-wait'] },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readFile } from 'node:fs/promises';
-import { SHARED_WITHOUT_TOPIC } from '../../../src/cli/flags/shared-variables.js';
-import { SHARED_VARIABLES, withTopicVariables } from '../../../src/cli/flags/topic-variables.js';
+import { SHARED_WITHOUT_TOPIC } from '../../../src/cli/input/shared-variables.js';
+import { SHARED_VARIABLES, withTopicVariables } from '../../../src/cli/input/topic-variables.js';
 
 const lockMode = { type: 'option', env: 'ZKD_MODE', options: ['read', 'write'] };
 const fileMode = { type: 'option', env: 'ZKD_MODE' };

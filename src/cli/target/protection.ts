@@ -1,6 +1,6 @@
 /** Confirms the changes of one command on a protected remote, for which the user has to type the remote's name. */
-import { ZkdError } from '../errors.js';
-import { requireConsent, USE_YES } from '../runtime/consent.js';
+import { ZkdError } from '../../errors.js';
+import { requireConsent, USE_YES } from '../../runtime/consent.js';
 
 /** Shows a question, and returns whether the user has typed the remote's name. */
 type PromptName = (question: string) => Promise<boolean>;

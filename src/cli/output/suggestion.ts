@@ -2,8 +2,8 @@
  * Renders suggestions, and adds the flags that make a suggested command work on the same ensemble and engine as the
  * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
-import type { CommandLine, Suggestion } from '../runtime/text/suggestion.js';
-import { findCommandFacts, type CommandFacts } from './command-table/find.js';
+import type { CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
+import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
 import {
   ACCESS_FLAGS,
   ENGINE_FLAGS,
@@ -11,7 +11,7 @@ import {
   OTHER_SIDE_FLAGS,
   type CommandTarget,
   type TargetFlags,
-} from './flags/target.js';
+} from './target-flags.js';
 
 /** A suggested zkd command. */
 interface ZkdCommandLine extends CommandFacts {

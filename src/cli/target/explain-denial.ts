@@ -5,10 +5,10 @@ import {
   type ConnectedSession,
   type Credentials,
   type Denial,
-} from '../connection/index.js';
-import { ZkdError } from '../errors.js';
-import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../runtime/text/suggestion.js';
-import { parentPath, RequestError, type Permission } from '../zookeeper/index.js';
+} from '../../connection/index.js';
+import { ZkdError } from '../../errors.js';
+import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
+import { parentPath, RequestError, type Permission } from '../../zookeeper/index.js';
 
 export interface DeniedCommand extends ConnectedSession {
   /** Whether the servers belong to an ensemble that zkd manages on the engine, so that `--super-user` can work. */

@@ -1,13 +1,13 @@
 /**
  * Checks environment variables against the ensembles on the engine, for commands that do not otherwise need an engine.
  */
-import type { AddressOwner } from '../cluster/index.js';
-import type { EndpointOptions, Engine } from '../engine/index.js';
-import { ZkdError } from '../errors.js';
-import { waitAtMost } from '../runtime/async/wait-at-most.js';
-import type { ServerAddress } from '../zookeeper/index.js';
-import type { CommandContext } from './command-context.js';
-import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
+import type { AddressOwner } from '../../cluster/index.js';
+import type { EndpointOptions, Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import type { ServerAddress } from '../../zookeeper/index.js';
+import type { CommandContext } from '../command-context.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 /** How long to wait for the engine. An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
@@ -18,7 +18,7 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
-  const loading = import('../cluster/index.js');
+  const loading = import('../../cluster/index.js');
   const search = async (engine: Engine): Promise<AddressOwner[]> => (await loading).findAddressOwners(engine, servers);
   return (await queryOptionalEngine(choice, context, search)) ?? [];
 }

@@ -2,7 +2,7 @@
  * Finds the environment variables that affect what a command writes and that the commands of several topics read. The
  * user may have set such a variable for another command, so zkd reports when it uses one. Pure.
  */
-import type { UsedVariable } from '../input/invocation.js';
+import type { UsedVariable } from './invocation.js';
 import { SHARED_VARIABLES, topicVariableOf } from './topic-variables.js';
 
 /** The variables that several topics read, but that have no topic-specific form such as `ZKD_LOCK_MODE`. */
