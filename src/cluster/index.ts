@@ -1,5 +1,5 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
-export type { Cluster, Member } from './health/status/describe.js';
+export type { Cluster, Member } from './health/status-document.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { checkBackupSources, type BackupSources, type UnacceptedLoss } from './actions/backup-sources.js';
 export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
@@ -83,7 +83,8 @@ export { stopMembers } from './actions/stop.js';
 export { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './actions/up.js';
 export type { UpRequest } from './plan/up-request.js';
 export type { UpContext } from './gather/up-context.js';
-export { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from './actions/wait.js';
+export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/wait.js';
+export { waitForServers } from './health/external/wait-for-servers.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';
 export { addUsers, type AddedUser } from './actions/add-users.js';
@@ -93,7 +94,7 @@ export { isInRecord, isRemoval, type UserState } from './observe/security/user-s
 export { parseUserName } from './model/security.js';
 export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
 export type { RestoreMark } from './model/record.js';
-export { hasTimedOut, type MemberView } from './health/member-view.js';
+export { hasTimedOut, type ServerView } from './health/server-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';
 export { identifyLearners, listNeighbours, type LearnerSearch } from './observe/servers/identify-learners.js';
 export { readLearnerCounts, type LearnerCounts } from './observe/servers/learners.js';
@@ -102,7 +103,7 @@ export {
   describeNonMembers,
   STOP_NON_MEMBER_ADVICE,
   type NonMembers,
-} from './health/checks/non-members.js';
+} from './health/checks/unlisted.js';
 export { checkExternalServers } from './health/external/external-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';

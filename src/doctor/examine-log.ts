@@ -1,5 +1,5 @@
 /** Reads the log of a server, and finds known problems in it. */
-import type { MemberView } from '../cluster/index.js';
+import type { ServerView } from '../cluster/index.js';
 import { Unavailable, type ServerAccess, type ServerRuntime } from '../server-access/index.js';
 import { analyzeLog, type LogAnalysis } from '../server-log/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -21,7 +21,7 @@ export async function examineLog(
 /** Returns the state of a server as far as it is known without its log. */
 export function findKnownState(
   runtime: ServerRuntime | undefined,
-  { status, probeFailure }: MemberView['health'],
+  { status, probeFailure }: ServerView['health'],
 ): LogAnalysis['state'] {
   if (runtime?.state === 'stopped') return 'stopped';
   if (status?.mode) return 'serving';

@@ -1,5 +1,5 @@
 /** Collects the facts about one server from its client port, its AdminServer and its {@link ServerAccess}. */
-import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
+import { hasTimedOut, type Member, type ServerView } from '../cluster/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import { hasCode } from '../errors.js';
 import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../server-access/index.js';
@@ -40,7 +40,7 @@ export const tryProbe = (
 export async function examineServer(
   address: Address,
   member: Member,
-  view: MemberView,
+  view: ServerView,
   context: ExaminationContext,
 ): Promise<ServerFacts> {
   const { inspector, signal } = context;
@@ -64,7 +64,7 @@ export async function examineServer(
     isLooking: probeFailure === 'not-serving',
     hasCommitted,
     hasTimedOut: hasTimedOut(view),
-    isAtLimit: !hasCommitted && (view.evidence?.isAtConnectionLimit === true || rejectsConnections),
+    isAtLimit: !hasCommitted && (view.hasRejectedConnection === true || rejectsConnections),
     sameData: member.sameData,
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
     ...responses,
@@ -84,7 +84,7 @@ const reasonOf = (part: unknown): Unavailable | undefined => (part instanceof Un
 async function findAccess(
   address: Address,
   member: Member,
-  { health }: MemberView,
+  { health }: ServerView,
   { inspector }: ExaminationContext,
 ): Promise<{ readonly access: ServerAccess; readonly runtimePart: ServerRuntime | Unavailable }> {
   const access = await inspector.accessTo(address, member);
@@ -103,7 +103,7 @@ type ServerResponses = Activity &
 /** Queries a server sequentially, because each query counts against its connection limit. */
 async function queryServer(
   address: Address,
-  { health: { status, probeFailure }, roundTrip }: MemberView,
+  { health: { status, probeFailure }, roundTrip }: ServerView,
   isExposed: boolean | undefined,
   context: ExaminationContext,
 ): Promise<ServerResponses> {

@@ -7,7 +7,8 @@ import { checkProgress, saveProgress } from '../health/checks/check-progress.js'
 import { committedZxid, type Progress } from '../model/progress.js';
 import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../health/problems/progress-problems.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
+import { viewMembers } from '../health/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { warnAboutDataProblems } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -7,7 +7,8 @@ import { internalAddress, membersOf } from '../observe/addresses.js';
 import { checkMembers, requireRunningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
+import { viewMembers } from '../health/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The member in which a command runs. */

@@ -4,13 +4,14 @@ import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
-import { describeCluster, type Cluster } from '../health/status/describe.js';
+import { describeCluster } from '../health/status/describe.js';
+import type { Cluster } from '../health/status-document.js';
 import { observe } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { step } from '../../runtime/step-observer.js';
 import type { ActionContext } from '../../action-context.js';
-import type { MemberCause } from '../health/readiness.js';
+import { formatCauses } from '../health/evaluate.js';
 
 /** Waits until all members, or those in `only`, are in sync. Shows what it is waiting for as the progress. */
 export function awaitMembers(
@@ -31,9 +32,6 @@ export function awaitMembers(
   };
   return step(context, stepName, wait, { isSuccess: ({ outcome }) => outcome === 'ready' });
 }
-
-export const formatCauses = (causes: readonly MemberCause[]): string[] =>
-  causes.map(({ member, cause }) => `member ${member}: ${cause}`);
 
 export async function describeCurrentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
   const observed = await observe(engine, name, { details: true });

@@ -1,14 +1,10 @@
 /** `wait`: waits until an ensemble is ready, stopped or gone, without changing anything. */
-import type { Connection } from '../../connection/index.js';
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';
-import { formatServer } from '../../zookeeper/index.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 import { awaitReady } from '../health/await-ready.js';
-import { checkExternalServers } from '../health/external/external-status.js';
-import type { MemberCause } from '../health/readiness.js';
-import type { StatusResult } from '../health/status/status.js';
+import { formatCauses } from '../health/evaluate.js';
 import { recordProgress } from './record-progress.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReadyError } from '../apply/up-failure.js';
@@ -16,7 +12,7 @@ import { membersOf } from '../observe/addresses.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 import { step } from '../../runtime/step-observer.js';
-import { formatCauses } from './up-waits.js';
+import { pollIntervalMs } from '../health/external/wait-for-servers.js';
 
 export const WAIT_STATES = ['ready', 'stopped', 'gone'] as const;
 export type WaitState = (typeof WAIT_STATES)[number];
@@ -83,12 +79,6 @@ function suggestStart(observed: ObservedEnsemble): Suggestion[] {
     : [];
 }
 
-/**
- * Returns the pause between polls. Each poll takes three engine requests, so polls are frequent only at first, when
- * the wait is most likely to end.
- */
-const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
-
 async function awaitShutdown(
   { name, for: desiredState, timeoutMs }: WaitRequest,
   stepName: string,
@@ -121,33 +111,3 @@ const describeRemainingResources = ({ members, orphans, networks, volumes }: Obs
   ...networks.map(({ name }) => `network ${name}`),
   ...[...volumes.values()].map(({ name }) => `data volume ${name}`),
 ];
-
-/** Waits until servers that are known by their addresses are healthy. */
-export async function waitForServers(
-  connection: Connection,
-  timeoutMs: number,
-  { probe, observer, signal }: Omit<ActionContext, 'engine'>,
-): Promise<WaitResult> {
-  const startedAt = performance.now();
-  const cluster = connection.servers.map(formatServer).join();
-  const stepName = `wait until ${cluster} is ready`;
-  let causes: readonly MemberCause[] = [];
-  const poll = async (): Promise<StatusResult | undefined> => {
-    const { status } = await checkExternalServers(connection, { probe, signal });
-    causes = status.causes;
-    observer.update(stepName, formatCauses(causes).join('; '));
-    return status.healthy ? status : undefined;
-  };
-  const wait = (): Promise<StatusResult | undefined> =>
-    retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
-  const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
-  if (!ready) {
-    const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
-    throw new ZkdError('timeout', [headline, ...formatCauses(causes)].join('\n  '), {
-      suggestions: [cmd`zkd doctor`],
-      details: { cluster, causes },
-    });
-  }
-  for (const warning of ready.warnings ?? []) observer.warn(warning);
-  return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
-}

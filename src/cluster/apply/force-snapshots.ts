@@ -16,7 +16,8 @@ import {
   type UnsavedMember,
 } from '../health/checks/check-progress.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
+import { viewMembers, type EnsembleView } from '../health/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';

@@ -1,8 +1,9 @@
 /** Defines how a rolling restart waits for members and which errors it reports. It also applies to replaced members. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
-import { quorumOf } from '../model/members.js';
-import { isVoter, type MemberView } from '../health/member-view.js';
+import { quorumOf } from '../health/leader.js';
+import type { MemberView } from '../health/member-view.js';
+import { isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
@@ -12,7 +13,7 @@ import type { RollingSteps } from './roll.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { observe } from '../observe/observe.js';
 import { notReadyError } from './up-failure.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
+import { viewMembers, type EnsembleView } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -1,13 +1,11 @@
 /** Chooses the members that a fault affects. */
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget } from '../model/fault.js';
-import { quorumOf } from '../model/members.js';
+import { quorumOf, findLeader } from '../health/leader.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { checkMembers } from '../observe/find-member.js';
-import { findLeader } from '../health/leader.js';
-import { hasRoundTrip, isVoter } from '../health/member-view.js';
+import { hasRoundTrip, isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { assertReachable } from '../observe/addresses.js';
 import { readClients } from './clients.js';
 import { cmd } from '../../runtime/text/suggestion.js';

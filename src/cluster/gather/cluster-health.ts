@@ -4,9 +4,11 @@ import type { Engine } from '../../engine/index.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from '../plan/plan-roll.js';
-import { evaluateReadiness, type ReadinessResult } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
+import type { ReadinessResult } from '../health/evaluate.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
+import { viewMembers, type EnsembleView } from '../health/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 
 /**

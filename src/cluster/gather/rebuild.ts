@@ -2,10 +2,10 @@
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { diagnoseMembers } from '../health/checks/diagnose.js';
-import { isVoter } from '../health/member-view.js';
+import { isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
-import { quorumOf } from '../model/members.js';
+import type { EnsembleView } from '../health/view.js';
+import { quorumOf } from '../health/leader.js';
 import { membersOf, assertReachable } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';

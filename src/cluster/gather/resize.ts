@@ -3,7 +3,8 @@ import type { Engine } from '../../engine/index.js';
 import { membershipOf, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
+import { viewMembers } from '../health/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { placementOf } from '../placement/placement-of.js';
 import {
   findMemberToReplace,

@@ -10,10 +10,12 @@ import { isServing } from '../observe/servers/probe-member.js';
 import { isHostGone, findLostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
 import { verifyMembers } from './checks/verify.js';
-import { type EnsembleView, PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from './view.js';
+import { type EnsembleView, viewMembers } from './view.js';
+import { PROBE_TIMEOUT_MS, type ViewOptions } from './server-view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { watchCrashes } from './crash-watch.js';
-import { evaluateReadiness, type ReadinessCriteria, type MemberCause, type ReadinessResult } from './readiness.js';
+import { evaluateReadiness } from './readiness.js';
+import type { ReadinessCriteria, MemberCause, ReadinessResult } from './evaluate.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 
 /** The options of a wait. Its default `level` is `same-data`, so past crashes do not count. */

@@ -7,7 +7,8 @@ import type { Engine } from '../../engine/index.js';
 import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
 import { findLeader } from './leader.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { viewMembers, type ViewOptions } from './view.js';
+import { viewMembers } from './view.js';
+import type { ViewOptions } from './server-view.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 /**

@@ -1,106 +1,29 @@
-/** Evaluates the health of an ensemble. All commands and guards use this one evaluation. Pure. */
-import { findCrashProblem } from './problems/container-problems.js';
-import { compareData, type Dispute } from './problems/data-agreement.js';
-import { effectiveEpoch, hasBadCertificate } from '../observe/servers/probe-member.js';
-import { findLeader } from './leader.js';
-import { hasRoundTrip, isAtConnectionLimit, isVoter, type MemberView } from './member-view.js';
-import type { Problem } from './problems/problem.js';
-import { findSyncProblem } from './problems/server-problems.js';
+/** Evaluates the health of an ensemble that zkd manages, from its servers and their containers. Pure. */
+import { hasBadCertificate } from '../observe/servers/probe-member.js';
+import { evaluateServers, type ReadinessCriteria, type ReadinessResult } from './evaluate.js';
+import { hasRoundTrip, isAtConnectionLimit } from './server-view.js';
+import type { Supervisor } from './supervisor.js';
+import type { MemberView } from './member-view.js';
+import { findCrashProblem, findProblemInEvidence } from './problems/container-problems.js';
+import { explainMissingMode, findAccessProblem } from './problems/member-problems.js';
 
-export interface MemberCause {
-  readonly member: number;
-  readonly cause: string;
-}
+const CONTAINERS: Supervisor<MemberView> = {
+  servesWithoutStatus,
+  findAccessProblem,
+  explainMissingMode,
+  explainFailedWrite: findProblemInEvidence,
+  findCrashProblem,
+};
 
-/** The evaluation of one member. A null field means that zkd cannot know. */
-export interface MemberEvaluation {
-  readonly id: number;
-  /** Whether the member accepts clients. */
-  readonly serves: boolean | null;
-  /** Whether the leader has just committed a write through the member. */
-  readonly inSync: boolean | null;
-  /** Whether the member has the same data as the majority. */
-  readonly sameData: boolean | null;
-  readonly problem: Problem | undefined;
-}
-
-export interface ReadinessResult {
-  readonly ready: boolean;
-  readonly causes: readonly MemberCause[];
-  readonly leader: number | null;
-  readonly dispute: Dispute | undefined;
-  readonly evaluations: readonly MemberEvaluation[];
-}
-
-export interface ReadinessCriteria {
-  /**
-   * The required level of health. Each level includes the previous ones. Repairs require a lower level, so that the
-   * problem that they fix does not block them.
-   */
-  readonly level?: 'in-sync' | 'same-data' | 'stable';
-  /** The members that count for `ready` and `causes`. The default is all members. */
-  readonly only?: readonly number[] | undefined;
-}
-
-export function evaluateReadiness(
-  members: readonly MemberView[],
-  { level = 'stable', only }: ReadinessCriteria = {},
-): ReadinessResult {
-  const leader = findLeader(members);
-  const inSync = members.filter((member) => isInSync(member, leader, members));
-  const voters = members.filter((member) => isVoter(member) && !member.change).length;
-  const comparison = leader && compareData(leader, inSync, voters);
-  const evaluations = members.map((member): MemberEvaluation => {
-    const agreement = comparison?.agreements.get(member) ?? { sameData: null };
-    const serves = servesClients(member);
-    const dataProblem = level === 'in-sync' ? undefined : agreement.problem;
-    const crashProblem = level === 'stable' ? findCrashProblem(member) : undefined;
-    return {
-      id: member.id,
-      serves,
-      inSync: inSync.includes(member) || evaluateUnverifiedSync(member, serves),
-      sameData: agreement.sameData,
-      problem: findSyncProblem(member, members) ?? dataProblem ?? crashProblem,
-    };
-  });
-  const causes = evaluations.flatMap(({ id, problem }) =>
-    problem && (only?.includes(id) ?? true) ? [{ member: id, cause: problem.cause }] : [],
-  );
-  return {
-    ready: causes.length === 0 && members.length > 0,
-    causes,
-    leader: leader?.id ?? null,
-    dispute: comparison?.dispute,
-    evaluations,
-  };
-}
-
-/**
- * Returns the value of `inSync` for a member that zkd has not confirmed to be in sync. The value is null if the member
- * may be serving requests but could not be checked, and false otherwise.
- */
-function evaluateUnverifiedSync(member: MemberView, serves: boolean | null): false | null {
-  const isUnchecked = !member.roundTrip || isAtConnectionLimit(member);
-  return serves !== false && isUnchecked ? null : false;
-}
-
-function isInSync(member: MemberView, leader: MemberView | undefined, all: readonly MemberView[]): boolean {
-  const { health } = member;
-  if (!hasRoundTrip(member) || servesClients(member) === false) return false;
-  if (member === leader) return true;
-  if (health.status?.mode === 'leader' || (health.status?.mode === 'standalone' && all.length > 1)) return false;
-  // The write shows that there is a leader, even if the leader or this member does not report its status.
-  return !leader || health.epoch === null || effectiveEpoch(leader.health, health) === leader.health.epoch;
-}
+export const evaluateReadiness = (members: readonly MemberView[], criteria?: ReadinessCriteria): ReadinessResult =>
+  evaluateServers(members, CONTAINERS, criteria);
 
 /**
  * Returns whether a member serves clients. Returns null if zkd cannot query the member, but other clients may still
  * reach it.
  */
-function servesClients(member: MemberView): boolean | null {
+function servesWithoutStatus(member: MemberView): boolean | null {
   const { health, observed, isAttached, unreachableReason, otherNetworks = [] } = member;
-  if (health.status) return health.status.mode !== null;
-  if (member.external) return health.probeFailure === 'not-serving' ? false : null;
   if (observed?.container.state !== 'running' || !isAttached || health.probeFailure === 'not-serving') return false;
   if (hasBadCertificate(health)) return false;
   if (hasRoundTrip(member)) return true;

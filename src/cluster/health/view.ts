@@ -3,7 +3,6 @@
  * documents are based on this.
  */
 import type { Engine } from '../../engine/index.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
 import { unprobedHealth, probeMember } from '../observe/servers/probe-member.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -11,9 +10,8 @@ import { describeUnreachable } from '../observe/reachability.js';
 import type { MemberView } from './member-view.js';
 import { membershipOf, desiredMember, desiredMembers, type MemberEntry, type DesiredMember } from '../model/members.js';
 import { ensembleReachability, addressOf } from '../observe/addresses.js';
+import type { ViewOptions } from './server-view.js';
 
-/** The timeout for the response to a four-letter word. */
-export const PROBE_TIMEOUT_MS = 2000;
 /**
  * The probe timeout for a member that the swarm reports as not running, for example because its host is lost. The
  * member may still be serving, so zkd queries it, but does not wait long.
@@ -23,12 +21,6 @@ const LOST_MEMBER_TIMEOUT_MS = 500;
 export interface EnsembleView {
   readonly observed: ObservedEnsemble;
   readonly members: readonly MemberView[];
-}
-
-export interface ViewOptions {
-  readonly probe: ServerProbe;
-  readonly timeoutMs: number;
-  readonly signal?: AbortSignal;
 }
 
 type ProbeCandidate = DesiredMember & Pick<MemberView, 'change'>;

@@ -121,9 +121,6 @@ export function serverLines(members: readonly DesiredMember[], omitsClientPart =
   });
 }
 
-/** Returns the number of voting members that form a quorum. */
-export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
-
 /** Returns whether the ensemble is a single server that holds no elections. */
 export const isStandalone = ({
   settings,

@@ -11,6 +11,7 @@ import { desiredMembers, internalPortOf, type DesiredMember } from '../model/mem
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { isIPv6 } from 'node:net';
 import { containerName, networkName } from '../model/names.js';
+import type { ClusterAddresses } from '../health/status-document.js';
 
 /** Determines how zkd reaches an ensemble. Without a record, assumes the default settings. */
 export function ensembleReachability(
@@ -78,16 +79,6 @@ export function externalAddress(location: ClientLocation, record: EnsembleRecord
 
 export const internalAddress = (record: EnsembleRecord, id: number): string =>
   `${record.hosts?.[id]?.name ?? containerName(record.cluster, id)}:${internalPortOf(record, id)}`;
-
-/** The fields of the `Cluster` document that do not depend on the servers' state. */
-export interface ClusterAddresses {
-  readonly name: string;
-  readonly size: number;
-  readonly image: string;
-  readonly network: string;
-  readonly connect: string;
-  readonly internalConnect: string;
-}
 
 /** Returns the fields of the `Cluster` document that do not depend on the servers' state. */
 export function describeAddresses(observed: ObservedEnsemble, endpoint: EngineEndpoint): ClusterAddresses {

@@ -9,7 +9,8 @@ import {
   suggestLossRecovery,
 } from '../health/problems/progress-problems.js';
 import { membersOf } from '../observe/addresses.js';
-import { quorumOf, type DesiredMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
+import { quorumOf } from '../health/leader.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { committedZxid, type Progress } from '../model/progress.js';
 import { previewOutcome } from './recovery-loss.js';

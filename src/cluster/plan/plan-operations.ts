@@ -3,7 +3,8 @@
  * their data, replace outdated members. Pure.
  */
 import { LABEL, networkName, volumeName } from '../model/names.js';
-import { quorumOf, type DesiredMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
+import { quorumOf } from '../health/leader.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findLostHosts } from '../topology/lost-hosts.js';

@@ -1,7 +1,8 @@
 /** Combines what the files of the members contain with what zkd has recorded about the ensemble. Pure. */
 import { describeCopy, Stock, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
-import { isVoter, type MemberView } from '../health/member-view.js';
+import type { MemberView } from '../health/member-view.js';
+import { isVoter } from '../health/server-view.js';
 import { zxidOfFile } from '../model/data-names.js';
 import {
   emptyProgress,

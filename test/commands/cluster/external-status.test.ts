@@ -11,6 +11,7 @@ useFakeHostPorts();
 const MEMBERS = '127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183';
 const BALANCER_PORT = 2190;
 const TLS_PORT = 2281;
+const HTTP_PORT = 8080;
 
 async function status(connect: string): Promise<string> {
   const world = createWorld();
@@ -19,6 +20,7 @@ async function status(connect: string): Promise<string> {
   let turn = 0;
   const portOf = (port: number): number => (port === BALANCER_PORT ? 2181 + ((turn += 1) % 3) : port);
   const askWord: FourLetterProbe = async (address, word, options) => {
+    if (address.port === HTTP_PORT) return 'HTTP/1.1 400 Bad Request';
     if (address.port !== TLS_PORT) return probe({ ...address, port: portOf(address.port) }, word, options);
     if (address.tls) return 'Mode: leader';
     throw new ZkdError('zookeeper-unavailable', 'no answer', { details: { reason: 'silent' } });
@@ -38,6 +40,10 @@ describe('the status of external servers', () => {
 
   it('warns that the id of an unresponsive server is a guess', async () => {
     expect(await status('127.0.0.1:2181,127.0.0.1:2199')).toMatch(/guessed .*: 127\.0\.0\.1:2199$/m);
+  });
+
+  it('does not blame the quorum if another kind of server responds', async () => {
+    expect(await status(`127.0.0.1:${HTTP_PORT}`)).toContain('it may not be a ZooKeeper server');
   });
 
   it('names a TLS port as the cause', async () => {

@@ -5,7 +5,8 @@
 import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
-import { isStandalone, quorumOf } from '../../model/members.js';
+import { isStandalone } from '../../model/members.js';
+import { quorumOf } from '../leader.js';
 import {
   committedZxid,
   emptyProgress,
@@ -21,7 +22,8 @@ import {
 } from '../../model/progress.js';
 import { readLaterStarts } from '../../observe/files/later-starts.js';
 import type { ServerStart } from '../../../server-log/index.js';
-import { isVoter, type MemberView } from '../member-view.js';
+import type { MemberView } from '../member-view.js';
+import { isVoter } from '../server-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';

@@ -7,8 +7,7 @@ import { hasCode } from '../../../errors.js';
 import type { Address } from '../../../zookeeper/index.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import { findLeader } from '../leader.js';
-import type { Digest, MemberView } from '../member-view.js';
-import type { ViewOptions } from '../view.js';
+import type { Digest, ServerView, ViewOptions } from '../server-view.js';
 import { writeInTurns } from '../../observe/servers/write-in-turns.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
@@ -26,12 +25,12 @@ export function parseDigests(text: string): Digest[] {
  * members, and they all allow the four-letter word `hash`. Reuses the digests of the `earlier` views if nothing has
  * been written since.
  */
-export async function withDigests(
-  members: readonly MemberView[],
-  resolveAddress: (member: MemberView) => Promise<Address | undefined>,
-  earlier: readonly MemberView[] | undefined,
+export async function withDigests<View extends ServerView>(
+  members: readonly View[],
+  resolveAddress: (member: ServerView) => Promise<Address | undefined>,
+  earlier: readonly ServerView[] | undefined,
   options: ViewOptions,
-): Promise<readonly MemberView[]> {
+): Promise<readonly View[]> {
   const mismatching = members.filter(({ isMismatching }) => isMismatching);
   const leader = findLeader(members);
   if (mismatching.length < 2 || !leader) return members;
@@ -52,7 +51,7 @@ export async function withDigests(
 
 /** Returns a new digest for each follower. Older digests do not count, because a member may have lost data since. */
 async function readAtNextZxid(
-  leader: MemberView,
+  leader: ServerView,
   [leaderAddress, ...followers]: readonly Address[],
   options: ViewOptions,
 ): Promise<Digest[] | undefined> {
@@ -69,7 +68,7 @@ async function readAtNextZxid(
 }
 
 /** Writes empty transactions until the leader has reached the zxid, or makes no progress. */
-async function writeUntil(zxid: bigint, { health }: MemberView, address: Address, options: ViewOptions): Promise<void> {
+async function writeUntil(zxid: bigint, { health }: ServerView, address: Address, options: ViewOptions): Promise<void> {
   let reached = 0n;
   while (reached < zxid) {
     const { outcome } = await options.probe.roundTrip(address, options);

@@ -4,7 +4,8 @@ import { findProblemInEvidence } from '../problems/container-problems.js';
 import { gatherEvidence } from './evidence.js';
 import { isHostGone } from '../../topology/lost-hosts.js';
 import { findEmptiedMembers, hasVolumes } from './member-files.js';
-import { isVoter, type MemberView } from '../member-view.js';
+import type { MemberView } from '../member-view.js';
+import { isVoter } from '../server-view.js';
 import type { EnsembleView } from '../view.js';
 
 /** Adds evidence from the logs and files of unhealthy members. For `mayCreate`, see {@link findEmptiedMembers}. */

@@ -7,7 +7,8 @@ import { MYID_FILE } from '../../model/names.js';
 import { hasCrashedRecently } from '../problems/container-problems.js';
 import { findLogProblem } from '../problems/log-problems.js';
 import { analyzeLog, isEvidenceLine } from '../../../server-log/index.js';
-import { hasRoundTrip, type Evidence, type MemberView } from '../member-view.js';
+import type { Evidence, MemberView } from '../member-view.js';
+import { hasRoundTrip } from '../server-view.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
@@ -38,12 +39,15 @@ export async function gatherEvidence(
 ): Promise<EnsembleView> {
   const addEvidence = async (member: MemberView): Promise<MemberView> => {
     if (!member.observed || member.evidence || !isSelected(member)) return member;
-    return { ...member, evidence: await readEvidence(engine, member.observed) };
+    return { ...member, ...(await readEvidence(engine, member.observed)) };
   };
   return { ...view, members: await Promise.all(view.members.map(addEvidence)) };
 }
 
-async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evidence> {
+async function readEvidence(
+  engine: Engine,
+  member: ObservedMember,
+): Promise<Pick<MemberView, 'evidence' | 'hasRejectedConnection'>> {
   const { container, details } = member;
   const [lines, myid] = await Promise.all([
     readLog(engine, member).catch(ignoreError('A cause can be reported without the log', { fallback: [] })),
@@ -54,7 +58,7 @@ async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evi
   const lastCrash = details?.restarts ? takeTail(lines.filter(({ time }) => Date.parse(time) < startedAt)) : [];
   const nowMs = await engine.readClock().catch(ignoreError('The time of the last log line is used instead'));
   const { findings } = analyzeLog(lines, { nowMs });
-  const isAtConnectionLimit = findings.some(
+  const hasRejectedConnection = findings.some(
     ({ kind, ageMs = Infinity }) => kind === 'connection-limit' && ageMs < RECENT_REJECTION_MS,
   );
   const wasFull = findLogProblem(lastCrash)?.remedy.action === 'free-space';
@@ -63,14 +67,14 @@ async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evi
     (await checkFreeSpace(engine, container.id).catch(
       ignoreError('The disk is assumed to be still full', { fallback: false }),
     ));
-  return {
+  const evidence: Evidence = {
     logTail: takeTail(lines),
     lastCrash,
     findings,
     myid: myid?.toString('utf8').trim() ?? null,
-    isAtConnectionLimit,
     hasFreeSpace,
   };
+  return { evidence, hasRejectedConnection };
 }
 
 async function readLog(engine: Engine, { container, details }: ObservedMember): Promise<LogLine[]> {

@@ -5,7 +5,8 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { containerName } from '../../model/names.js';
-import { quorumOf, desiredMembers } from '../../model/members.js';
+import { desiredMembers } from '../../model/members.js';
+import { quorumOf } from '../leader.js';
 import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';

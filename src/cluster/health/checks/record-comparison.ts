@@ -1,11 +1,13 @@
 /** Stores the result of comparing the members' data in the progress record, for later commands. */
 import type { Engine } from '../../../engine/index.js';
 import type { ProgressCheck } from './check-progress.js';
-import { describeCluster, type Member } from '../status/describe.js';
+import { describeCluster } from '../status/describe.js';
+import type { Member } from '../status-document.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import type { MemberView } from '../member-view.js';
 import { verifyMembers } from './verify.js';
-import type { EnsembleView, ViewOptions } from '../view.js';
+import type { EnsembleView } from '../view.js';
+import type { ViewOptions } from '../server-view.js';
 import { addressOf, membersOf } from '../../observe/addresses.js';
 
 /**

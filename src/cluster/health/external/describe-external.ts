@@ -2,13 +2,13 @@
 import type { Connection } from '../../../connection/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { formatServer } from '../../../zookeeper/index.js';
-import { describeServer, type Member } from '../status/describe.js';
+import { describeServer, type Member, type HealthCheck, type HealthStatus } from '../status-document.js';
 import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from './external-identity.js';
 import { findLeader } from '../leader.js';
-import { hasRoundTrip } from '../member-view.js';
-import { evaluateReadiness, type MemberEvaluation } from '../readiness.js';
-import type { StatusCheck, StatusResult } from '../status/status.js';
+import { hasRoundTrip } from '../server-view.js';
+import { evaluateServers, type MemberEvaluation } from '../evaluate.js';
 import type { CauseKind } from '../problems/problem.js';
+import { ADDRESSES_ONLY } from './external-supervisor.js';
 
 /** Evaluates a member that could not be compared with the others. */
 function evaluateAlone({ server, view }: ExternalMember): MemberEvaluation {
@@ -23,9 +23,9 @@ export function describeExternal(
   all: readonly ExternalMember[],
   ensemble: readonly ExternalMember[],
   identity: EnsembleIdentity,
-): Pick<StatusCheck, 'status' | 'causeKinds'> {
+): Pick<HealthCheck, 'status' | 'causeKinds'> {
   const views = ensemble.map(({ view }) => view);
-  const { evaluations } = evaluateReadiness(views);
+  const { evaluations } = evaluateServers(views, ADDRESSES_ONLY);
   const leader = findLeader(views);
   const causeKinds = new Map<number, CauseKind>();
   const members = all.map((member): Member => {
@@ -52,7 +52,7 @@ export function describeExternal(
   const memberWithList = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
   const listed = [...(memberWithList?.health.servers?.values() ?? members)];
   const connect = connection.servers.map(formatServer).join();
-  const status: StatusResult = {
+  const status: HealthStatus = {
     cluster: {
       name: connect,
       size: listed.filter(({ role }) => role === 'participant').length,

@@ -1,12 +1,12 @@
 /** Checks whether external servers, and those behind a balancer, are one ensemble. */
 import type { DistinctServer } from '../../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
-import { hasRoundTrip, type MemberView } from '../member-view.js';
+import { hasRoundTrip, type ServerView } from '../server-view.js';
 import { checkWriteOrder, groupByEnsemble, type WriteProbe } from '../../observe/servers/verify-ensemble.js';
 
 export interface ExternalMember {
   readonly server: DistinctServer;
-  readonly view: MemberView;
+  readonly view: ServerView;
 }
 
 /** Which servers belong to which ensemble. Servers are identified by their names. */

@@ -15,18 +15,17 @@ import { probeMember } from '../../observe/servers/probe-member.js';
 import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
 import { findLeader } from '../leader.js';
 import type { LearnerCounts } from '../../observe/servers/learners.js';
-import type { MemberView } from '../member-view.js';
 import {
   confirmUnlisted,
   formatNonMemberWarning,
   hasSeveralLeaders,
   STOP_NON_MEMBER_ADVICE,
   type NonMembers,
-} from '../checks/non-members.js';
-import { verifyServers, WRITE_TIMEOUT_FACTOR, type VerifyOptions } from '../checks/verify.js';
-import type { StatusCheck } from '../status/status.js';
+} from '../checks/unlisted.js';
+import { verifyServers, WRITE_TIMEOUT_FACTOR, type VerifyOptions } from '../checks/verify-servers.js';
 import type { WriteProbe } from '../../observe/servers/verify-ensemble.js';
-import { PROBE_TIMEOUT_MS } from '../view.js';
+import { PROBE_TIMEOUT_MS, type ServerView } from '../server-view.js';
+import type { HealthCheck } from '../status-document.js';
 
 /** What a check found out about the addresses, for reuse by later checks. */
 interface Survey {
@@ -37,18 +36,18 @@ interface Survey {
   readonly identity: EnsembleIdentity;
 }
 
-interface ExternalCheck extends StatusCheck {
-  readonly view: StatusCheck['view'] & { readonly survey: Survey };
+interface ExternalCheck extends HealthCheck {
+  readonly view: HealthCheck['view'] & { readonly survey: Survey };
 }
 
 interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
-  readonly after?: (StatusCheck['view'] & { readonly survey?: Survey }) | undefined;
+  readonly after?: (HealthCheck['view'] & { readonly survey?: Survey }) | undefined;
 }
 
 /** How often `status --watch` resolves the servers' host names again. */
 const RESOLVE_INTERVAL_MS = 30_000;
 
-/** Checks external servers like `checkStatus`. The members are the distinct servers, in connection string order. */
+/** Checks the health of external servers. The members are the distinct servers, in connection string order. */
 export async function checkExternalServers(connection: Connection, options: ExternalOptions): Promise<ExternalCheck> {
   const probe = { ...options, timeoutMs: PROBE_TIMEOUT_MS };
   const earlier = options.after?.survey;
@@ -137,12 +136,9 @@ async function verifyAll(
   const listed = listedServers(numbered);
   const members = numbered.map(({ server, health, id }): ExternalMember => {
     const role = health.status?.mode === 'observer' ? 'observer' : (listed.get(id)?.role ?? 'participant');
-    const view: MemberView = {
+    const view: ServerView = {
       id,
       health: { ...health, id, role, serverId: null },
-      observed: undefined,
-      isAttached: true,
-      unreachableReason: null,
       external: { uncheckedCount },
     };
     return { server, view };
@@ -160,7 +156,7 @@ async function verifyAll(
   return results;
 }
 
-async function verifyBalancer({ server, view }: ExternalMember, probe: VerifyOptions): Promise<MemberView> {
+async function verifyBalancer({ server, view }: ExternalMember, probe: VerifyOptions): Promise<ServerView> {
   const after = probe.after?.members.find(({ id }) => id === view.id)?.roundTrip?.session;
   const limits = { timeoutMs: probe.timeoutMs * WRITE_TIMEOUT_FACTOR, signal: probe.signal, after };
   return {

@@ -9,7 +9,7 @@ import {
   type MemberHealth,
   type ProbeOptions,
 } from '../../observe/servers/probe-member.js';
-import { WRITE_TIMEOUT_FACTOR } from '../checks/verify.js';
+import { WRITE_TIMEOUT_FACTOR } from '../checks/verify-servers.js';
 
 export interface ProbedServer {
   /** The server as it was found. */

@@ -1,7 +1,7 @@
 /** Turns the members' problems into the commands that fix them. Pure. */
 import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { quorumOf } from '../../model/members.js';
+import { quorumOf } from '../leader.js';
 import { containerName } from '../../model/names.js';
 import { suggestRestoreAgain } from '../../model/restore-command.js';
 import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
@@ -12,9 +12,9 @@ import { activePartition } from '../../observe/faults.js';
 import { suggestLossRecovery } from '../problems/progress-problems.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
 import { bufferSizeFor } from '../../../server-log/index.js';
-import { isVoter } from '../member-view.js';
+import { isVoter } from '../server-view.js';
 import { isNeverStarted } from '../../observe/observe.js';
-import type { ReadinessResult } from '../readiness.js';
+import type { ReadinessResult } from '../evaluate.js';
 import type { EnsembleView } from '../view.js';
 
 /** Returns the fixes for an ensemble, in the order in which to run them. */

@@ -84,7 +84,7 @@ export function crashesOnItsFiles(member: MemberView): boolean {
 
 export function findContainerProblem(member: MemberView): Problem | undefined {
   const { observed, unreachableReason } = member;
-  if (!observed) return member.external ? undefined : createProblem('its container is gone', 'up');
+  if (!observed) return createProblem('its container is gone', 'up');
   const stateProblem = findStateProblem(member, observed);
   if (stateProblem) return stateProblem;
   if (!member.isAttached) return createProblem('its container is not attached to the network of the ensemble', 'up');

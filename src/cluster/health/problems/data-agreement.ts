@@ -2,8 +2,8 @@
  * Determines which members have the same data as the majority. Servers compare their digests only with the leader's, so
  * if the leader's data is wrong, the healthy members are the ones that count mismatches. Pure.
  */
-import { quorumOf } from '../../model/members.js';
-import { isVoter, type MemberView } from '../member-view.js';
+import { quorumOf } from '../leader.js';
+import { isVoter, type ServerView } from '../server-view.js';
 import { createProblem, type Problem } from './problem.js';
 
 export interface Agreement {
@@ -24,29 +24,29 @@ export interface Dispute {
 }
 
 export interface Comparison {
-  readonly agreements: ReadonlyMap<MemberView, Agreement>;
+  readonly agreements: ReadonlyMap<ServerView, Agreement>;
   readonly dispute: Dispute | undefined;
 }
 
-type Group = readonly [MemberView, ...MemberView[]];
+type Group = readonly [ServerView, ...ServerView[]];
 
 /**
  * Returns whether two members have the same number of znodes. Returns undefined if their znodes were not counted at the
  * same zxid.
  */
-function hasSameCount(a: MemberView, b: MemberView): boolean | undefined {
+function hasSameCount(a: ServerView, b: ServerView): boolean | undefined {
   if (a.znodes === undefined || b.znodes === undefined) return undefined;
   if (a.health.status?.zxid !== b.health.status?.zxid) return undefined;
   return a.znodes === b.znodes;
 }
 
 /** Returns whether two members have the same digest. Returns undefined if they have no digests for the same zxid. */
-function hasSameDigest({ digest: a }: MemberView, { digest: b }: MemberView): boolean | undefined {
+function hasSameDigest({ digest: a }: ServerView, { digest: b }: ServerView): boolean | undefined {
   return a && b && a.zxid === b.zxid ? a.value === b.value : undefined;
 }
 
 /** Returns whether a member has the same data as the leader, or undefined if they cannot be compared. */
-function agreesWithLeader(member: MemberView, leader: MemberView): boolean | undefined {
+function agreesWithLeader(member: ServerView, leader: ServerView): boolean | undefined {
   if (member === leader) return true;
   if (member.isMismatching) return false;
   const isSame = hasSameDigest(member, leader) ?? hasSameCount(member, leader);
@@ -58,13 +58,13 @@ function agreesWithLeader(member: MemberView, leader: MemberView): boolean | und
  * Returns whether two followers that differ from the leader have the same data as each other. Without digests, zkd
  * assumes so only if both have the same number of znodes, and the leader has a different number.
  */
-function agreeWithEachOther(leader: MemberView, a: MemberView, b: MemberView): boolean {
+function agreeWithEachOther(leader: ServerView, a: ServerView, b: ServerView): boolean {
   return hasSameDigest(a, b) ?? (hasSameCount(a, b) === true && hasSameCount(a, leader) === false);
 }
 
 /** Groups the members by their data. Those that cannot be compared with the leader are in no group. */
-function groupByData(leader: MemberView, inSync: readonly MemberView[]): [Group, ...Group[]] {
-  const differing: [MemberView, ...MemberView[]][] = [];
+function groupByData(leader: ServerView, inSync: readonly ServerView[]): [Group, ...Group[]] {
+  const differing: [ServerView, ...ServerView[]][] = [];
   for (const member of inSync.filter((candidate) => agreesWithLeader(candidate, leader) === false)) {
     const group = differing.find(([first]) => agreeWithEachOther(leader, first, member));
     if (group) group.push(member);
@@ -76,27 +76,27 @@ function groupByData(leader: MemberView, inSync: readonly MemberView[]): [Group,
   ];
 }
 
-const describeDifference = (member: MemberView, other: MemberView): string =>
+const describeDifference = (member: ServerView, other: ServerView): string =>
   hasSameCount(member, other) === false
     ? `${member.znodes} znodes instead of ${other.znodes}`
     : 'its digest differs after each write';
 
-const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id }) => id).sort((a, b) => a - b);
+const idsOf = (members: readonly ServerView[]): number[] => members.map(({ id }) => id).sort((a, b) => a - b);
 
 /**
  * Compares the data of the members in `inSync`, which includes the leader. `voters` is the ensemble's number of voters.
  */
-export function compareData(leader: MemberView, inSync: readonly MemberView[], voters: number): Comparison {
+export function compareData(leader: ServerView, inSync: readonly ServerView[], voters: number): Comparison {
   const groups = groupByData(leader, inSync);
   const [withLeader, ...others] = groups;
   const differing = others.flat();
-  const isMajority = (group: readonly MemberView[]): boolean =>
+  const isMajority = (group: readonly ServerView[]): boolean =>
     group.filter((candidate) => isVoter(candidate) && !candidate.isFreshCopy).length >= quorumOf(voters);
   const trusted = groups.find(isMajority);
   // If another member becomes the leader, the members that differ now can be compared with each other.
   const needsOtherLeader = isMajority(differing) && differing.some(({ digest }) => !digest);
 
-  const agreementOf = (member: MemberView): Agreement => {
+  const agreementOf = (member: ServerView): Agreement => {
     if (trusted?.includes(member)) return { sameData: true };
     if (trusted && agreesWithLeader(member, leader) !== undefined) {
       const cause = `its data differs from that of the majority: ${describeDifference(member, trusted[0])}`;
@@ -114,7 +114,7 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
   };
 }
 
-function describeFreshCopies(members: readonly MemberView[]): string {
+function describeFreshCopies(members: readonly ServerView[]): string {
   const copies = members.filter((member) => isVoter(member) && member.isFreshCopy);
   return copies
     .map(({ id }) => `; member ${id} recently copied its data from a leader, so it does not count toward a majority`)

@@ -18,3 +18,5 @@ export const createProblem = (
   cause,
   remedy: { action },
 });
+
+export const TIMEOUT_PROBLEM: Problem = createProblem('it does not respond on its client port (timeout)', 'restart');

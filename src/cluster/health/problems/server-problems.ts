@@ -1,77 +1,51 @@
 /** Finds out why a member is not in sync, based on how its server responds or fails to respond. Pure. */
-import { quorumOf } from '../../model/members.js';
-import { formatMemberIds } from '../../../runtime/text/member-ids.js';
-import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
-import { effectiveEpoch, type MemberHealth } from '../../observe/servers/probe-member.js';
 import { findClaimedLeader, findLeader } from '../leader.js';
-import { hasRoundTrip, hasTimedOut, isAtConnectionLimit, isVoter, type MemberView } from '../member-view.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
+import { effectiveEpoch } from '../../observe/servers/probe-member.js';
+import { hasRoundTrip, hasTimedOut, isAtConnectionLimit, isVoter, type ServerView } from '../server-view.js';
 import { createProblem, type Problem } from './problem.js';
 import type { ListedServer, ServerList } from '../../../zookeeper/index.js';
+import type { Supervisor } from '../supervisor.js';
 
-interface Context {
+interface Context<View extends ServerView> {
   readonly voters: number;
-  readonly runningVoters: number;
-  readonly claimedLeader: MemberView | undefined;
-  readonly leader: MemberView | undefined;
-  readonly members: readonly MemberView[];
+  readonly claimedLeader: View | undefined;
+  readonly leader: View | undefined;
+  /** The members that are neither joining nor leaving. */
+  readonly members: readonly View[];
+  readonly all: readonly View[];
+  readonly supervisor: Supervisor<View>;
 }
 
-export function findSyncProblem(member: MemberView, all: readonly MemberView[]): Problem | undefined {
-  const voters = all.filter(isVoter);
-  const runningVoters = voters.filter(
-    ({ observed, health }) =>
-      observed?.container.state === 'running' &&
-      (health.probeFailure === null || observed.container.swarmError === undefined),
-  ).length;
-  const members = all.filter(({ change }) => !change);
+export function findSyncProblem<View extends ServerView>(
+  member: View,
+  all: readonly View[],
+  supervisor: Supervisor<View>,
+): Problem | undefined {
   return findProblem(member, {
-    voters: voters.length,
-    runningVoters,
+    voters: all.filter(isVoter).length,
     claimedLeader: findClaimedLeader(all),
     leader: findLeader(all),
-    members,
+    members: all.filter(({ change }) => !change),
+    all,
+    supervisor,
   });
 }
 
-function findProblem(member: MemberView, context: Context): Problem | undefined {
+function findProblem<View extends ServerView>(member: View, context: Context<View>): Problem | undefined {
   if (member.change) return createProblem(`it has not finished ${member.change} the ensemble`, 'up');
-  return findContainerProblem(member) ?? (isAtConnectionLimit(member) ? undefined : findServerProblem(member, context));
-}
-
-/** The causes for external servers. They are less specific, because zkd cannot inspect a container. */
-const EXTERNAL_PROBE_CAUSES: Partial<Record<NonNullable<MemberHealth['probeFailure']>, string>> = {
-  'port-closed': 'its client port cannot be reached',
-  closed: 'it closes the connection: it is not running, has too many connections, or expects different TLS settings',
-  'not-serving': 'it is running, but is not part of a quorum',
-  'tls-failed': 'the TLS handshake fails',
-};
-
-function findServerProblem(member: MemberView, context: Context): Problem | undefined {
-  const { health, observed } = member;
-  const swarmError = observed?.container.swarmError;
-  if (health.probeFailure !== null && swarmError !== undefined) return createProblem(swarmError, 'nothing');
-  const externalProblem = member.external && findExternalProbeProblem(health);
-  if (externalProblem) return externalProblem;
+  const accessProblem = context.supervisor.findAccessProblem(member);
+  if (accessProblem || isAtConnectionLimit(member)) return accessProblem;
   const configurationProblem = findConfigurationProblem(member);
   if (configurationProblem) return configurationProblem;
-  if (!health.status?.mode)
-    return findProblemInEvidence(member) ?? withLoggedCause(explainProbeFailure(member, context), member, context);
+  if (!member.health.status?.mode) return context.supervisor.explainMissingMode(member, context.all);
   const membershipCause = findMembershipCause(member, context);
   if (membershipCause !== null) return createProblem(membershipCause, 'logs');
   return findRoleProblem(member, context) ?? findWriteProblem(member, context);
 }
 
-function findExternalProbeProblem({ tlsProblem, probeFailure }: MemberHealth): Problem | undefined {
-  if (tlsProblem) {
-    const problem = createProblem(`it ${tlsProblem}`, 'nothing');
-    return probeFailure === 'certificate-expired' ? { ...problem, kind: 'certificate-expired' } : problem;
-  }
-  const cause = probeFailure && EXTERNAL_PROBE_CAUSES[probeFailure];
-  return cause ? createProblem(cause, 'nothing') : undefined;
-}
-
 /** Returns a problem with the server's id, whitelist or certificate. */
-function findConfigurationProblem({ id, health: { serverId, probeFailure } }: MemberView): Problem | undefined {
+function findConfigurationProblem({ id, health: { serverId, probeFailure } }: ServerView): Problem | undefined {
   if (serverId !== null && serverId !== id)
     return createProblem(`wrong myid: it identifies itself as member ${serverId}`, 'rebuild');
   if (probeFailure === 'not-whitelisted')
@@ -82,46 +56,10 @@ function findConfigurationProblem({ id, health: { serverId, probeFailure } }: Me
   return undefined;
 }
 
-/**
- * Adds what the member's log says about its peers, or its last exception. Peers that are down are not mentioned,
- * because they are reported separately.
- */
-function withLoggedCause(
-  baseProblem: Problem,
-  { evidence }: MemberView,
-  { members, runningVoters, voters, leader }: Context,
-): Problem {
-  if (runningVoters < quorumOf(voters)) return baseProblem;
-  const isDown = (peer: number | undefined): boolean =>
-    members.some((member) => member.id === peer && findContainerProblem(member) !== undefined);
-  const finding = evidence?.findings?.find(({ explainsOutage, peer }) => explainsOutage && !isDown(peer));
-  if (!finding) return baseProblem;
-  // A rebuild needs a leader to copy the data from.
-  const remedy = leader && finding.remedy ? finding.remedy : baseProblem.remedy;
-  return { ...baseProblem, cause: `${baseProblem.cause}; ${finding.cause}`, remedy };
-}
-
-function explainProbeFailure({ health, otherNetworks: networks = [] }: MemberView, context: Context): Problem {
-  if (health.probeFailure === 'silent')
-    return createProblem('it does not respond on its client port (timeout)', 'restart');
-  if (health.probeFailure !== 'port-closed' && health.probeFailure !== 'closed') return explainElection(context);
-  if (networks.length === 0) return createProblem('its client port is closed', 'restart');
-  const reason = `it is also connected to ${networks.join(', ')}, and Docker may have moved the published port there`;
-  return { cause: `its client port is closed: ${reason}`, remedy: { action: 'disconnect', networks } };
-}
-
-function explainElection({ voters, runningVoters, leader }: Context): Problem {
-  if (runningVoters < quorumOf(voters))
-    return createProblem(
-      `no quorum: ${runningVoters} of ${voters} voting members are running, but ${quorumOf(voters)} are needed`,
-      'nothing',
-    );
-  if (leader)
-    return createProblem(`it is still looking for a leader, although member ${leader.id} is the leader`, 'restart');
-  return createProblem('it is looking for a leader: the election is not over', 'nothing');
-}
-
-function findMembershipCause(member: MemberView, { members, claimedLeader: leader }: Context): string | null {
+function findMembershipCause<View extends ServerView>(
+  member: View,
+  { members, claimedLeader: leader }: Context<View>,
+): string | null {
   const { servers } = member.health;
   const isStandalone = member.health.status?.mode === 'standalone';
   if (isStandalone) return members.length > 1 ? 'it runs standalone, not as a member of the ensemble' : null;
@@ -153,7 +91,7 @@ const hasNoClientAddress = (servers: ServerList): boolean =>
   [...servers.values()].every(({ clientPort }) => clientPort === undefined);
 
 /** Returns the problem of a serving member whose role or epoch does not match the rest of the ensemble. */
-function findRoleProblem(member: MemberView, context: Context): Problem | undefined {
+function findRoleProblem<View extends ServerView>(member: View, context: Context<View>): Problem | undefined {
   const { claimedLeader } = context;
   if (member.health.status?.mode === 'standalone') return undefined;
   if (!claimedLeader) return findMissingLeaderProblem(member, context);
@@ -161,7 +99,10 @@ function findRoleProblem(member: MemberView, context: Context): Problem | undefi
   return findLearnerProblem(member, claimedLeader);
 }
 
-function findMissingLeaderProblem(member: MemberView, { members }: Context): Problem | undefined {
+function findMissingLeaderProblem<View extends ServerView>(
+  member: View,
+  { members }: Context<View>,
+): Problem | undefined {
   // The leader may be one of the members that zkd could not check.
   if (members.some(isAtConnectionLimit) || member.external?.uncheckedCount) return undefined;
   const mayHaveLeader = hasRoundTrip(member) || members.some(({ health }) => health.probeFailure === 'silent');
@@ -170,7 +111,7 @@ function findMissingLeaderProblem(member: MemberView, { members }: Context): Pro
   return createProblem(`it is ${role}, but ${reason}`, 'nothing');
 }
 
-function findLeaderProblem(leader: MemberView, context: Context): Problem | undefined {
+function findLeaderProblem<View extends ServerView>(leader: View, context: Context<View>): Problem | undefined {
   const { voters, members } = context;
   const synced = leader.health.syncedFollowers ?? Infinity;
   // Do not blame the leader for followers that have a cause of their own.
@@ -183,7 +124,7 @@ function findLeaderProblem(leader: MemberView, context: Context): Problem | unde
 }
 
 /** Returns the problem of a member that should be a follower or an observer of `leader`. */
-function findLearnerProblem({ health }: MemberView, leader: MemberView): Problem | undefined {
+function findLearnerProblem({ health }: ServerView, leader: ServerView): Problem | undefined {
   const mode = health.status?.mode;
   const leaderEpoch = leader.health.epoch;
   if (mode === 'leader')
@@ -201,10 +142,13 @@ function findLearnerProblem({ health }: MemberView, leader: MemberView): Problem
 
 const withArticle = (mode: string | null | undefined): string => (mode === 'observer' ? 'an observer' : `a ${mode}`);
 
-function findWriteProblem(member: MemberView, { leader }: Context): Problem | undefined {
+function findWriteProblem<View extends ServerView>(
+  member: View,
+  { leader, supervisor }: Context<View>,
+): Problem | undefined {
   if (hasRoundTrip(member)) return undefined;
   if (!member.roundTrip) return createProblem('zkd has not tried a write through it yet', 'nothing');
   const note = hasTimedOut(member) ? ' (timeout)' : '';
   const cause = `it reports mode ${member.health.status?.mode}, but a write through it failed${note}`;
-  return findProblemInEvidence(member) ?? createProblem(cause, leader ? 'restart' : 'nothing');
+  return supervisor.explainFailedWrite?.(member) ?? createProblem(cause, leader ? 'restart' : 'nothing');
 }

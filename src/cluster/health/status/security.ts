@@ -11,9 +11,7 @@ import { isRemoval, userStates, type UserState } from '../../observe/security/us
 import type { UnfinishedChange } from './unfinished.js';
 import type { EnsembleView } from '../view.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
-
-/** `converting` means that the ensemble accepts TLS or is about to, but a member still accepts plain connections. */
-export type SecurityState = 'plain' | 'converting' | 'secure';
+import type { SecurityState } from '../status-document.js';
 
 /** How long before a user's certificate expires `status` starts to warn about it. */
 const USER_EXPIRY_WARNING_MS = 30 * DAY_MS;

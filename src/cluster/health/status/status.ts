@@ -7,9 +7,11 @@ import type { ZkdError } from '../../../errors.js';
 import type { ServerProbe } from '../../../zookeeper/index.js';
 import type { Partition } from '../../model/fault.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
-import { describeCluster, type Cluster } from './describe.js';
+import { describeCluster } from './describe.js';
+import type { HealthCheck, HealthStatus } from '../status-document.js';
 import { activePartition } from '../../observe/faults.js';
-import { findNonMembers, formatNonMemberWarning, suggestLockOut, type NonMembers } from '../checks/non-members.js';
+import { findNonMembers, suggestLockOut } from '../checks/non-members.js';
+import { formatNonMemberWarning, type NonMembers } from '../checks/unlisted.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
 import { suggestFixes } from '../fixes/suggest-fixes.js';
@@ -17,7 +19,8 @@ import { readProgress } from '../checks/late-starters.js';
 import { diagnoseMembers } from '../checks/diagnose.js';
 import { listProgressCauses, suggestProgressFixes } from '../problems/progress-problems.js';
 import { verifyMembers } from '../checks/verify.js';
-import { evaluateReadiness, type MemberCause, type ReadinessResult } from '../readiness.js';
+import { evaluateReadiness } from '../readiness.js';
+import type { MemberCause, ReadinessResult } from '../evaluate.js';
 import { withComparison } from '../checks/record-comparison.js';
 import { checkSecurity } from './security.js';
 import {
@@ -26,19 +29,13 @@ import {
   formatUnfinished,
   type UnfinishedChange,
 } from './unfinished.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
+import { viewMembers, type EnsembleView } from '../view.js';
+import { PROBE_TIMEOUT_MS } from '../server-view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CauseKind } from '../problems/problem.js';
 
-/** The status of an ensemble. `Text` is `string` once the suggestions are rendered. */
-export interface StatusResult<Text = Suggestion> {
-  readonly cluster: Cluster;
-  readonly healthy: boolean;
-  readonly causes: readonly MemberCause[];
-  /** The commands that fix the causes. */
-  readonly suggestions: readonly Text[];
-  /** Problems that are not the fault of a member, and notes on what was not checked. */
-  readonly warnings?: readonly Text[];
+/** The status of an ensemble, with the fields that only a managed one has. `Text` is `string` once the suggestions are rendered. */
+export interface StatusResult<Text = Suggestion> extends HealthStatus<Text> {
   /**
    * The changes that are still running or were interrupted. Each is also one of the warnings. Set only for an ensemble
    * that zkd manages.
@@ -72,11 +69,9 @@ const UNFINISHED_RESTORE = 'a restore from a backup is not finished';
 export const readStatus = async (engine: Engine, name: string, serverProbe: ServerProbe): Promise<StatusResult> =>
   (await checkStatus(engine, name, serverProbe)).status;
 
-export interface StatusCheck {
+export interface StatusCheck extends HealthCheck {
   readonly status: StatusResult;
-  /** The kind of each member's cause, by id, for the causes that have one. */
-  readonly causeKinds: ReadonlyMap<number, CauseKind>;
-  readonly view: Pick<EnsembleView, 'members'> & {
+  readonly view: HealthCheck['view'] & {
     readonly files?: FilesCheck;
     readonly nonMembers?: NonMembers | undefined;
   };

@@ -4,7 +4,6 @@
  * only make the warning about non-members less detailed.
  */
 import type { ContainerSummary, Engine } from '../../../engine/index.js';
-import { QUORUM_PORT } from '../../model/members.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { ifAvailable, runScript, type ServerAccess } from '../../../server-access/index.js';
 import { readUnlistedLearners } from '../../../server-log/index.js';
@@ -27,7 +26,9 @@ export interface LearnerSearch {
    * The names of the members' containers, if all are on this engine. Only with these names can zkd tell the members'
    * connections to the leader from those of other servers.
    */
-  readonly memberContainers?: readonly string[] | undefined;
+  readonly memberContainers?: readonly string[];
+  /** The leader's port for followers, if it is known. */
+  readonly quorumPort?: number;
 }
 
 const MAX_LOG_LINES = 20_000;
@@ -38,7 +39,7 @@ const LESS_DETAIL = 'Servers that are not members are still reported, with less 
  * identifies too few learners.
  */
 export async function identifyLearners(leader: ServerAccess, search: LearnerSearch): Promise<Learner[]> {
-  const { count, memberIds, memberContainers, neighbours } = search;
+  const { count, memberIds, memberContainers, neighbours, quorumPort } = search;
   const log = ifAvailable(await leader.readLog({ tail: MAX_LOG_LINES }));
   const logged = readUnlistedLearners(log?.lines ?? []);
   const withContainer = (learner: Learner): Learner => ({
@@ -47,8 +48,8 @@ export async function identifyLearners(leader: ServerAccess, search: LearnerSear
   });
   const fromLog = logged.filter(({ id }) => memberIds.every((member) => member !== id)).map(withContainer);
   const located = fromLog.filter(({ address }) => address !== undefined);
-  if (located.length >= count || !memberContainers) return fromLog;
-  const addresses = await readPeerAddresses(leader);
+  if (located.length >= count || !memberContainers || quorumPort === undefined) return fromLog;
+  const addresses = await readPeerAddresses(leader, quorumPort);
   return addresses
     .map((address) => located.find((learner) => learner.address === address) ?? withContainer({ address }))
     .filter(({ container }) => container === undefined || !memberContainers.includes(container));
@@ -69,10 +70,10 @@ export async function listNeighbours(engine: Engine, container: string): Promise
 const CONNECTION = /^\s*\d+: \w+:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):\w{4} 01 /gm;
 
 /** Returns the IPv4 addresses that are connected to the leader's port for followers. */
-async function readPeerAddresses(leader: ServerAccess): Promise<string[]> {
+async function readPeerAddresses(leader: ServerAccess, quorumPort: number): Promise<string[]> {
   const sockets = ifAvailable(await runScript(leader, 'cat /proc/net/tcp /proc/net/tcp6')) ?? '';
   const addresses = [...sockets.matchAll(CONNECTION)]
-    .filter(([, localPort = '']) => Number.parseInt(localPort, 16) === QUORUM_PORT)
+    .filter(([, localPort = '']) => Number.parseInt(localPort, 16) === quorumPort)
     // The kernel prints an address in the byte order of the CPU.
     .map(([, , hex = '']) => Buffer.from(hex, 'hex').reverse().join('.'));
   return [...new Set(addresses)].sort();

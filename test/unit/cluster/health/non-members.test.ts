@@ -147,8 +147,7 @@ it('a joining or leaving member is not reported as a non-member', async () => {
   const countNonVoting = async (): Promise<number> => {
     const { view, status } = await checkStatus(world.engine, 'zk', world.zooKeeper.probe);
     const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
-    return view.members.filter(({ id, observed }) => observed?.container.state === 'running' && !listed?.has(id))
-      .length;
+    return status.cluster.members.filter(({ id, state }) => state === 'running' && !listed?.has(id)).length;
   };
   let isResizing = false;
   const world: World = createWorld((engine) =>
