@@ -49,6 +49,7 @@ const FOLDERS = {
     'model',
   ],
   configuration: ['delivery', 'files', 'templates', 'formats', 'store'],
+  health: ['external', 'checks', 'problems', 'probes'],
   recipes: ['hold', 'inspect'],
   registry: ['run', 'agent', 'records'],
 };

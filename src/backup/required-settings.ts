@@ -1,5 +1,6 @@
 /** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
-import { compareVersions, isSwitchedOn, valueOfSetting, type ExplicitSettings } from '../cluster/index.js';
+import { isSwitchedOn, valueOfSetting, type ExplicitSettings } from '../cluster/index.js';
+import { compareVersions } from '../runtime/text/versions.js';
 import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from '../zookeeper/files/index.js';
 import type { DataVisitor } from './load-data.js';

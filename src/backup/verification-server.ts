@@ -7,12 +7,12 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import {
   CHARSET_PROPERTY,
-  NON_HEAP_MEMORY_BYTES,
   temporaryServerOptions,
   valueOfSetting,
   ZOOKEEPER_UID,
   type Settings,
 } from '../cluster/index.js';
+import { NON_HEAP_MEMORY_BYTES } from '../runtime/java-memory.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';

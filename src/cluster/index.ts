@@ -1,9 +1,7 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
-export type { Cluster, Member } from './health/status-document.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { checkBackupSources, type BackupSources, type UnacceptedLoss } from './actions/backup-sources.js';
 export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
-export type { CauseKind } from './health/problems/problem.js';
 export { takeDown } from './actions/down.js';
 export type { RemovalResult } from './actions/removal-result.js';
 export { removeContainers } from './actions/remove-containers.js';
@@ -50,7 +48,6 @@ export { readLastEpoch } from './actions/replaced-files.js';
 export { findMemberByContainer, selectCluster, explicitName, suggestFirstEnsemble } from './observe/select.js';
 export {
   checkDowngrade,
-  compareVersions,
   imageVersion,
   isMinorDowngrade,
   skipsCreate2,
@@ -61,7 +58,6 @@ export { CHARSET_PROPERTY, isSwitchedOn, temporaryServerOptions, valueOfSetting 
 export {
   DEFAULT_SETTINGS,
   formatSetting,
-  NON_HEAP_MEMORY_BYTES,
   SETTING_KEYS,
   SETTINGS,
   mergeSettings,
@@ -84,7 +80,6 @@ export { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './actions/up.js
 export type { UpRequest } from './plan/up-request.js';
 export type { UpContext } from './gather/up-context.js';
 export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/wait.js';
-export { waitForServers } from './health/external/wait-for-servers.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';
 export { addUsers, type AddedUser } from './actions/add-users.js';
@@ -94,17 +89,7 @@ export { isInRecord, isRemoval, type UserState } from './observe/security/user-s
 export { parseUserName } from './model/security.js';
 export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
 export type { RestoreMark } from './model/record.js';
-export { hasTimedOut, type ServerView } from './health/server-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';
-export { identifyLearners, listNeighbours, type LearnerSearch } from './observe/servers/identify-learners.js';
-export { readLearnerCounts, type LearnerCounts } from './observe/servers/learners.js';
-export {
-  confirmUnlisted,
-  describeNonMembers,
-  STOP_NON_MEMBER_ADVICE,
-  type NonMembers,
-} from './health/checks/unlisted.js';
-export { checkExternalServers } from './health/external/external-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { injectFault, type FaultResult } from './faults/inject-fault.js';

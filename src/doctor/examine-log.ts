@@ -1,5 +1,5 @@
 /** Reads the log of a server, and finds known problems in it. */
-import type { ServerView } from '../cluster/index.js';
+import type { ServerView } from '../health/index.js';
 import { Unavailable, type ServerAccess, type ServerRuntime } from '../server-access/index.js';
 import { analyzeLog, type LogAnalysis } from '../server-log/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';

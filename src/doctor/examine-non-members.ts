@@ -1,14 +1,14 @@
 /** Finds servers that follow the leader without being members. */
+import type { StatusCheck } from '../cluster/index.js';
 import {
   confirmUnlisted,
+  STOP_NON_MEMBER_ADVICE,
+  readLearnerCounts,
   identifyLearners,
   listNeighbours,
-  readLearnerCounts,
-  STOP_NON_MEMBER_ADVICE,
   type LearnerCounts,
   type LearnerSearch,
-  type StatusCheck,
-} from '../cluster/index.js';
+} from '../health/index.js';
 import { parseMonitor, type Address } from '../zookeeper/index.js';
 import { tryProbe, type ExaminationContext } from './examine-server.js';
 import type { NonMemberFacts } from './facts.js';

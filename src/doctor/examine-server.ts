@@ -1,5 +1,5 @@
 /** Collects the facts about one server from its client port, its AdminServer and its {@link ServerAccess}. */
-import { hasTimedOut, type Member, type ServerView } from '../cluster/index.js';
+import { hasTimedOut, type ServerView, type Member } from '../health/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import { hasCode } from '../errors.js';
 import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../server-access/index.js';

@@ -1,14 +1,8 @@
 /** Collects the facts for the checks. It changes no znode, and queries only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
 import type { ActionContext } from '../action-context.js';
-import {
-  checkExternalServers,
-  checkStatus,
-  isInRecord,
-  listUsers,
-  type Member,
-  type StatusCheck,
-} from '../cluster/index.js';
+import { checkStatus, isInRecord, listUsers, type StatusCheck } from '../cluster/index.js';
+import { checkExternalServers, type Member } from '../health/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** The facts that the doctor collects. A value is undefined if it could not be read. */
-import type { NonMembers } from '../cluster/index.js';
+import type { NonMembers } from '../health/index.js';
 import type { Advice, Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerFacts } from './server-facts.js';
 

@@ -2,7 +2,7 @@
 import type { Disk, ServerRuntime, Unavailable } from '../server-access/index.js';
 import type { LogAnalysis } from '../server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../zookeeper/index.js';
-import type { CauseKind } from '../cluster/index.js';
+import type { CauseKind } from '../health/index.js';
 
 /** The four-letter words of monitoring tools: exporters send `mntr`, health checks `ruok`, and Solr all three. */
 export const MONITORING_WORDS = ['mntr', 'ruok', 'conf'];

@@ -1,12 +1,6 @@
 /** Follows the ensemble's status and load for all tabs, as `cluster status --watch` and `cluster top` do. */
-import {
-  checkExternalServers,
-  checkStatus,
-  watchStatus,
-  type Cluster,
-  type StatusCheck,
-  type StatusResult,
-} from '../cluster/index.js';
+import { checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
+import { checkExternalServers, type Cluster } from '../health/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { watchLoad, type LoadReport } from '../top/index.js';
 import type { UiContext } from './context.js';

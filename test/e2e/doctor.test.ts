@@ -1,7 +1,7 @@
 /** A server with the image's defaults, and an ensemble of zkd, seen from outside. The soak run has more states. */
 import { writeFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
-import { compareVersions } from '../../src/cluster/model/image-version.js';
+import { compareVersions } from '../../src/runtime/text/versions.js';
 import type { ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { examplesOf, useExampleRunner } from '../support/scenarios/help-examples.js';
 import { docker, succeed, useEnsembles } from '../support/scenario.js';

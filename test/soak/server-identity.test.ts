@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { checkExternalServers } from '../../src/cluster/index.js';
+import { checkExternalServers } from '../../src/health/external/external-status.js';
 import { Connection } from '../../src/connection/index.js';
 import { queryServer, openSession } from '../../src/zookeeper/index.js';
 import {

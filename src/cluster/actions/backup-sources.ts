@@ -8,7 +8,7 @@ import { committedZxid, type Progress } from '../model/progress.js';
 import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../health/problems/progress-problems.js';
 import { viewMembers } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
+import { PROBE_TIMEOUT_MS } from '../../health/index.js';
 import { warnAboutDataProblems } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
 

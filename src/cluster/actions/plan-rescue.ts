@@ -9,7 +9,7 @@ import type { UpContext } from '../gather/up-context.js';
 import { findLostVoters } from '../health/checks/diagnose.js';
 import { suggestBackup } from '../health/problems/progress-problems.js';
 import { desiredMembers, membershipOf } from '../model/members.js';
-import { quorumOf } from '../health/leader.js';
+import { quorumOf } from '../../health/index.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { requireAvailableHosts } from '../placement/seed-record.js';

@@ -7,7 +7,7 @@ import { createStartGate } from '../apply/start-gate.js';
 import { cleanUpAfterFailure, noQuorumForRecreationError } from '../apply/up-failure.js';
 import { contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
-import type { Cluster } from '../health/status-document.js';
+import type { Cluster } from '../../health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { suggestUndo } from '../plan/change.js';
 import { disputedSyncError } from '../plan/dispute-guard.js';

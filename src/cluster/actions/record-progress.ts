@@ -5,11 +5,10 @@
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { quorumOf } from '../health/leader.js';
+import { quorumOf, isVoter } from '../../health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import { describeCluster } from '../health/status/describe.js';
-import { isVoter } from '../health/server-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnsaved, listProgressCauses } from '../health/problems/progress-problems.js';
 import { compareIfMismatched, withComparison } from '../health/checks/record-comparison.js';

@@ -5,13 +5,12 @@ import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { describeCluster } from '../health/status/describe.js';
-import type { Cluster } from '../health/status-document.js';
+import { formatCauses, type Cluster } from '../../health/index.js';
 import { observe } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { step } from '../../runtime/step-observer.js';
 import type { ActionContext } from '../../action-context.js';
-import { formatCauses } from '../health/evaluate.js';
 
 /** Waits until all members, or those in `only`, are in sync. Shows what it is waiting for as the progress. */
 export function awaitMembers(

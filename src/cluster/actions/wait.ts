@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { awaitReady } from '../health/await-ready.js';
-import { formatCauses } from '../health/evaluate.js';
+import { formatCauses, pollIntervalMs } from '../../health/index.js';
 import { recordProgress } from './record-progress.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReadyError } from '../apply/up-failure.js';
@@ -12,7 +12,6 @@ import { membersOf } from '../observe/addresses.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 import { step } from '../../runtime/step-observer.js';
-import { pollIntervalMs } from '../health/external/wait-for-servers.js';
 
 export const WAIT_STATES = ['ready', 'stopped', 'gone'] as const;
 export type WaitState = (typeof WAIT_STATES)[number];

@@ -1,9 +1,8 @@
 /** Defines how a rolling restart waits for members and which errors it reports. It also applies to replaced members. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
-import { quorumOf } from '../health/leader.js';
+import { quorumOf, isVoter, PROBE_TIMEOUT_MS } from '../../health/index.js';
 import type { MemberView } from '../health/member-view.js';
-import { isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';

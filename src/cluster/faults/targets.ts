@@ -1,10 +1,9 @@
 /** Chooses the members that a fault affects. */
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget } from '../model/fault.js';
-import { quorumOf, findLeader } from '../health/leader.js';
+import { quorumOf, findLeader, hasRoundTrip, isVoter, PROBE_TIMEOUT_MS } from '../../health/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { checkMembers } from '../observe/find-member.js';
-import { hasRoundTrip, isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { assertReachable } from '../observe/addresses.js';
 import { readClients } from './clients.js';

@@ -5,10 +5,9 @@ import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from '../plan/plan-roll.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import type { ReadinessResult } from '../health/evaluate.js';
+import { PROBE_TIMEOUT_MS, type ReadinessResult } from '../../health/index.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../health/server-view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 
 /**

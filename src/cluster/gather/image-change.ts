@@ -9,7 +9,6 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { EnsembleView } from '../health/view.js';
 import {
   checkDowngrade,
-  compareVersions,
   imageVersion,
   isMinorDowngrade,
   skipsCreate2,
@@ -18,6 +17,7 @@ import {
   versionOfTag,
   type Downgrade,
 } from '../model/image-version.js';
+import { compareVersions } from '../../runtime/text/versions.js';
 import { desiredMembers } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';

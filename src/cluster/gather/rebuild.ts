@@ -2,10 +2,9 @@
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { diagnoseMembers } from '../health/checks/diagnose.js';
-import { isVoter, PROBE_TIMEOUT_MS } from '../health/server-view.js';
+import { isVoter, PROBE_TIMEOUT_MS, quorumOf } from '../../health/index.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
-import { quorumOf } from '../health/leader.js';
 import { membersOf, assertReachable } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';

@@ -1,12 +1,11 @@
 /** Reads the members' state when a command has to check the quorum. */
 import type { Engine } from '../../engine/index.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
-import { quorumOf } from './leader.js';
+import { quorumOf, type ViewOptions } from '../../health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { verifyMembers } from './checks/verify.js';
 import type { MemberView } from './member-view.js';
 import { viewMembers, type EnsembleView } from './view.js';
-import type { ViewOptions } from './server-view.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
 /** An election in a healthy ensemble takes less than this. */

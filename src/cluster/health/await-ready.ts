@@ -6,16 +6,21 @@ import { usesTls } from '../model/security.js';
 import { hasCrashedRecently } from './problems/container-problems.js';
 import { gatherEvidence, mayBeAtConnectionLimit } from './checks/evidence.js';
 import { diagnoseMembers } from './checks/diagnose.js';
-import { isServing } from '../observe/servers/probe-member.js';
+import {
+  isServing,
+  PROBE_TIMEOUT_MS,
+  type ViewOptions,
+  type ReadinessCriteria,
+  type MemberCause,
+  type ReadinessResult,
+} from '../../health/index.js';
 import { isHostGone, findLostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
 import { verifyMembers } from './checks/verify.js';
 import { type EnsembleView, viewMembers } from './view.js';
-import { PROBE_TIMEOUT_MS, type ViewOptions } from './server-view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { watchCrashes } from './crash-watch.js';
 import { evaluateReadiness } from './readiness.js';
-import type { ReadinessCriteria, MemberCause, ReadinessResult } from './evaluate.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 
 /** The options of a wait. Its default `level` is `same-data`, so past crashes do not count. */

@@ -6,10 +6,9 @@ import { ContainerAccess, type ServerAccess } from '../../server-access/index.js
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import type { MemberView } from './member-view.js';
-import { hasTimedOut, PROBE_TIMEOUT_MS } from './server-view.js';
+import { hasTimedOut, PROBE_TIMEOUT_MS, type MemberCause } from '../../health/index.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { evaluateReadiness } from './readiness.js';
-import type { MemberCause } from './evaluate.js';
 import { assertReachable } from '../observe/addresses.js';
 import { topologyOf } from '../topology/topology-of.js';
 import type { ActionContext } from '../../action-context.js';

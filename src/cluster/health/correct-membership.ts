@@ -5,10 +5,9 @@
  */
 import type { Engine } from '../../engine/index.js';
 import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
-import { findLeader } from './leader.js';
+import { findLeader, type ViewOptions } from '../../health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from './view.js';
-import type { ViewOptions } from './server-view.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 /**

@@ -1,8 +1,13 @@
 /** Evaluates the health of an ensemble that zkd manages, from its servers and their containers. Pure. */
-import { hasBadCertificate } from '../observe/servers/probe-member.js';
-import { evaluateServers, type ReadinessCriteria, type ReadinessResult } from './evaluate.js';
-import { hasRoundTrip, isAtConnectionLimit } from './server-view.js';
-import type { Supervisor } from './supervisor.js';
+import {
+  hasBadCertificate,
+  evaluateServers,
+  hasRoundTrip,
+  isAtConnectionLimit,
+  type ReadinessCriteria,
+  type ReadinessResult,
+  type Supervisor,
+} from '../../health/index.js';
 import type { MemberView } from './member-view.js';
 import { findCrashProblem, findProblemInEvidence } from './problems/container-problems.js';
 import { explainMissingMode, findAccessProblem } from './problems/member-problems.js';

@@ -3,14 +3,13 @@
  * documents are based on this.
  */
 import type { Engine } from '../../engine/index.js';
-import { unprobedHealth, probeMember } from '../observe/servers/probe-member.js';
+import { unprobedHealth, probeMember, type ViewOptions } from '../../health/index.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnreachable } from '../observe/reachability.js';
 import type { MemberView } from './member-view.js';
 import { membershipOf, desiredMember, desiredMembers, type MemberEntry, type DesiredMember } from '../model/members.js';
 import { ensembleReachability, addressOf } from '../observe/addresses.js';
-import type { ViewOptions } from './server-view.js';
 
 /**
  * The probe timeout for a member that the swarm reports as not running, for example because its host is lost. The

@@ -6,7 +6,8 @@ import { isSwitchedOn, WITHOUT_LAST_ZXID } from '../model/file-settings.js';
 import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
-import { NON_HEAP_MEMORY_BYTES, type Settings } from '../model/settings.js';
+import type { Settings } from '../model/settings.js';
+import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
 import { MIB } from '../../runtime/bytes.js';
 

@@ -3,8 +3,7 @@ import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { IMAGE_VERSION_LABEL } from '../../images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-
-const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
+import { compareVersions, LEADING_NUMBERS, partsOf } from '../../runtime/text/versions.js';
 
 /**
  * Reads the version from zkd's label, from the release folder in the official image's PATH
@@ -24,19 +23,6 @@ export function imageVersion(image: ImageSummary | undefined): string | null {
 /** Reads the version from the tag of an image's name. */
 export const versionOfTag = (reference: string): string | null =>
   /:(\d+\.\d+(?:\.\d+)?)[^:@]*$/.exec(reference)?.[1] ?? null;
-
-const partsOf = (version: string): number[] =>
-  (LEADING_NUMBERS.exec(version) ?? [])
-    .slice(1)
-    .filter((part: string | undefined) => part !== undefined)
-    .map(Number);
-
-/** Compares the leading numbers of two versions. Negative if `a` is older; a missing patch release counts as 0. */
-export function compareVersions(a: string, b: string): number {
-  const left = partsOf(a);
-  const right = partsOf(b);
-  return [0, 1, 2].map((index) => (left[index] ?? 0) - (right[index] ?? 0)).find((difference) => difference !== 0) ?? 0;
-}
 
 const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
 

@@ -4,7 +4,7 @@
  */
 import { getHashes } from 'node:crypto';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { compareVersions } from './image-version.js';
+import { compareVersions } from '../../runtime/text/versions.js';
 
 /** The keys of zoo.cfg, by the release that introduced them. Keys that zkd sets itself are left out. */
 const KEYS_BY_RELEASE: Readonly<Record<string, string>> = {

@@ -56,8 +56,6 @@ export interface Setting<T> extends ValueKind<T> {
   readonly isRestored: boolean;
 }
 
-/** The memory that the JVM needs in addition to its heap. */
-export const NON_HEAP_MEMORY_BYTES = 256 * MIB;
 const RESTART_POLICIES = ['unless-stopped', 'no'] as const;
 
 const row = <T>(setting: Setting<T>): Setting<T> => setting;

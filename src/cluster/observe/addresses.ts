@@ -11,7 +11,7 @@ import { desiredMembers, internalPortOf, type DesiredMember } from '../model/mem
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { isIPv6 } from 'node:net';
 import { containerName, networkName } from '../model/names.js';
-import type { ClusterAddresses } from '../health/status-document.js';
+import type { ClusterAddresses } from '../../health/index.js';
 
 /** Determines how zkd reaches an ensemble. Without a record, assumes the default settings. */
 export function ensembleReachability(

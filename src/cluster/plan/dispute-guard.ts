@@ -3,11 +3,10 @@
  * the leader's, and there is no way to know in advance whether it will.
  */
 import { ZkdError } from '../../errors.js';
-import { quorumOf } from '../health/leader.js';
+import { quorumOf, isVoter } from '../../health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import type { MemberView } from '../health/member-view.js';
-import { isVoter } from '../health/server-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
 import type { Operation } from './operations.js';

@@ -5,10 +5,9 @@
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { quorumOf } from '../health/leader.js';
+import { quorumOf, hasTimedOut, isVoter } from '../../health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { MemberView } from '../health/member-view.js';
-import { hasTimedOut, isVoter } from '../health/server-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 
 export interface QuorumRisk {

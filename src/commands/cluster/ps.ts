@@ -2,7 +2,8 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { memberList } from '../../cli/render/cluster.js';
-import { listMembers, type Member } from '../../cluster/index.js';
+import { listMembers } from '../../cluster/index.js';
+import type { Member } from '../../health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

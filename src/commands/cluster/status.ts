@@ -11,15 +11,14 @@ import {
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
 import {
-  checkExternalServers,
   checkStatus,
-  hasTimedOut,
   watchStatus,
   withRenderedSuggestions,
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
 import { Tunnels } from '../../cli/target/tunnels.js';
+import { checkExternalServers, hasTimedOut } from '../../health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];

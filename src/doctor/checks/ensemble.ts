@@ -1,5 +1,5 @@
 /** Checks the ensemble as a whole. Pure. */
-import { describeNonMembers } from '../../cluster/index.js';
+import { describeNonMembers } from '../../health/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { epochOf } from '../../zookeeper/index.js';

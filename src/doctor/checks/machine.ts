@@ -1,5 +1,5 @@
 /** Checks disks, memory and file descriptors. Pure. */
-import { NON_HEAP_MEMORY_BYTES } from '../../cluster/index.js';
+import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Disk } from '../../server-access/index.js';

@@ -1,5 +1,5 @@
 /** Checks access, certificates, releases and monitoring. Pure. */
-import { compareVersions } from '../../cluster/index.js';
+import { compareVersions } from '../../runtime/text/versions.js';
 import { Advice } from '../../runtime/text/suggestion.js';
 import {
   suggestWhitelist,

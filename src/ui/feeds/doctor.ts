@@ -1,5 +1,5 @@
 /** The feed for the doctor's findings. */
-import type { Member } from '../../cluster/index.js';
+import type { Member } from '../../health/index.js';
 import { diagnose, examine } from '../../doctor/index.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { compareVersions } from '../../../src/cluster/model/image-version.js';
+import { compareVersions } from '../../../src/runtime/text/versions.js';
 import {
   sendFourLetterWord,
   openSession,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Connection } from '../../../src/connection/index.js';
 import type { IdentityQuery } from '../../../src/connection/identify-servers.js';
-import { probeServers } from '../../../src/cluster/health/external/probe-servers.js';
+import { probeServers } from '../../../src/health/external/probe-servers.js';
 import { readOwners } from '../../../src/sessions/index.js';
 import { findTargets, identifyRemainingTargets } from '../../../src/top/index.js';
 import { connectByName, type NamedServers } from '../../support/identified-servers.js';

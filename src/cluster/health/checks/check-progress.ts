@@ -6,7 +6,7 @@ import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { isStandalone } from '../../model/members.js';
-import { quorumOf } from '../leader.js';
+import { quorumOf, isVoter } from '../../../health/index.js';
 import {
   committedZxid,
   emptyProgress,
@@ -23,7 +23,6 @@ import {
 import { readLaterStarts } from '../../observe/files/later-starts.js';
 import type { ServerStart } from '../../../server-log/index.js';
 import type { MemberView } from '../member-view.js';
-import { isVoter } from '../server-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';

@@ -8,7 +8,7 @@ import { hasCrashedRecently } from '../problems/container-problems.js';
 import { findLogProblem } from '../problems/log-problems.js';
 import { analyzeLog, isEvidenceLine } from '../../../server-log/index.js';
 import type { Evidence, MemberView } from '../member-view.js';
-import { hasRoundTrip } from '../server-view.js';
+import { hasRoundTrip } from '../../../health/index.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';

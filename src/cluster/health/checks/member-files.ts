@@ -1,12 +1,11 @@
 /** Finds voting members whose volumes exist, but have lost some or all of their data files. */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
-import { quorumOf } from '../leader.js';
+import { quorumOf, isVoter } from '../../../health/index.js';
 import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
 import { checkProgress } from './check-progress.js';
 import { examineVoters, NONE_EMPTIED, type EmptiedMembers, type VoterFiles } from './emptied.js';
 import type { MemberView } from '../member-view.js';
-import { isVoter } from '../server-view.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble } from '../../observe/observe.js';
 import { StoredFiles } from '../../observe/files/stored-files.js';
 import type { EnsembleView } from '../view.js';

@@ -2,20 +2,27 @@
 import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { desiredMember } from '../../model/members.js';
-import { probeMember } from '../../observe/servers/probe-member.js';
+import {
+  probeMember,
+  identifyLearners,
+  listNeighbours,
+  findLeader,
+  countUnlisted,
+  confirmUnlisted,
+  hasSeveralLeaders,
+  type Learner,
+  type LearnerCounts,
+  type ViewOptions,
+  type NonMembers,
+} from '../../../health/index.js';
 import { ContainerAccess } from '../../../server-access/index.js';
-import { identifyLearners, listNeighbours, type Learner } from '../../observe/servers/identify-learners.js';
-import { findLeader } from '../leader.js';
-import { countUnlisted, type LearnerCounts } from '../../observe/servers/learners.js';
 import type { MemberView } from '../member-view.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView } from '../view.js';
-import type { ViewOptions } from '../server-view.js';
 import { addressOf } from '../../observe/addresses.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { pluralize } from '../../../runtime/text/plural.js';
 import type { ServerList } from '../../../zookeeper/index.js';
-import { confirmUnlisted, hasSeveralLeaders, type NonMembers } from './unlisted.js';
 
 /**
  * Finds the non-members of an ensemble that zkd manages. Sends no query unless the follower counts in `view` indicate a

@@ -2,12 +2,10 @@
 import type { Engine } from '../../../engine/index.js';
 import type { ProgressCheck } from './check-progress.js';
 import { describeCluster } from '../status/describe.js';
-import type { Member } from '../status-document.js';
-import { probeMember } from '../../observe/servers/probe-member.js';
+import { probeMember, type Member, type ViewOptions } from '../../../health/index.js';
 import type { MemberView } from '../member-view.js';
 import { verifyMembers } from './verify.js';
 import type { EnsembleView } from '../view.js';
-import type { ViewOptions } from '../server-view.js';
 import { addressOf, membersOf } from '../../observe/addresses.js';
 
 /**

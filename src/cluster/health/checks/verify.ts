@@ -4,11 +4,10 @@ import { isSwitchedOn } from '../../model/file-settings.js';
 import { desiredMember } from '../../model/members.js';
 import { gatherEvidence, mayBeAtConnectionLimit } from './evidence.js';
 import { markFreshCopies } from './fresh-copies.js';
-import type { ServerView } from '../server-view.js';
+import { verifyServers, type ServerView, type VerifyOptions } from '../../../health/index.js';
 import { evaluateReadiness } from '../readiness.js';
 import type { EnsembleView } from '../view.js';
 import { addressOf } from '../../observe/addresses.js';
-import { verifyServers, type VerifyOptions } from './verify-servers.js';
 
 /** Returns the views of the members with the results of the verification. */
 export async function verifyMembers(

@@ -1,20 +1,18 @@
 /** Turns the members' problems into the commands that fix them. Pure. */
 import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { quorumOf } from '../leader.js';
+import { quorumOf, isVoter, type Remedy, type ReadinessResult } from '../../../health/index.js';
 import { containerName } from '../../model/names.js';
 import { suggestRestoreAgain } from '../../model/restore-command.js';
-import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
-import type { Remedy } from './remedy.js';
+import { DEFAULT_SETTINGS } from '../../model/settings.js';
+import { NON_HEAP_MEMORY_BYTES } from '../../../runtime/java-memory.js';
 import { suggestChoice } from './dispute-choice.js';
 import { findLostMembers, findLostVoters } from '../checks/diagnose.js';
 import { activePartition } from '../../observe/faults.js';
 import { suggestLossRecovery } from '../problems/progress-problems.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
 import { bufferSizeFor } from '../../../server-log/index.js';
-import { isVoter } from '../server-view.js';
 import { isNeverStarted } from '../../observe/observe.js';
-import type { ReadinessResult } from '../evaluate.js';
 import type { EnsembleView } from '../view.js';
 
 /** Returns the fixes for an ensemble, in the order in which to run them. */

@@ -2,7 +2,7 @@
 import { isLoading } from '../../../server-log/index.js';
 import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
-import { createProblem, type Problem } from './problem.js';
+import { createProblem, type Problem } from '../../../health/index.js';
 import type { ObservedMember } from '../../observe/observe.js';
 
 /** The exit code of a member on a swarm whose host does not have its data. */

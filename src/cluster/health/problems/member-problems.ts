@@ -1,9 +1,15 @@
 /** Explains, with the help of its container, why a member of an ensemble that zkd manages does not respond. Pure. */
-import { findLeader, quorumOf } from '../leader.js';
+import {
+  findLeader,
+  quorumOf,
+  isAtConnectionLimit,
+  isVoter,
+  createProblem,
+  TIMEOUT_PROBLEM,
+  type Problem,
+} from '../../../health/index.js';
 import type { MemberView } from '../member-view.js';
-import { isAtConnectionLimit, isVoter } from '../server-view.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
-import { createProblem, TIMEOUT_PROBLEM, type Problem } from './problem.js';
 
 interface Election {
   readonly voters: number;

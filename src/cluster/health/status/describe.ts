@@ -1,17 +1,22 @@
 /** Creates the `Cluster` and `Member` documents that commands print, from the observed state. Pure. */
 import type { EngineEndpoint } from '../../../engine/index.js';
 import type { Role } from '../../../zookeeper/index.js';
-import type { MemberHealth } from '../../observe/servers/probe-member.js';
+import {
+  findLeader,
+  describeServer,
+  type MemberHealth,
+  type MemberCause,
+  type MemberEvaluation,
+  type Cluster,
+  type Member,
+} from '../../../health/index.js';
 import { containerName } from '../../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleRecord } from '../../model/record.js';
-import { findLeader } from '../leader.js';
 import type { MemberView } from '../member-view.js';
 import { evaluateReadiness } from '../readiness.js';
-import type { MemberCause, MemberEvaluation } from '../evaluate.js';
 import type { ClientLocation } from '../../topology/client-location.js';
 import { securityOf } from './security.js';
-import { describeServer, type Cluster, type Member } from '../status-document.js';
 import type { EnsembleView } from '../view.js';
 import {
   recordInUse,

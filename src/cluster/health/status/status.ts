@@ -8,10 +8,18 @@ import type { ServerProbe } from '../../../zookeeper/index.js';
 import type { Partition } from '../../model/fault.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
 import { describeCluster } from './describe.js';
-import type { HealthCheck, HealthStatus } from '../status-document.js';
+import {
+  formatNonMemberWarning,
+  PROBE_TIMEOUT_MS,
+  type HealthCheck,
+  type HealthStatus,
+  type NonMembers,
+  type MemberCause,
+  type ReadinessResult,
+  type CauseKind,
+} from '../../../health/index.js';
 import { activePartition } from '../../observe/faults.js';
 import { findNonMembers, suggestLockOut } from '../checks/non-members.js';
-import { formatNonMemberWarning, type NonMembers } from '../checks/unlisted.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
 import { suggestFixes } from '../fixes/suggest-fixes.js';
@@ -20,7 +28,6 @@ import { diagnoseMembers } from '../checks/diagnose.js';
 import { listProgressCauses, suggestProgressFixes } from '../problems/progress-problems.js';
 import { verifyMembers } from '../checks/verify.js';
 import { evaluateReadiness } from '../readiness.js';
-import type { MemberCause, ReadinessResult } from '../evaluate.js';
 import { withComparison } from '../checks/record-comparison.js';
 import { checkSecurity } from './security.js';
 import {
@@ -30,9 +37,7 @@ import {
   type UnfinishedChange,
 } from './unfinished.js';
 import { viewMembers, type EnsembleView } from '../view.js';
-import { PROBE_TIMEOUT_MS } from '../server-view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { CauseKind } from '../problems/problem.js';
 
 /** The status of an ensemble, with the fields that only a managed one has. `Text` is `string` once the suggestions are rendered. */
 export interface StatusResult<Text = Suggestion> extends HealthStatus<Text> {

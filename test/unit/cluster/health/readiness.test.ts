@@ -4,7 +4,7 @@ import {
   lagBehind,
   unprobedHealth,
   type MemberHealth,
-} from '../../../../src/cluster/observe/servers/probe-member.js';
+} from '../../../../src/health/probes/probe-member.js';
 import { analyzeLog } from '../../../../src/server-log/analyze.js';
 import { readSample } from '../../../support/logs/samples.js';
 import { isCrashLoop, selectRelevantLog } from '../../../../src/cluster/health/problems/container-problems.js';

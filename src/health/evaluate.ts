@@ -1,6 +1,6 @@
 /** Evaluates the health of an ensemble. All commands and guards use this one evaluation. Pure. */
 import { compareData, type Dispute } from './problems/data-agreement.js';
-import { effectiveEpoch } from '../observe/servers/probe-member.js';
+import { effectiveEpoch } from './probes/probe-member.js';
 import { findLeader } from './leader.js';
 import { hasRoundTrip, isAtConnectionLimit, isVoter, type ServerView } from './server-view.js';
 import type { Problem } from './problems/problem.js';

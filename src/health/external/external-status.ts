@@ -1,6 +1,6 @@
 /** Reads the status of servers that are known only by their addresses. It needs only `srvr` and a session. */
-import { describeBalancer, type Connection, type DistinctServer } from '../../../connection/index.js';
-import { formatMemberIds } from '../../../runtime/text/member-ids.js';
+import { describeBalancer, type Connection, type DistinctServer } from '../../connection/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { describeExternal } from './describe-external.js';
 import {
   isConclusive,
@@ -11,10 +11,10 @@ import {
   type ExternalMember,
 } from './external-identity.js';
 import { findOtherMembers } from './find-other-members.js';
-import { probeMember } from '../../observe/servers/probe-member.js';
+import { probeMember } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
 import { findLeader } from '../leader.js';
-import type { LearnerCounts } from '../../observe/servers/learners.js';
+import type { LearnerCounts } from '../probes/learners.js';
 import {
   confirmUnlisted,
   formatNonMemberWarning,
@@ -23,7 +23,7 @@ import {
   type NonMembers,
 } from '../checks/unlisted.js';
 import { verifyServers, WRITE_TIMEOUT_FACTOR, type VerifyOptions } from '../checks/verify-servers.js';
-import type { WriteProbe } from '../../observe/servers/verify-ensemble.js';
+import type { WriteProbe } from '../probes/verify-ensemble.js';
 import { PROBE_TIMEOUT_MS, type ServerView } from '../server-view.js';
 import type { HealthCheck } from '../status-document.js';
 

@@ -2,7 +2,7 @@
  * Writes through several members without putting more load on slow disks than one client would. Simultaneous writes
  * wait for two fsyncs instead of one, and a leader drops the followers that exceed `syncLimit`.
  */
-import type { RoundTrip } from '../../../zookeeper/index.js';
+import type { RoundTrip } from '../../zookeeper/index.js';
 
 /** The duration up to which a write counts as fast. Twice this time is below any practical `syncLimit`. */
 const FAST_WRITE_MS = 200;

@@ -1,12 +1,12 @@
 /** `wait --connect`: waits until external servers are healthy. */
-import type { ActionContext } from '../../../action-context.js';
-import type { Connection } from '../../../connection/index.js';
-import { ZkdError } from '../../../errors.js';
-import { retryUntil } from '../../../runtime/async/retry-until.js';
-import { step } from '../../../runtime/step-observer.js';
-import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
-import { formatServer } from '../../../zookeeper/index.js';
+import type { ActionContext } from '../../action-context.js';
+import type { Connection } from '../../connection/index.js';
+import { ZkdError } from '../../errors.js';
+import { retryUntil } from '../../runtime/async/retry-until.js';
+import { step } from '../../runtime/step-observer.js';
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { formatServer } from '../../zookeeper/index.js';
 import { formatCauses, type MemberCause } from '../evaluate.js';
 import type { HealthStatus } from '../status-document.js';
 import { checkExternalServers } from './external-status.js';

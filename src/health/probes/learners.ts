@@ -1,5 +1,5 @@
 /** Compares a leader's learners, which are its followers and observers, with its list of members. Pure. */
-import type { ServerList } from '../../../zookeeper/index.js';
+import type { ServerList } from '../../zookeeper/index.js';
 
 /** A server's counts of the learners that it sends transactions to. */
 export interface LearnerCounts {

@@ -3,9 +3,9 @@
  * ZooKeeper sends them all data, and accepts writes from their clients.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServerList } from '../../../zookeeper/index.js';
-import type { Learner } from '../../observe/servers/identify-learners.js';
-import { countUnlisted, type LearnerCounts } from '../../observe/servers/learners.js';
+import type { ServerList } from '../../zookeeper/index.js';
+import type { Learner } from '../probes/identify-learners.js';
+import { countUnlisted, type LearnerCounts } from '../probes/learners.js';
 import type { ServerView } from '../server-view.js';
 
 export interface NonMembers {

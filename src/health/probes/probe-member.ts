@@ -2,8 +2,8 @@
  * Queries the members' state over their client ports, without using the container's health check. Evaluating that state
  * is left to the callers.
  */
-import { hasReason, type ZkdError } from '../../../errors.js';
-import type { ProbeFailure } from '../../../reasons.js';
+import { hasReason, type ZkdError } from '../../errors.js';
+import type { ProbeFailure } from '../../reasons.js';
 import {
   epochOf,
   parseMonitor,
@@ -15,9 +15,9 @@ import {
   type ServerStatus,
   type Role,
   type ServerList,
-} from '../../../zookeeper/index.js';
+} from '../../zookeeper/index.js';
 import { readLearnerCounts, type LearnerCounts } from './learners.js';
-import { ignoreError } from '../../../runtime/ignore-error.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface ProbeTarget {
   readonly id: number;

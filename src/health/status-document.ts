@@ -1,8 +1,8 @@
 /** Defines the status document of any ensemble, and the fields that come from the servers' responses. Pure. */
-import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { formatHex, type Role } from '../../zookeeper/index.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
+import { formatHex, type Role } from '../zookeeper/index.js';
 import type { MemberCause, MemberEvaluation } from './evaluate.js';
-import { effectiveEpoch, lagBehind, type MemberHealth } from '../observe/servers/probe-member.js';
+import { effectiveEpoch, lagBehind, type MemberHealth } from './probes/probe-member.js';
 import type { CauseKind } from './problems/problem.js';
 import type { ServerView } from './server-view.js';
 

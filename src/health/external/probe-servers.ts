@@ -1,14 +1,14 @@
 /** Probes external servers, and gives each of them the id under which the status lists it. */
-import type { Connection, DistinctServer, IdentifiedServer } from '../../../connection/index.js';
-import { pause } from '../../../runtime/async/pause.js';
-import type { ListedServer, ServerList } from '../../../zookeeper/index.js';
+import type { Connection, DistinctServer, IdentifiedServer } from '../../connection/index.js';
+import { pause } from '../../runtime/async/pause.js';
+import type { ListedServer, ServerList } from '../../zookeeper/index.js';
 import {
   probeMember,
   probeTimeoutOf,
   unprobedHealth,
   type MemberHealth,
   type ProbeOptions,
-} from '../../observe/servers/probe-member.js';
+} from '../probes/probe-member.js';
 import { WRITE_TIMEOUT_FACTOR } from '../checks/verify-servers.js';
 
 export interface ProbedServer {

@@ -1,7 +1,7 @@
 /**
  * Determines the leader. A paused or partitioned leader still claims that role after the others elect a new one. Pure.
  */
-import { effectiveEpoch } from '../observe/servers/probe-member.js';
+import { effectiveEpoch } from './probes/probe-member.js';
 import { hasRoundTrip, isVoter, type ServerView } from './server-view.js';
 
 /** Returns the number of voting members that form a quorum. */

@@ -1,8 +1,8 @@
 /** Checks whether external servers, and those behind a balancer, are one ensemble. */
-import type { DistinctServer } from '../../../connection/index.js';
-import type { RoundTrip } from '../../../zookeeper/index.js';
+import type { DistinctServer } from '../../connection/index.js';
+import type { RoundTrip } from '../../zookeeper/index.js';
 import { hasRoundTrip, type ServerView } from '../server-view.js';
-import { checkWriteOrder, groupByEnsemble, type WriteProbe } from '../../observe/servers/verify-ensemble.js';
+import { checkWriteOrder, groupByEnsemble, type WriteProbe } from '../probes/verify-ensemble.js';
 
 export interface ExternalMember {
   readonly server: DistinctServer;

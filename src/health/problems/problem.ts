@@ -1,5 +1,5 @@
 /** A problem of one member, with the fix that zkd suggests for it. */
-import type { Remedy } from '../fixes/remedy.js';
+import type { Remedy } from './remedy.js';
 
 /** The causes that callers need to tell apart. */
 export type CauseKind = 'certificate-expired' | 'data-differs' | 'incomplete-files';

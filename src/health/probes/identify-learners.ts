@@ -3,10 +3,10 @@
  * leader, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and
  * only make the warning about non-members less detailed.
  */
-import type { ContainerSummary, Engine } from '../../../engine/index.js';
-import { ignoreError } from '../../../runtime/ignore-error.js';
-import { ifAvailable, runScript, type ServerAccess } from '../../../server-access/index.js';
-import { readUnlistedLearners } from '../../../server-log/index.js';
+import type { ContainerSummary, Engine } from '../../engine/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { ifAvailable, runScript, type ServerAccess } from '../../server-access/index.js';
+import { readUnlistedLearners } from '../../server-log/index.js';
 
 /** The known facts about a server that follows the leader. */
 export interface Learner {

@@ -1,7 +1,7 @@
 /** Evaluates external servers, and returns their status document. Pure. */
-import type { Connection } from '../../../connection/index.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
-import { formatServer } from '../../../zookeeper/index.js';
+import type { Connection } from '../../connection/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { formatServer } from '../../zookeeper/index.js';
 import { describeServer, type Member, type HealthCheck, type HealthStatus } from '../status-document.js';
 import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from './external-identity.js';
 import { findLeader } from '../leader.js';

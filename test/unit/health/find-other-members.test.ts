@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findOtherMembers } from '../../../src/cluster/health/external/find-other-members.js';
-import { probeServers } from '../../../src/cluster/health/external/probe-servers.js';
+import { findOtherMembers } from '../../../src/health/external/find-other-members.js';
+import { probeServers } from '../../../src/health/external/probe-servers.js';
 import { Connection } from '../../../src/connection/index.js';
 import { ZkdError } from '../../../src/errors.js';
 import { formatServer, type FourLetterProbe, type Tunnel } from '../../../src/zookeeper/index.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { groupByEnsemble, type WriteProbe } from '../../../../src/cluster/observe/servers/verify-ensemble.js';
+import { groupByEnsemble, type WriteProbe } from '../../../src/health/probes/verify-ensemble.js';
 
 const session = { id: 1n, password: Buffer.alloc(0) };
 

@@ -1,8 +1,8 @@
 /** Finds the members that a connection string leaves out, in the servers' own configuration. */
-import { isPlainHost, type Connection, type DistinctServer } from '../../../connection/index.js';
-import { isLoopback } from '../../../runtime/loopback.js';
-import { formatServer, type Address, type ListedServer } from '../../../zookeeper/index.js';
-import type { ProbeOptions } from '../../observe/servers/probe-member.js';
+import { isPlainHost, type Connection, type DistinctServer } from '../../connection/index.js';
+import { isLoopback } from '../../runtime/loopback.js';
+import { formatServer, type Address, type ListedServer } from '../../zookeeper/index.js';
+import type { ProbeOptions } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type ProbedServer } from './probe-servers.js';
 
 interface Candidate {

@@ -1,4 +1,4 @@
-import type { LogRemedy } from '../../../server-log/index.js';
+import type { LogRemedy } from '../../server-log/index.js';
 
 /** What can be done about a member's problem. `suggest-fixes.ts` turns a remedy into commands. */
 export type Remedy =

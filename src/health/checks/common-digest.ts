@@ -3,13 +3,13 @@
  * ZooKeeper's counter of digest mismatches only compares a follower with the leader. Unlike znode counts, digests are
  * also comparable while clients are writing.
  */
-import { hasCode } from '../../../errors.js';
-import type { Address } from '../../../zookeeper/index.js';
-import { probeMember } from '../../observe/servers/probe-member.js';
+import { hasCode } from '../../errors.js';
+import type { Address } from '../../zookeeper/index.js';
+import { probeMember } from '../probes/probe-member.js';
 import { findLeader } from '../leader.js';
 import type { Digest, ServerView, ViewOptions } from '../server-view.js';
-import { writeInTurns } from '../../observe/servers/write-in-turns.js';
-import { ignoreError } from '../../../runtime/ignore-error.js';
+import { writeInTurns } from '../probes/write-in-turns.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** A server remembers its digest at each zxid that is a multiple of this. */
 const DIGEST_INTERVAL = 128n;

@@ -1,6 +1,6 @@
 /** Defines the facts that zkd collects about one member of any ensemble. */
-import type { RoundTrip, ServerProbe } from '../../zookeeper/index.js';
-import type { MemberHealth } from '../observe/servers/probe-member.js';
+import type { RoundTrip, ServerProbe } from '../zookeeper/index.js';
+import type { MemberHealth } from './probes/probe-member.js';
 
 /** The checksum of a server's whole tree after a transaction. */
 export interface Digest {

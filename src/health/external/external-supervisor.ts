@@ -1,5 +1,5 @@
 /** Explains why a server that is known only by its address does not respond. Pure. */
-import type { MemberHealth } from '../../observe/servers/probe-member.js';
+import type { MemberHealth } from '../probes/probe-member.js';
 import { createProblem, TIMEOUT_PROBLEM, type Problem } from '../problems/problem.js';
 import type { ServerView } from '../server-view.js';
 import type { Supervisor } from '../supervisor.js';

@@ -3,8 +3,8 @@
  * the same ids and lists, and a member may have several names. So zkd compares zxids: one ensemble assigns ascending
  * zxids to successive writes, whichever member receives them, while two ensembles count independently.
  */
-import type { DistinctServer } from '../../../connection/index.js';
-import type { RoundTrip } from '../../../zookeeper/index.js';
+import type { DistinctServer } from '../../connection/index.js';
+import type { RoundTrip } from '../../zookeeper/index.js';
 
 /** Commits empty transactions through a server. */
 export type WriteProbe = (server: DistinctServer) => Promise<RoundTrip>;

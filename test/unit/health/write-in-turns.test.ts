@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { writeInTurns } from '../../../../src/cluster/observe/servers/write-in-turns.js';
-import type { RoundTrip } from '../../../../src/zookeeper/index.js';
+import { writeInTurns } from '../../../src/health/probes/write-in-turns.js';
+import type { RoundTrip } from '../../../src/zookeeper/index.js';
 
 const session = { id: 1n, password: Buffer.alloc(16) };
 const TRIPS = {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { probeMember, type MemberHealth } from '../../../../src/cluster/observe/servers/probe-member.js';
-import { ZkdError } from '../../../../src/errors.js';
-import type { ProbeFailure } from '../../../../src/reasons.js';
-import type { FourLetterProbe } from '../../../../src/zookeeper/index.js';
+import { probeMember, type MemberHealth } from '../../../src/health/probes/probe-member.js';
+import { ZkdError } from '../../../src/errors.js';
+import type { ProbeFailure } from '../../../src/reasons.js';
+import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 
 const SRVR = 'Zookeeper version: 3.9.3-abc, built on 2024\nZxid: 0x200000005\nMode: leader\n';
 const MNTR = 'zk_synced_followers\t2\n';

@@ -1,11 +1,11 @@
 /** Verifies what the servers report about themselves, by writing through each one and then comparing their data. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatServer, type Address, type RoundTrip } from '../../../zookeeper/index.js';
+import { formatServer, type Address, type RoundTrip } from '../../zookeeper/index.js';
 import { withDigests } from './common-digest.js';
-import { probeMember } from '../../observe/servers/probe-member.js';
+import { probeMember } from '../probes/probe-member.js';
 import { findClaimedLeader } from '../leader.js';
 import { hasRoundTrip, type ViewOptions, type ServerView } from '../server-view.js';
-import { writeInTurns } from '../../observe/servers/write-in-turns.js';
+import { writeInTurns } from '../probes/write-in-turns.js';
 
 export interface VerifyOptions extends ViewOptions {
   /**

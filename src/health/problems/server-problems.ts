@@ -1,10 +1,10 @@
 /** Finds out why a member is not in sync, based on how its server responds or fails to respond. Pure. */
 import { findClaimedLeader, findLeader } from '../leader.js';
-import { formatMemberIds } from '../../../runtime/text/member-ids.js';
-import { effectiveEpoch } from '../../observe/servers/probe-member.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import { effectiveEpoch } from '../probes/probe-member.js';
 import { hasRoundTrip, hasTimedOut, isAtConnectionLimit, isVoter, type ServerView } from '../server-view.js';
 import { createProblem, type Problem } from './problem.js';
-import type { ListedServer, ServerList } from '../../../zookeeper/index.js';
+import type { ListedServer, ServerList } from '../../zookeeper/index.js';
 import type { Supervisor } from '../supervisor.js';
 
 interface Context<View extends ServerView> {
