@@ -16,7 +16,7 @@ const COMMON_FILES = {
     'src/runtime/timestamp.ts',
     'src/runtime/async/pause.ts',
     'src/runtime/process/listen-to-signals.ts',
-    'src/cli/account-variables.ts',
+    'src/cli/input/account-variables.ts',
     'first-use:node:.+',
   ],
   processes: [
