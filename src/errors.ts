@@ -6,7 +6,7 @@ import type { ExitCodeName } from './exit-codes.js';
 import type { Reason } from './reasons.js';
 import type { Suggestion } from './runtime/text/suggestion.js';
 
-type ErrorDetails = Readonly<Record<string, unknown>> & { readonly reason?: Reason | undefined };
+type ErrorDetails = Readonly<Record<string, unknown>> & { readonly reason?: Reason };
 
 /** The parts of an error besides its code and message. */
 export interface ZkdErrorOptions {

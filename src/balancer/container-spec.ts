@@ -39,7 +39,7 @@ export interface BalancerFiles {
   /** The content of the memory file: recently removed servers and known host addresses. Empty if there are none. */
   readonly memory: string;
   /** The certificate to write. Absent if the container already has it, or needs none. */
-  readonly certificate?: Certificate | undefined;
+  readonly certificate?: Certificate;
 }
 
 export function balancerFiles({ configuration, memory, certificate }: BalancerFiles): FileEntry[] {

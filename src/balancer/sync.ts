@@ -34,13 +34,13 @@ export interface SyncRequest {
   /** Settings to change; absent ones stay as they are. */
   readonly settings?: Partial<LiveSettings>;
   /** The certificate in these settings, if HAProxy may not have it yet. */
-  readonly certificate?: Certificate | undefined;
+  readonly certificate?: Certificate;
   /** The session timeout: servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
   /** The servers (`address:port`) whose containers are known to have exited or to be stopping. */
   readonly ended?: ReadonlySet<string>;
   /** Limits the update to the servers of this container. Other servers stay as they are, whatever the registry says. */
-  readonly only?: ServingContainer | undefined;
+  readonly only?: ServingContainer;
 }
 
 export interface SyncOutcome {

@@ -9,7 +9,7 @@ import type { ActionContext } from '../action-context.js';
 export interface UpRequest {
   readonly service: string;
   /** Name of the container; derived from the service's name if absent. */
-  readonly name?: string | undefined;
+  readonly name?: string;
   readonly registry: FollowedRegistry;
   /**
    * The settings that the user has passed. The others keep their current value, or get the default in a new balancer.
@@ -20,7 +20,7 @@ export interface UpRequest {
     readonly image?: string;
   };
   /** The certificate that `explicit.certificate` describes, with its private key. */
-  readonly certificate?: Certificate | undefined;
+  readonly certificate?: Certificate;
   /** The ensemble's own network, which is the default. If this is undefined, the user has to pass a network. */
   readonly network: string | undefined;
   readonly pull: 'missing' | 'always' | 'never';

@@ -20,10 +20,10 @@ import { finalName } from './replace.js';
 export interface Update {
   readonly service: string;
   /** Limits the update to the container with this name, or to its numbered replicas (`NAME-1`, `NAME-2`). */
-  readonly name?: string | undefined;
+  readonly name?: string;
   /** The new image. By default each container keeps its image, even if the tag now refers to another one. */
-  readonly image?: string | undefined;
-  readonly replicas?: number | undefined;
+  readonly image?: string;
+  readonly replicas?: number;
   readonly changes: SettingChanges;
 }
 

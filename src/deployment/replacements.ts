@@ -17,9 +17,9 @@ import { stopWithTimeout } from './drain-and-stop.js';
 
 export interface ReplaceOptions {
   /** The order of starting and stopping. By default it depends on the volumes of each container. */
-  readonly order?: Order | undefined;
+  readonly order?: Order;
   /** How long a container may take to stop. By default its own stop timeout applies. */
-  readonly stopTimeoutMs?: number | undefined;
+  readonly stopTimeoutMs?: number;
 }
 
 export interface Step {

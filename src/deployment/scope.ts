@@ -17,9 +17,9 @@ import { parseConnectString, sharesServer, type ConnectTarget, type ZooKeeperSes
 export interface Scope {
   readonly root: string;
   /** The name of the ensemble, if it is known to run on this engine. */
-  readonly cluster?: string | undefined;
+  readonly cluster?: string;
   /** The connection string, if the ensemble was selected by one. */
-  readonly connect?: ConnectTarget | undefined;
+  readonly connect?: ConnectTarget;
 }
 
 interface ScopeContext extends Scope {

@@ -6,7 +6,7 @@ export const FILE_SETTINGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls
 /** The settings that say how to reach the servers, and as whom. */
 export const ACCESS_SETTINGS = [...FILE_SETTINGS, 'tls-server-name', 'via', 'via-command'] as const;
 
-export type AccessSettings = { readonly [Name in (typeof ACCESS_SETTINGS)[number]]?: string | undefined };
+export type AccessSettings = { readonly [Name in (typeof ACCESS_SETTINGS)[number]]?: string };
 
 export interface Remote {
   readonly name: string;

@@ -21,9 +21,9 @@ export interface ChangePlan<Result> {
 
 export interface ChangeOptions extends Consent {
   readonly dryRun: boolean;
-  readonly show?: ((steps: readonly string[]) => void) | undefined;
+  readonly show?: (steps: readonly string[]) => void;
   /** Set for a protected target, where every change needs a confirmation. Rejects unless the user gives it. */
-  readonly authorize?: (() => Promise<void>) | undefined;
+  readonly authorize?: () => Promise<void>;
 }
 
 /** Shows, confirms, applies and verifies a plan. In a dry run, only shows the plan and returns its preview. */

@@ -8,7 +8,7 @@ export interface Consent {
   /** Whether `--yes` was passed. */
   readonly yes: boolean;
   /** Prompts the user at the terminal. Undefined if there is no terminal. */
-  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
+  readonly confirm?: (question: string) => Promise<boolean>;
 }
 
 export interface Question {

@@ -32,7 +32,7 @@ interface StepOptions<T> extends StepSummary {
 
 /** Runs `work` as a step, and reports its start and its outcome. An interrupted step is not reported as failed. */
 export async function step<T>(
-  { observer, signal }: { readonly observer: StepObserver; readonly signal?: AbortSignal | undefined },
+  { observer, signal }: { readonly observer: StepObserver; readonly signal?: AbortSignal },
   name: string,
   work: () => Promise<T>,
   { isSuccess, note, errorNote, ...summary }: StepOptions<T> = {},

@@ -35,7 +35,7 @@ export async function writeNode(
 ): Promise<WriteResult> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return { path, created: false, stat: await session.set(path, data, version === undefined ? {} : { version }) };
+      return { path, created: false, stat: await session.set(path, data, { version }) };
     } catch (error) {
       if (!hasReason(error, 'no-node') || (create && attempt === MAX_ATTEMPTS)) throw error;
       if (!create) throw nodeMissingError(path, version, error);

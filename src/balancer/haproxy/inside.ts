@@ -27,7 +27,7 @@ export interface HaproxyChange {
   readonly configuration: string;
   readonly memory: string;
   /** A new certificate, for a reload. */
-  readonly certificate?: Certificate | undefined;
+  readonly certificate?: Certificate;
 }
 
 /**

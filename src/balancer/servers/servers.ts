@@ -10,7 +10,7 @@ export interface Server {
   /** The weight, from 1 to 256. */
   readonly weight: number;
   /** The short id of the container with this address, if it is on the balancer's network. */
-  readonly container?: string | undefined;
+  readonly container?: string;
 }
 
 export const serverKey = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>

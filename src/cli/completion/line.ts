@@ -7,37 +7,37 @@
 export interface SurfaceFlag {
   readonly name: string;
   readonly type: 'boolean' | 'option';
-  readonly char?: string | undefined;
-  readonly summary?: string | undefined;
-  readonly description?: string | undefined;
-  readonly hidden?: boolean | undefined;
-  readonly allowNo?: boolean | undefined;
-  readonly multiple?: boolean | undefined;
-  readonly options?: readonly string[] | undefined;
-  readonly helpValue?: string | readonly string[] | undefined;
+  readonly char?: string;
+  readonly summary?: string;
+  readonly description?: string;
+  readonly hidden?: boolean;
+  readonly allowNo?: boolean;
+  readonly multiple?: boolean;
+  readonly options?: readonly string[];
+  readonly helpValue?: string | readonly string[];
 }
 
 export interface SurfaceArgument {
   readonly name: string;
-  readonly options?: readonly string[] | undefined;
-  readonly multiple?: boolean | undefined;
+  readonly options?: readonly string[];
+  readonly multiple?: boolean;
 }
 
 export interface SurfaceCommand {
   /** The words of the command, joined by colons. */
   readonly id: string;
-  readonly summary?: string | undefined;
-  readonly hidden?: boolean | undefined;
+  readonly summary?: string;
+  readonly hidden?: boolean;
   readonly args: Readonly<Record<string, SurfaceArgument>>;
   readonly flags: Readonly<Record<string, SurfaceFlag>>;
   /** Whether the command runs another command, which follows `--`. */
-  readonly takesChild?: boolean | undefined;
+  readonly takesChild?: boolean;
 }
 
 /** All commands and topics, in the form of oclif's configuration. */
 export interface Surface {
   readonly commands: readonly SurfaceCommand[];
-  readonly topics: readonly { readonly name: string; readonly description?: string | undefined }[];
+  readonly topics: readonly { readonly name: string; readonly description?: string }[];
 }
 
 /** The arguments and flags before the cursor. */

@@ -53,7 +53,7 @@ type ManifestCommand = Command.Cached & { readonly exits?: readonly ExitCodeName
 
 interface Manifest {
   readonly commands: readonly ManifestCommand[];
-  readonly topics: readonly { readonly name: string; readonly description?: string | undefined }[];
+  readonly topics: readonly { readonly name: string; readonly description?: string }[];
   readonly manual: string;
 }
 

@@ -8,8 +8,8 @@ import type { Side } from '../flags/remote.js';
 
 /** The remotes of a command. A side that is an ensemble or a connection string has none. */
 export interface Sides {
-  readonly first?: Remote | undefined;
-  readonly second?: Remote | undefined;
+  readonly first?: Remote;
+  readonly second?: Remote;
   readonly hasSecondSide: boolean;
 }
 

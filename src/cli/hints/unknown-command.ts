@@ -6,7 +6,7 @@ import { COMMAND_HINTS } from './table.js';
 
 /** The part of oclif's configuration that lists commands and topics. */
 interface KnownCommands {
-  readonly commands: readonly { readonly id: string; readonly hidden?: boolean | undefined }[];
+  readonly commands: readonly { readonly id: string; readonly hidden?: boolean }[];
   readonly topics: readonly { readonly name: string }[];
 }
 

@@ -21,7 +21,7 @@ export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after'
   /**
    * Creates the object that drains an instance while it restarts. Present if the targets are instances of a service.
    */
-  readonly createDrain?: ((request: RestartDrainRequest) => RestartDrain) | undefined;
+  readonly createDrain?: (request: RestartDrainRequest) => RestartDrain;
 }
 
 export interface DeliveryRequest extends DeliveryRules {

@@ -57,7 +57,7 @@ export interface ContainerDelivery {
  * The mode and owner that the user has specified. Missing values are taken from the existing file. A new file gets the
  * mode 0644 and belongs to the user that the container runs as, or to root if that user is specified by name.
  */
-export type OwnershipOverrides = { readonly [Part in keyof Ownership]?: Ownership[Part] | undefined };
+export type OwnershipOverrides = { readonly [Part in keyof Ownership]?: Ownership[Part] };
 type Ownership = Pick<FileEntry, 'mode' | 'uid' | 'gid'>;
 
 export interface ContainerOutcome {

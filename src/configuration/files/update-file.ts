@@ -13,16 +13,16 @@ export interface OutputFile {
    * Permissions, such as 0o640. Default: those of the existing file; a new file is readable by its owner only, because
    * it may contain secrets.
    */
-  readonly mode?: number | undefined;
+  readonly mode?: number;
   /** The owner. Default: the owner of the existing file, or of this process. */
-  readonly owner?: FileOwner | undefined;
+  readonly owner?: FileOwner;
   /** Checks the new file before it replaces the old one. If this rejects, the old file stays. */
-  readonly check?: ((staged: string) => Promise<void>) | undefined;
+  readonly check?: (staged: string) => Promise<void>;
   /**
    * Makes other programs load the new file. If this hook does not complete, the next `updateFile` runs it again, even
    * if the file is already up to date.
    */
-  readonly reload?: (() => Promise<void>) | undefined;
+  readonly reload?: () => Promise<void>;
 }
 
 /**

@@ -10,8 +10,8 @@ import { parseYaml } from './parse-yaml.js';
 
 export interface FileOptions {
   /** The application that all keys of the file belong to. If absent, the file names the applications. */
-  readonly app?: string | undefined;
-  readonly format?: FileFormat | undefined;
+  readonly app?: string;
+  readonly format?: FileFormat;
 }
 
 /** The keys that a file has in one format. */

@@ -28,7 +28,7 @@ import { flattenDocument, SECRET, type FlatDocument, type FlattenContext } from 
 
 interface ParseOptions {
   /** The application that all keys of the file belong to. If absent, the top level names the applications. */
-  readonly app?: string | undefined;
+  readonly app?: string;
   /** Whether Spring's rules do not apply, even with an application. */
   readonly isPlain?: boolean;
 }

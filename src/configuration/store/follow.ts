@@ -12,7 +12,7 @@ import { Notifier } from '../../runtime/async/notifier.js';
 
 export interface FollowRequest extends KeyRange {
   /** How long the keys must stay unchanged before the configuration is read. The default is 100 ms. */
-  readonly settleMs?: number | undefined;
+  readonly settleMs?: number;
 }
 
 const DEFAULT_SETTLE_MS = 100;
@@ -86,10 +86,7 @@ class ConfigurationWatcher {
     };
     const context = { open: () => this.#open(), signal, onStart };
     // Every change by zkd updates the state znode. Only this watch reports the connection state, to avoid duplicates.
-    const state = watchTree(
-      { path: statePath(root), recursive: false },
-      { ...context, ...(onConnection && { onConnection }) },
-    );
+    const state = watchTree({ path: statePath(root), recursive: false }, { ...context, onConnection });
     const shouldWatch = (path: string): boolean => isRelevantToPrefix(keyOfPath(root, path), prefix);
     const nodes = watchTree({ path: root, recursive: true, shouldWatch }, context);
     const follow = async (events: AsyncIterable<ZnodeEvent>, onPath: (path: string) => void): Promise<void> => {

@@ -10,7 +10,7 @@ export async function getKey(
   session: ZooKeeperSession,
   { root, key, signal }: { readonly root: string; readonly key: string; readonly signal?: AbortSignal },
 ): Promise<ConfigurationKey> {
-  const { keys, denied } = await readConfiguration(session, { root, prefix: key, ...(signal && { signal }) });
+  const { keys, denied } = await readConfiguration(session, { root, prefix: key, signal });
   const found = keys.get(key);
   if (found) return found;
   if (denied.length > 0) {

@@ -9,9 +9,9 @@ export interface KeyChange {
   /** The new value, or null to delete the key. */
   readonly value: Uint8Array | null;
   /** The version that the key must have; null if the key must not exist; undefined for any state. */
-  readonly expected?: number | null | undefined;
+  readonly expected?: number | null;
   /** The identity that the key must have; see {@link KeyTree.identify}. */
-  readonly identity?: string | undefined;
+  readonly identity?: string;
 }
 
 export interface ChangedKey {

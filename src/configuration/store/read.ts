@@ -33,7 +33,7 @@ export interface Configuration {
 export interface KeyRange {
   readonly root: string;
   /** Limits the range to this key and those below it; by default all keys are read. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
 }
 
 /**
@@ -43,7 +43,7 @@ export interface KeyRange {
  */
 export async function readConfiguration(
   session: ZooKeeperSession,
-  { signal, ...range }: KeyRange & { readonly signal?: AbortSignal | undefined },
+  { signal, ...range }: KeyRange & { readonly signal?: AbortSignal },
 ): Promise<Configuration> {
   return await new ConfigurationReader(range, signal).read(session);
 }

@@ -16,7 +16,7 @@ export interface SecretsRequest {
   readonly root: string;
   readonly keys: readonly string[];
   /** Keys that were already read, whose paths need not be searched. */
-  readonly known?: ReadonlyMap<string, { readonly path: string }> | undefined;
+  readonly known?: ReadonlyMap<string, { readonly path: string }>;
 }
 
 /** Returns the keys that are secret, or would be if they existed. A key counts as secret if an ACL cannot be read. */

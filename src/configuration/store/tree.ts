@@ -114,7 +114,7 @@ export interface ReadTreeRequest {
   readonly root: string;
   /** Whether to read a node with this name. If a node is skipped, the nodes below it are skipped too. */
   readonly shouldRead: (name: string) => boolean;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -132,7 +132,7 @@ export async function readTree(
     return name === undefined || !shouldRead(name);
   };
   try {
-    const entries = walk(session, root, { withData: true, skip, ...(signal && { signal }) });
+    const entries = walk(session, root, { withData: true, skip, signal });
     for await (const { path, data, stat, isDenied } of entries) {
       if (isDenied) denied.push(path);
       if (data && stat) nodes.push({ path, data, stat });

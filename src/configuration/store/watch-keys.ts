@@ -23,12 +23,12 @@ export interface KeyWatchContext {
 /** Yields the changes of keys below the prefix from now on. Rejects like `followConfiguration`. */
 export async function* watchKeys(
   context: KeyWatchContext,
-  { root, prefix }: { readonly root: string; readonly prefix?: string | undefined },
+  { root, prefix }: { readonly root: string; readonly prefix?: string },
 ): AsyncGenerator<KeyEvent, void, undefined> {
   const { open, signal, onConnection } = context;
   const denied = new Set<string>();
   let before: Configuration | undefined;
-  const request = { root, settleMs: SETTLE_MS, ...(prefix !== undefined && { prefix }) };
+  const request = { root, settleMs: SETTLE_MS, prefix };
   for await (const current of followConfiguration({ open, signal, onConnection }, request)) {
     for (const path of current.denied) {
       if (!denied.has(path)) context.onDenied(path);

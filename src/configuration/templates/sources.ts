@@ -43,7 +43,7 @@ export interface FollowOptions {
    * Called when the consumer requests the next data. If it returns true, the same data is returned again after a delay,
    * which doubles each time.
    */
-  readonly isUnfinished?: (() => Promise<boolean>) | undefined;
+  readonly isUnfinished?: () => Promise<boolean>;
 }
 
 /**
@@ -139,7 +139,7 @@ class SourcesWatcher {
   async #followServices(reportsConnection: boolean): Promise<void> {
     const { open, signal, onConnection } = this.#context;
     // If the keys are watched too, that watch already reports the state of the connection.
-    const context = { open, signal, ...(reportsConnection && onConnection && { onConnection }) };
+    const context = { open, signal, onConnection: reportsConnection ? onConnection : undefined };
     const isOutage = (error: unknown): boolean => isUnavailable(error) && this.#services !== undefined;
     await retryDuringOutage({ signal, isOutage }, async () => {
       for await (const { instances, denied } of followRegistry({ root: this.#request.registry }, context)) {

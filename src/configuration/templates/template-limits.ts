@@ -14,8 +14,8 @@ import { Advice } from '../../runtime/text/suggestion.js';
 import { prepareTask, type ResultOf, type TemplateTask } from './template-task.js';
 
 export interface TemplateLimits {
-  readonly signal?: AbortSignal | undefined;
-  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number;
 }
 
 /** Size limit of a template: it must fit into a znode for a delivery. */
@@ -52,7 +52,7 @@ const WORK = Symbol.for('zkd.template');
 
 /** Runs `work` with a time limit. It is called from a `vm` script, because Node can interrupt only such scripts. */
 function runInMainThread<T>(work: () => T): T {
-  const globals = globalThis as { [WORK]?: (() => T) | undefined };
+  const globals = globalThis as { [WORK]?: () => T };
   globals[WORK] = work;
   try {
     const script = new Script('globalThis[Symbol.for("zkd.template")]()');

@@ -104,8 +104,7 @@ class DockerAttachedExec implements AttachedExec {
     const { container, options, execId } = this.#context;
     const command = ['sh', '-c', SIGNAL_SCRIPT, 'zkd-signal', `${EXEC_ID_VARIABLE}=${execId}`, name];
     return this.#translateErrors(async () => {
-      const user = options.user === undefined ? {} : { user: options.user };
-      const signalling = runExec(this.#docker, container, { command, ...user });
+      const signalling = runExec(this.#docker, container, { command, user: options.user });
       const result = await ignoreApiError(signalling, /is not running|no such container/i);
       return result?.exitCode === 0;
     });

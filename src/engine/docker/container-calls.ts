@@ -2,7 +2,7 @@
 import { retryWhile, waitUntil } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import type { ContainerCalls, ContainerDetails, RestartPolicy } from '../containers.js';
-import { toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
+import { toContainerDetails, toContainerSummary } from './containers.js';
 import { toCreateBody } from './create-body.js';
 import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
@@ -123,5 +123,5 @@ export async function findContainer(link: DockerLink, idOrName: string): Promise
   // The engine also accepts an id prefix, but the name "a1" must not match another container whose id starts with it.
   const isExactMatch =
     found.Name === `/${idOrName}` || found.Id === idOrName || (idOrName.length >= 12 && found.Id.startsWith(idOrName));
-  return isExactMatch ? toContainerDetails(found as InspectedContainer) : undefined;
+  return isExactMatch ? toContainerDetails(found) : undefined;
 }

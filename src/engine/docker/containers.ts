@@ -21,7 +21,7 @@ interface Endpoint {
   readonly IPAMConfig?: Nullable<{ IPv4Address?: string; IPv6Address?: string }>;
 }
 type Networks = Nullable<Record<string, Endpoint>>;
-type Mounts = Nullable<readonly { Type?: string; Name?: string | undefined; Destination: string }[]>;
+type Mounts = Nullable<readonly { Type?: string; Name?: string; Destination: string }[]>;
 
 /** An entry of `GET /containers/json`. */
 export interface ListedContainer {

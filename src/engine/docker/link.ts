@@ -27,7 +27,7 @@ export class DockerLink {
     try {
       return await request(await this.#client.get(() => this.#connect()));
     } catch (error) {
-      throw toZkdError(error, { action, endpoint: this.endpoint, ...(reason && { reason }) });
+      throw toZkdError(error, { action, endpoint: this.endpoint, reason });
     }
   }
 

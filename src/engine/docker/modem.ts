@@ -16,9 +16,9 @@ export interface ModemRequest {
   readonly path: string;
   /** The query parameters and the fields of the body, in one object. */
   readonly options?: object;
-  readonly authconfig?: object | undefined;
+  readonly authconfig?: object;
   readonly isStream?: boolean;
-  readonly hijack?: boolean | undefined;
+  readonly hijack?: boolean;
 }
 
 /** The part of docker-modem used here. */

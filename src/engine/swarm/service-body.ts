@@ -43,7 +43,7 @@ const toFileTarget = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, u
 export function toServiceBody(
   spec: SwarmContainerSpec,
   references: ServiceReferences,
-  { replicas, started }: { readonly replicas: number; readonly started?: string | undefined },
+  { replicas, started }: { readonly replicas: number; readonly started?: string },
 ): Record<string, unknown> {
   const { placement, network, networkAliases, logRotation } = spec;
   return {

@@ -131,7 +131,7 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
   const lock = await keepLock(session, acquired.node, request.rules, {
     onProof: (proof, rules) => watchdog.send({ kind: 'proof', proof, rules }),
     onSuspend: () => notifySuspend(),
-    ...(request.readTicks && { readTicks: request.readTicks }),
+    readTicks: request.readTicks,
   }).catch(toLoss);
   if (typeof lock === 'string') return { ...NOT_STARTED, loss: lock, forwardedSignal: forwarder.last };
   try {

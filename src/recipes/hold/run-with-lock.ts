@@ -12,13 +12,13 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 interface RunWithLockOptions {
   readonly work: GuardedWork;
   /** The command that the work runs, if it runs one. */
-  readonly command?: readonly string[] | undefined;
+  readonly command?: readonly string[];
   /** Name of the work in messages. */
   readonly workName: string;
   /** How long the lock stays held from the start of the work, even if the work ends sooner. */
-  readonly atLeastMs?: number | undefined;
+  readonly atLeastMs?: number;
   readonly isRevocable?: boolean;
-  readonly suspendSignal?: NodeJS.Signals | undefined;
+  readonly suspendSignal?: NodeJS.Signals;
   /** The warning to print if the work has ended, but processes that it started are still running. */
   readonly leftoverWarning?: string;
   /** Whether more work follows under this lock. Otherwise the lock is released after the work. */

@@ -25,7 +25,7 @@ export interface LockRequest {
   readonly contender: ContenderKind;
   /** How long to wait for the lock, or null for no limit. */
   readonly waitMs: number | null;
-  readonly graceMs?: number | undefined;
+  readonly graceMs?: number;
 }
 
 /**

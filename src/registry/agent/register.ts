@@ -21,7 +21,7 @@ export interface RegisterRequest extends Advertisement {
   /**
    * The id of the instance. The default is the container's short id and the port, which is unique across all engines.
    */
-  readonly id?: string | undefined;
+  readonly id?: string;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;

@@ -19,11 +19,11 @@ export interface Advertisement {
   readonly port: number;
   readonly protocol?: ExposedPort['protocol'];
   /** The network whose address to use; required only if the container is on several. */
-  readonly network?: string | undefined;
+  readonly network?: string;
   /** The address at which others reach the engine's host. */
-  readonly hostAddress?: string | undefined;
+  readonly hostAddress?: string;
   /** The engine's address in a swarm; see `EngineIdentity`. */
-  readonly swarmAddress?: string | undefined;
+  readonly swarmAddress?: string;
 }
 
 export interface ServiceAddress {

@@ -11,11 +11,11 @@ import { instancePath } from './registry-paths.js';
 export interface RegistrationRules extends LabelRules {
   readonly root: string;
   /** Name of the registry's ensemble, if it is known. Containers of other ensembles are skipped. */
-  readonly cluster?: string | undefined;
+  readonly cluster?: string;
   /** The network whose address is registered if a container is on several networks and no label selects one. */
-  readonly network?: string | undefined;
+  readonly network?: string;
   /** The address at which others reach the engine's host. */
-  readonly hostAddress?: string | undefined;
+  readonly hostAddress?: string;
 }
 
 export interface DesiredRecord {

@@ -14,7 +14,7 @@ export interface Registrations {
 
 export interface RegistryQuery {
   readonly root: string;
-  readonly service?: string | undefined;
+  readonly service?: string;
 }
 
 /** Reads an engine's identity and containers. This takes two requests, regardless of the number of containers. */

@@ -24,9 +24,9 @@ export const OWNER_LABEL = {
 
 export interface Owner {
   /** The ensemble's name. The name and the id are undefined if it was selected by a connection string. */
-  readonly cluster?: string | undefined;
-  readonly ensembleId?: string | undefined;
-  readonly root?: string | undefined;
+  readonly cluster?: string;
+  readonly ensembleId?: string;
+  readonly root?: string;
 }
 
 export function ownerLabels({ cluster, ensembleId, root }: Owner): Labels {

@@ -29,7 +29,7 @@ export interface RegistryView {
  */
 export async function readRegistry(
   session: ZooKeeperSession,
-  { root, service }: { readonly root: string; readonly service?: string | undefined },
+  { root, service }: { readonly root: string; readonly service?: string },
 ): Promise<RegistryView> {
   const denied: string[] = [];
   const readIfAllowed = async <T>(path: string, read: (path: string) => Promise<T>): Promise<T | undefined> => {

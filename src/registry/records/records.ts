@@ -62,7 +62,7 @@ export interface ZkdRecord {
   readonly isAgentManaged?: boolean;
   readonly isDrained?: boolean;
   /** The {@link unknownFields} of the record that this one replaces. */
-  readonly unknown?: Readonly<Record<string, unknown>> | undefined;
+  readonly unknown?: Readonly<Record<string, unknown>>;
 }
 
 /** Format version of the record's `zkd` field. */

@@ -17,7 +17,7 @@ export type AddressedRegistration = Registration & { readonly address: string; r
 export interface Choice {
   readonly strategy: Strategy;
   /** The key for `hash`. The same key selects the same instance for as long as that instance exists. */
-  readonly key?: string | undefined;
+  readonly key?: string;
 }
 
 /** Returns the usable instances, in their original order. */

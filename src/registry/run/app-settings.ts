@@ -49,14 +49,14 @@ export const digestKey = (name: SettingName): string => (name === 'command' ? 'C
 export interface Removal {
   readonly setting: SettingName;
   /** The item to remove from a setting that has several. By default, all are removed. */
-  readonly key?: string | undefined;
+  readonly key?: string;
 }
 
 export interface SettingChanges {
   /** The settings to remove. They are removed before `set` is applied. */
   readonly unset: readonly Removal[];
   /** The settings to change. Items are added to the existing ones, and replace those with the same key. */
-  readonly set: { readonly [Field in keyof AppSettings]?: AppSettings[Field] | undefined };
+  readonly set: { readonly [Field in keyof AppSettings]?: AppSettings[Field] };
 }
 
 type Item = string | VolumeMount | NonNullable<ContainerSpec['ports']>[number];

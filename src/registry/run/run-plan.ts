@@ -30,16 +30,16 @@ export interface DesiredApp {
   readonly port: number;
   readonly replicas: number;
   /** The name of the containers. The default is the service's name and a number. */
-  readonly name?: string | undefined;
+  readonly name?: string;
   /** Additional variables for the connection string, besides {@link CONNECT_VARIABLE}. */
   readonly connectNames: readonly string[];
   /** Id of the instance in the registry. */
-  readonly id?: string | undefined;
+  readonly id?: string;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
-  readonly weight?: number | undefined;
-  readonly health?: HealthPolicy | undefined;
-  readonly payload?: ZkdRecord['payload'] | undefined;
+  readonly weight?: number;
+  readonly health?: HealthPolicy;
+  readonly payload?: ZkdRecord['payload'];
   readonly container: ContainerSettings;
 }
 
@@ -49,9 +49,9 @@ export interface RunRequest extends DesiredApp {
   readonly connect: string;
   /** How the caller identified the ensemble: the value of `--cluster` or `--connect`. */
   readonly ensemble: string;
-  readonly owner?: Owner | undefined;
+  readonly owner?: Owner;
   /** Files that are written into each container before it starts, and into those that are already running. */
-  readonly files?: readonly FileEntry[] | undefined;
+  readonly files?: readonly FileEntry[];
 }
 
 const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;

@@ -8,7 +8,7 @@ export interface OutagePolicy {
   /** Returns whether waiting may help. Any other error ends the work. The default is {@link isUnavailable}. */
   readonly isOutage?: (error: unknown) => boolean;
   /** Called when an outage starts, and when its cause changes. */
-  readonly onOutage?: ((error: unknown, isFirst: boolean) => void) | undefined;
+  readonly onOutage?: (error: unknown, isFirst: boolean) => void;
 }
 
 const INITIAL_BACKOFF_MS = 500;

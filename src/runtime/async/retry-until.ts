@@ -16,7 +16,7 @@ export const systemClock: Clock = {
   now: () => performance.now(),
   async sleep(ms, signal) {
     try {
-      await sleep(ms, undefined, signal ? { signal } : {});
+      await sleep(ms, undefined, { signal });
     } catch (error) {
       throw signal?.reason ?? error;
     }

@@ -32,8 +32,8 @@ export interface ListOptions {
   /**
    * The id of a process that started a few seconds ago. If it is set, the listing may leave out all older processes.
    */
-  readonly since?: number | undefined;
-  readonly timeoutMs?: number | undefined;
+  readonly since?: number;
+  readonly timeoutMs?: number;
 }
 
 /**

@@ -3,7 +3,7 @@ interface HelperOptions {
   readonly timeoutMs: number;
   readonly env?: NodeJS.ProcessEnv;
   /** When this signal aborts, the program is terminated. The outcome is then `failed`. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -22,7 +22,7 @@ export async function runHelper(
     extendEnv: false,
     reject: false,
     cleanup: false,
-    ...(signal && { cancelSignal: signal }),
+    cancelSignal: signal,
   });
   if (code === 'ENOENT') return { stdout: '', outcome: 'not-installed' };
   return { stdout, outcome: failed ? 'failed' : 'done' };

@@ -30,7 +30,7 @@ export type WatchdogMessage =
       readonly proof: Timestamp;
     }
   /** The command has started with this process id. */
-  | { readonly kind: 'started'; readonly pid: number; readonly sharedGroup?: SharedGroup | undefined }
+  | { readonly kind: 'started'; readonly pid: number; readonly sharedGroup?: SharedGroup }
   /** A check of the session that was sent at `proof` has succeeded. `rules` replaces the previous deadline rules. */
   | { readonly kind: 'proof'; readonly proof: Timestamp; readonly rules: DeadlineRules }
   /** Asks the work to stop now, and kills it after `graceMs`. */

@@ -25,7 +25,7 @@ export interface Preview {
   /** The first lines of the plan. */
   readonly lines: readonly PreviewLine[];
   readonly omittedLines: number;
-  readonly diff?: { readonly before: ShownValue; readonly after: ShownValue } | undefined;
+  readonly diff?: { readonly before: ShownValue; readonly after: ShownValue };
   readonly warnings: readonly string[];
   readonly notes: readonly string[];
   /** The command that makes the same change. */

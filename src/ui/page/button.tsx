@@ -6,7 +6,7 @@ const TOOLTIP_MARGIN_PX = 6;
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes, 'disabled'> {
   /** Disables the button, and is shown on hover, focus or touch. */
-  readonly disabledReason?: string | false | null | undefined;
+  readonly disabledReason?: string | false | null;
 }
 
 /** Shows a tooltip below a button, within the window. As a popover, it is not clipped by a card or a dialog. */

@@ -12,7 +12,7 @@ const RESPONSE_TIMEOUT_MS = 15_000;
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
-const connection: { greeting?: Greeting; problem?: Problem | undefined } = {};
+const connection: { greeting?: Greeting; problem?: Problem } = {};
 let lastSubscription = '';
 let subscriptionQueue = Promise.resolve();
 

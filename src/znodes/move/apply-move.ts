@@ -15,7 +15,7 @@ import type { MovePlan } from './plan-move.js';
 export interface MoveOptions {
   readonly signal: AbortSignal;
   /** The maximum amount by which the sequence counter of one parent is raised. */
-  readonly counterLimit?: number | undefined;
+  readonly counterLimit?: number;
   /** Called when a move that is not atomic has begun, so that a failure leaves it unfinished. */
   readonly onStarted?: () => void;
   /** Called with the number of znodes that were copied or removed so far. */

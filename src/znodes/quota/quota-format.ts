@@ -63,7 +63,7 @@ export function limitsOf(fields: QuotaFields): QuotaLimits {
 }
 
 /** Limits to change: a number sets a limit, null removes it, and undefined keeps it. */
-export type LimitChanges = { readonly [Name in LimitName]?: number | null | undefined };
+export type LimitChanges = { readonly [Name in LimitName]?: number | null };
 
 export function withLimits(fields: QuotaFields, changes: LimitChanges): QuotaFields {
   const changed = new Map(fields);

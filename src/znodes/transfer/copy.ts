@@ -30,7 +30,7 @@ export async function copyTree(
   if (isReserved(from.path, from.session.chroot))
     throw copyRefusedError(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
   const { ephemerals = false, signal } = options;
-  const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
+  const records = readTree(from.session, from.path, { ephemerals: true, signal });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] => {
     const isParentOfSource = path !== from.path && isWithin(path, from.path);
     return isParentOfSource && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;

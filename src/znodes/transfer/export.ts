@@ -50,7 +50,7 @@ export async function exportTree(
   let bytes = 0;
   let newest = 0n;
   let pending = '';
-  const records = readTree(session, root, { ephemerals, ...(signal && { signal }) });
+  const records = readTree(session, root, { ephemerals, signal });
   const firstZxid = await readZxid();
   let record = await records.next();
   pending = `${formatHeader({ root, exportedAt: new Date().toISOString(), firstZxid, ephemerals })}\n`;

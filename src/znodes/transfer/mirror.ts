@@ -38,7 +38,7 @@ async function* readExisting({
 }: MirrorContext): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
   const skip = (path: string): boolean => isReserved(path, session.chroot) || excluded?.has(path) === true;
   try {
-    for await (const { path, stat } of walk(session, target, { skip, ...(signal && { signal }) }))
+    for await (const { path, stat } of walk(session, target, { skip, signal }))
       yield { path: relativePath(target, path), kind: stat?.kind ?? null };
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;

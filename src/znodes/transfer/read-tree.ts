@@ -20,8 +20,8 @@ export async function* readTree(
   { ephemerals = false, signal }: ReadTreeOptions = {},
 ): AsyncGenerator<TreeRecord, void, undefined> {
   const { chroot } = session;
-  const skip = isReserved(root, chroot) ? {} : { skip: (path: string) => isReserved(path, chroot) };
-  const walkOptions = { withData: true, withAcl: true, ...skip, ...(signal && { signal }) };
+  const skip = isReserved(root, chroot) ? undefined : (path: string) => isReserved(path, chroot);
+  const walkOptions = { withData: true, withAcl: true, skip, signal };
   for await (const { path, stat, data, acl } of walk(session, root, walkOptions)) {
     if (stat?.kind === 'ephemeral' && !ephemerals) continue;
     const { kind, ttlMs } = stat ?? { kind: null, ttlMs: null };

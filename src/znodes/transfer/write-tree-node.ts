@@ -34,8 +34,8 @@ export interface WriteTreeNodeOptions {
   /**
    * The node's revision when the plan was made, or null if it was missing. A node that has changed since is skipped.
    */
-  readonly planned?: Revision | null | undefined;
-  readonly signal?: AbortSignal | undefined;
+  readonly planned?: Revision | null;
+  readonly signal?: AbortSignal;
   readonly clock?: Clock;
 }
 

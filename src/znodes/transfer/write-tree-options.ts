@@ -50,9 +50,9 @@ export interface WriteTreeOptions {
   /**
    * Which parents get their sequence counters raised. The default is `created` if there is a plan, and `none` if not.
    */
-  readonly counters?: CounterScope | undefined;
+  readonly counters?: CounterScope;
   /** The maximum amount by which the counter of one parent is raised. */
-  readonly counterLimit?: number | undefined;
+  readonly counterLimit?: number;
   /** Called between the transactions that raise a counter. */
   readonly onCounter?: (path: string, current: number, expected: number) => void;
   /** Called before a failure is reported, with the parents that may still have a temporary ACL. */

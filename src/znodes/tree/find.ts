@@ -16,21 +16,21 @@ const isWithinBounds = (value: number, bounds?: Bounds): boolean =>
 /** The conditions of a search. A node must match all of them. */
 export interface FindQuery {
   /** A pattern that may match anywhere in the last part of the path. */
-  readonly name?: RegExp | undefined;
+  readonly name?: RegExp;
   /** Whether `name` applies to the URL-decoded name. */
-  readonly decodesNames?: boolean | undefined;
+  readonly decodesNames?: boolean;
   /** A pattern that may match anywhere in the data, which is decompressed and read as UTF-8. */
-  readonly data?: RegExp | undefined;
-  readonly kind?: NodeKind | undefined;
+  readonly data?: RegExp;
+  readonly kind?: NodeKind;
   /** The minimum and maximum number of stored bytes. */
   readonly size?: Bounds;
   readonly children?: Bounds;
   /** The earliest and the latest time of the last write, in milliseconds since 1970. */
   readonly modified?: Bounds;
   /** The session that owns an ephemeral node, as `0x...`. */
-  readonly owner?: string | undefined;
+  readonly owner?: string;
   /** Maximum number of levels below the root. */
-  readonly depth?: number | undefined;
+  readonly depth?: number;
 }
 
 export interface FindOptions {
@@ -64,9 +64,9 @@ export async function* findNodes(
   const report = onUnreadable ?? ((path: string, error: ZkdError): void => failures.add(path, error));
   const name = query.name && withoutStatefulFlags(query.name);
   const data = query.data && withoutStatefulFlags(query.data);
-  const limits = { ...(query.depth !== undefined && { depth: query.depth }), ...(signal && { signal }) };
+  const walkOptions = { withData: data !== undefined, depth: query.depth, signal, skip };
   let visitedCount = 0;
-  for await (const node of walk(session, root, { withData: data !== undefined, ...limits, ...(skip && { skip }) })) {
+  for await (const node of walk(session, root, walkOptions)) {
     const { path, stat } = node;
     visitedCount += 1;
     if (node.isDenied) report(path, accessDeniedError('reading data and children', path));

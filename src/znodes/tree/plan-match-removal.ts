@@ -81,7 +81,7 @@ export async function planMatchRemoval(
   const selectsEphemerals = query.kind === 'ephemeral' || query.owner !== undefined;
   const candidates: Candidates = new Map();
   const parents: string[] = [];
-  const search = findNodes(session, root, query, { signal, skip, onUnreadable, ...(onVisit && { onVisit }) });
+  const search = findNodes(session, root, query, { signal, skip, onUnreadable, onVisit });
   for await (const { path, stat } of search) {
     if (path === root) continue;
     const match = candidateOf(path, stat, true);

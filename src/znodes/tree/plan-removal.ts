@@ -10,12 +10,12 @@ export interface RemovalPlan {
   readonly nodes: number;
   readonly ephemerals: number;
   /** The revision of each znode. Revisions are collected only with `withRevisions`, because they take memory. */
-  readonly revisions?: PlannedRemovals | undefined;
+  readonly revisions?: PlannedRemovals;
 }
 
 interface TreeRemovalPlan extends RemovalPlan {
   /** The revisions in tree order. */
-  readonly revisions?: ReadonlyMap<string, Revision | null> | undefined;
+  readonly revisions?: ReadonlyMap<string, Revision | null>;
 }
 
 /** Counts what `rm --recursive` would remove. Rejects with `not-found` if the tree does not exist. */
@@ -27,7 +27,7 @@ export async function planTreeRemoval(
   const revisions = withRevisions ? new Map<string, Revision | null>() : undefined;
   let nodes = 0;
   let ephemerals = 0;
-  for await (const { path, stat } of walk(session, root, signal ? { signal } : {})) {
+  for await (const { path, stat } of walk(session, root, { signal })) {
     nodes += 1;
     if (stat?.kind === 'ephemeral') ephemerals += 1;
     revisions?.set(path, stat && revisionOf(stat));

@@ -25,7 +25,7 @@ export type RemovalGuard = (path: string) => Promise<GuardDecision>;
 
 export interface RemovalRules {
   /** If set, only these znodes are removed, and only if they are unchanged. All others count as failures. */
-  readonly planned?: PlannedRemovals | undefined;
+  readonly planned?: PlannedRemovals;
   /** If set, ephemeral znodes are kept, and each is reported to this function. */
   readonly onEphemeral?: (path: string) => void;
 }

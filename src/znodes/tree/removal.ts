@@ -146,9 +146,7 @@ class Removal {
     const nodes = await this.#approve(candidates);
     if (nodes.length === 0) return;
     try {
-      await this.#session.transact(
-        nodes.map(({ path, version }) => ({ kind: 'delete', path, ...versionOption(version) })),
-      );
+      await this.#session.transact(nodes.map(({ path, version }) => ({ kind: 'delete', path, version })));
     } catch (error) {
       if (isSessionOver(error)) throw error;
       if (hasReason(error, 'not-empty')) level.expectsGrandchildren = true;
@@ -269,7 +267,7 @@ class Removal {
 
   async #delete({ path, version, mayBeGone }: ApprovedNode): Promise<'removed' | 'not-empty' | 'denied'> {
     try {
-      await this.#session.delete(path, versionOption(version));
+      await this.#session.delete(path, { version });
     } catch (error) {
       if (hasReason(error, 'not-empty')) return 'not-empty';
       if (!hasReason(error, 'no-node')) {
@@ -283,8 +281,6 @@ class Removal {
     return 'removed';
   }
 }
-
-const versionOption = (version: number | undefined): { version?: number } => (version === undefined ? {} : { version });
 
 function neverEmptyError(path: string): ZkdError {
   return new ZkdError('conflict', `Znode "${path}" cannot be removed: another client keeps creating children in it`, {

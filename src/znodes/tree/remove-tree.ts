@@ -12,7 +12,7 @@ export interface RemoveTreeOptions {
   /** Called for each removed node with the number removed so far. */
   readonly onProgress?: (removed: number) => void;
   /** If set, only these nodes are removed, and only if they are unchanged. */
-  readonly planned?: PlannedRemovals | undefined;
+  readonly planned?: PlannedRemovals;
 }
 
 /** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */

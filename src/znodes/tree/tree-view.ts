@@ -49,8 +49,6 @@ export async function viewTree(
   root: string,
   { depth, width, decodesNames, signal }: TreeViewOptions = {},
 ): Promise<TreeView> {
-  const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
-  const walkOptions = { ...limits, ...(signal && { signal }) };
   const denied: string[] = [];
   /** The path from the root to the node read last. */
   const ancestors: MutableViewNode[] = [];
@@ -63,7 +61,7 @@ export async function viewTree(
     leftOut += node?.leftOut ?? 0;
   };
   let rootNode: MutableViewNode | undefined;
-  for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
+  for await (const { path, depth: level, stat, isDenied } of walk(session, root, { depth, width, signal })) {
     while (ancestors.length > level) close();
     const { kind, ephemeralOwner, ttlMs, dataLength, numChildren } = stat ?? UNREADABLE_STAT;
     const node = {

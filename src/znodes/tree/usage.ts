@@ -40,7 +40,7 @@ export async function measureUsage(
   const entries: MutableUsageEntry[] = [];
   /** The listed nodes that contain the node read last. */
   const ancestors: MutableUsageEntry[] = [];
-  for await (const { path, depth: level, stat, isDenied } of walk(session, root, signal ? { signal } : {})) {
+  for await (const { path, depth: level, stat, isDenied } of walk(session, root, { signal })) {
     ancestors.length = Math.min(ancestors.length, level);
     if (level <= depth) {
       const entry = { path, nodes: 0, ephemerals: 0, bytes: 0 };
@@ -81,7 +81,7 @@ async function countOnServer(
       counts.set(ancestor, (counts.get(ancestor) ?? 0) + nodes);
   };
   const subtrees: string[] = [];
-  const walkOptions = { depth, ...(signal && { signal }) };
+  const walkOptions = { depth, signal };
   for await (const { path, depth: level, stat, isDenied } of walk(session, root, walkOptions)) {
     count(path, 1);
     if (level === depth && stat?.numChildren !== 0) subtrees.push(path);

@@ -21,7 +21,7 @@ export interface WatchRequest {
   /** Whether to report the nodes that exist at the start as created, before `onStart` is called. */
   readonly fromStart?: boolean;
   /** Selects the nodes below the root for a recursive watch. It must also return true for their parents. */
-  readonly shouldWatch?: ((path: string) => boolean) | undefined;
+  readonly shouldWatch?: (path: string) => boolean;
 }
 
 export interface WatchContext extends SessionSource {
