@@ -1,16 +1,14 @@
 /** Reads the settings of a container from its inspection. Pure. */
 import type { DockerClient } from './client.js';
 import type { ContainerSpec, HealthCheck, VolumeMount } from '../containers.js';
-import { toContainerDetails, type InspectedContainer } from './containers.js';
+import { toContainerDetails } from './containers.js';
 import { readLimits } from './limits.js';
 import type { PortMap } from './ports.js';
 
 type Inspection = Awaited<ReturnType<ReturnType<DockerClient['getContainer']>['inspect']>>;
 
 export function toContainerSpec(inspected: Inspection): ContainerSpec {
-  const { name, image, command, env, labels, user, restartPolicy } = toContainerDetails(
-    inspected as InspectedContainer,
-  );
+  const { name, image, command, env, labels, user, restartPolicy } = toContainerDetails(inspected);
   const {
     HostConfig: host,
     Config: { Healthcheck: check },
