@@ -17,6 +17,7 @@ export {
   type NonMembers,
 } from './checks/unlisted.js';
 export { readLearnerCounts, countUnlisted, type LearnerCounts } from './probes/learners.js';
+export { loadServerAccess } from './probes/load-server-access.js';
 export { identifyLearners, listNeighbours, type LearnerSearch, type Learner } from './probes/identify-learners.js';
 export {
   describeServer,

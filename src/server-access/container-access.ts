@@ -1,10 +1,7 @@
 /** Reaches a server that runs in a container, through the engine. */
-import { posix } from 'node:path';
 import { describeState, type AttachedExec, type ContainerDetails, type Engine, type LogLine } from '../engine/index.js';
 import { messageOf } from '../errors.js';
-import { TemporaryStore } from '../runtime/streams/temporary-store.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { isAnyDataFile } from '../zookeeper/files/index.js';
 import type { DataLocation, LogOptions, ServerAccess, ServerLog, ServerRuntime } from './server-access.js';
 import { openFilesThroughShell } from './shell-files.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
@@ -65,39 +62,6 @@ export class ContainerAccess implements ServerAccess {
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
     return openFilesThroughShell(this, roots, scope);
-  }
-}
-
-/**
- * Copies the data files out of the container. That is slower than a shell, but also works if the container is stopped
- * or has no shell.
- */
-export class CopyingContainerAccess extends ContainerAccess {
-  readonly #onCopy: (path: string) => void;
-
-  /** `onCopy` is called before each file is copied. */
-  constructor(engine: Engine, container: string | ContainerDetails, onCopy: (path: string) => void) {
-    super(engine, container);
-    this.#onCopy = onCopy;
-  }
-
-  override async openFiles(roots: readonly string[], { signal, defer }: Scope): Promise<DataLocation | Unavailable> {
-    try {
-      const store = await TemporaryStore.open(defer);
-      for (const root of roots) await this.#copyFolder(root, store, signal);
-      return store;
-    } catch (error) {
-      return new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
-    }
-  }
-
-  async #copyFolder(root: string, store: TemporaryStore, signal: AbortSignal): Promise<void> {
-    for await (const { path, content } of this.engine.streamFiles(this.id, root)) {
-      signal.throwIfAborted();
-      if (!isAnyDataFile(posix.basename(path))) continue;
-      this.#onCopy(path);
-      await store.add(path, content);
-    }
   }
 }
 

@@ -2,7 +2,7 @@
  * Reaches a server beyond its client port: its log, its files, a shell and its runtime state. Other modules import only
  * from this file.
  */
-export { ContainerAccess, CopyingContainerAccess } from './container-access.js';
+export { ContainerAccess } from './container-access.js';
 export { findContainerAccess } from './find-container.js';
 export { BEHIND_TUNNEL, NO_CONTAINER } from './no-access.js';
 export { readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
@@ -10,3 +10,6 @@ export { runScript } from './run-script.js';
 export type { DataLocation, Listing, ServerAccess, ServerRuntime } from './server-access.js';
 export type { Scope } from './shell.js';
 export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';
+
+/** Loads the access that copies a container's files, which only commands with --from-container need. */
+export const loadCopyingContainerAccess = () => import('./copying-container-access.js');

@@ -7,7 +7,7 @@ import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import {
   ContainerAccess,
-  CopyingContainerAccess,
+  loadCopyingContainerAccess,
   requireAvailable,
   type DataLocation,
 } from '../../server-access/index.js';
@@ -58,6 +58,7 @@ export async function openContainer(name: string, root: string, context: SourceC
   if (!container)
     throw new ZkdError('not-found', `Container "${name}" does not exist`, { suggestions: [cmd`docker ps --all`] });
   const stepName = `search container "${name}" for data`;
+  const { CopyingContainerAccess } = await loadCopyingContainerAccess();
   const server = new CopyingContainerAccess(engine, container, (path) => context.observer.update(stepName, path));
   return step(context, stepName, async () => requireAvailable(await server.openFiles([root], context)));
 }

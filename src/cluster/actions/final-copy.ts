@@ -14,12 +14,11 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { stopImmediately } from '../apply/stop-container.js';
 import type { UpContext } from '../gather/up-context.js';
 import { desiredMembers } from '../model/members.js';
-import { quorumOf, isVoter, PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { quorumOf, isVoter, loadServerAccess, PROBE_TIMEOUT_MS } from '../../health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { awaitReady } from '../health/await-ready.js';
-import { ContainerAccess } from '../../server-access/index.js';
 import { findBackupMembers, type BackupMember, type BackupMemberOptions } from '../health/backup-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { evaluateReadiness } from '../health/readiness.js';
@@ -185,6 +184,7 @@ async function stopAndCopy(
   await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
     await refuseUnexpectedStart(engine, name, quorum);
     await stopMembers(name, quorum, context);
+    const { ContainerAccess } = await loadServerAccess();
     await copy({ ...source, access: new ContainerAccess(engine, containerId), zxid });
   });
   await refuseUnexpectedStart(engine, name, []);

@@ -2,11 +2,11 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { ContainerAccess, type ServerAccess } from '../../server-access/index.js';
+import type { ServerAccess } from '../../server-access/index.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import type { MemberView } from './member-view.js';
-import { hasTimedOut, PROBE_TIMEOUT_MS, type MemberCause } from '../../health/index.js';
+import { hasTimedOut, loadServerAccess, PROBE_TIMEOUT_MS, type MemberCause } from '../../health/index.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { evaluateReadiness } from './readiness.js';
 import { assertReachable } from '../observe/addresses.js';
@@ -55,9 +55,11 @@ export async function findBackupMembers(
   const { evaluations, leader, causes, dispute } = evaluateReadiness(members, { level: 'same-data' });
   const inSync = evaluations.filter((evaluation) => evaluation.inSync);
   const completeIds = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
+  const { ContainerAccess } = await loadServerAccess();
+  const accessTo = (containerId: string): ServerAccess => new ContainerAccess(engine, containerId);
   const [first, ...others] = members
     .filter((member) => completeIds.includes(member.id) && isLocal(member))
-    .flatMap((member) => toBackupMember(engine, member, record) ?? [])
+    .flatMap((member) => toBackupMember(member, record, accessTo) ?? [])
     .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
   if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timeoutError(name, causes);
   if (!first) throw noSuitableMemberError(name, inSync.length > 0, causes);
@@ -65,15 +67,14 @@ export async function findBackupMembers(
 }
 
 function toBackupMember(
-  engine: Engine,
   { id, observed, health }: MemberView,
   record: EnsembleRecord,
+  accessTo: (containerId: string) => ServerAccess,
 ): BackupMember | undefined {
   if (!observed || health.status?.zxid == null) return undefined;
   const { version, zxid } = health.status;
   const hasDisputedDigests = Boolean(health.mismatches);
-  const access = new ContainerAccess(engine, observed.container.id);
-  return { id, access, record, version, zxid, hasDisputedDigests };
+  return { id, access: accessTo(observed.container.id), record, version, zxid, hasDisputedDigests };
 }
 
 function noSuitableMemberError(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {

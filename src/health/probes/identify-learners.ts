@@ -1,12 +1,13 @@
 /**
  * Identifies a leader's learners, which are its followers and observers. zkd reads the log and the sockets of the
- * leader, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and
- * only make the warning about non-members less detailed.
+ * leader, because `mntr` reports only counts and members have no AdminServer. Read errors are ignored, and only make
+ * the warning about non-members less detailed.
  */
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { ifAvailable, runScript, type ServerAccess } from '../../server-access/index.js';
+import type { ServerAccess } from '../../server-access/index.js';
 import { readUnlistedLearners } from '../../server-log/index.js';
+import { loadServerAccess } from './load-server-access.js';
 
 /** The known facts about a server that follows the leader. */
 export interface Learner {
@@ -40,6 +41,7 @@ const LESS_DETAIL = 'Servers that are not members are still reported, with less 
  */
 export async function identifyLearners(leader: ServerAccess, search: LearnerSearch): Promise<Learner[]> {
   const { count, memberIds, memberContainers, neighbours, quorumPort } = search;
+  const { ifAvailable } = await loadServerAccess();
   const log = ifAvailable(await leader.readLog({ tail: MAX_LOG_LINES }));
   const logged = readUnlistedLearners(log?.lines ?? []);
   const withContainer = (learner: Learner): Learner => ({
@@ -71,6 +73,7 @@ const CONNECTION = /^\s*\d+: \w+:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):\w{4} 01 /gm;
 
 /** Returns the IPv4 addresses that are connected to the leader's port for followers. */
 async function readPeerAddresses(leader: ServerAccess, quorumPort: number): Promise<string[]> {
+  const { ifAvailable, runScript } = await loadServerAccess();
   const sockets = ifAvailable(await runScript(leader, 'cat /proc/net/tcp /proc/net/tcp6')) ?? '';
   const addresses = [...sockets.matchAll(CONNECTION)]
     .filter(([, localPort = '']) => Number.parseInt(localPort, 16) === quorumPort)

@@ -6,9 +6,9 @@ import type { Engine } from '../../../src/engine/index.js';
 import { withCleanUp } from '../../../src/runtime/async/clean-up.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { MIB } from '../../../src/runtime/bytes.js';
+import { CopyingContainerAccess } from '../../../src/server-access/copying-container-access.js';
 import {
   ContainerAccess,
-  CopyingContainerAccess,
   ifAvailable,
   requireAvailable,
   runScript,

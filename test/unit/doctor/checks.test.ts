@@ -218,7 +218,7 @@ it.each([
   ['persistence', 'its pod is pending', ['Wait']],
   ['memory', 'its pod is pending', ['Wait']],
   ['log', 'its log was rotated', ['Restart it, or save the log to a file and pass it with --log']],
-])('reports why the part of a server that the check "%s" needs is unavailable', (id, reason, cures) => {
+])('reports why the part of a server that the check "%s" needs is unavailable', (id, reason, fixes) => {
   const unavailable = {
     runtime: new Unavailable('its pod is pending', { fix: 'Wait' }),
     log: new Unavailable('its log was rotated', { fix: 'Restart it' }),
@@ -227,6 +227,6 @@ it.each([
   expect(checks.find((check) => check.id === id)).toMatchObject({
     status: 'unknown',
     message: expect.stringContaining(reason) as string,
-    cures,
+    cures: fixes,
   });
 });

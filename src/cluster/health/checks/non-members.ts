@@ -6,6 +6,7 @@ import {
   probeMember,
   identifyLearners,
   listNeighbours,
+  loadServerAccess,
   findLeader,
   countUnlisted,
   confirmUnlisted,
@@ -15,7 +16,6 @@ import {
   type ViewOptions,
   type NonMembers,
 } from '../../../health/index.js';
-import { ContainerAccess } from '../../../server-access/index.js';
 import type { MemberView } from '../member-view.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView } from '../view.js';
@@ -91,6 +91,7 @@ async function identifyNonMembers(
   if (!leader.observed) return [];
   const containers = members.flatMap((member) => member.observed?.container.name ?? []);
   const { id: leaderId } = leader.observed.container;
+  const { ContainerAccess } = await loadServerAccess();
   return identifyLearners(new ContainerAccess(engine, leaderId), {
     neighbours: await listNeighbours(engine, leaderId),
     count,
