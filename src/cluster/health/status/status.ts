@@ -40,7 +40,9 @@ import { viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 
 /** The status of an ensemble, with the fields that only a managed one has. `Text` is `string` once the suggestions are rendered. */
-export interface StatusResult<Text = Suggestion> extends HealthStatus<Text> {
+export type StatusResult<Text = Suggestion> = HealthStatus<Text> & ManagedStatus<Text>;
+
+interface ManagedStatus<Text> {
   /**
    * The changes that are still running or were interrupted. Each is also one of the warnings. Set only for an ensemble
    * that zkd manages.
