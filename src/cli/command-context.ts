@@ -35,7 +35,7 @@ export interface CommandContext {
    * Prompts the user for a confirmation, which is a "yes", or else `requiredAnswer`. Call this only if the terminal is
    * interactive.
    */
-  promptConsent(question: string, requiredAnswer?: string): Promise<boolean>;
+  readonly promptConsent: (question: string, requiredAnswer?: string) => Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');

@@ -73,7 +73,8 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
-    const queriesServers = savedLogs.length === 0 || this.isExplicit('connect') || this.isExplicit('cluster');
+    const queriesServers =
+      savedLogs.length === 0 || this.invocation.isExplicit('connect') || this.invocation.isExplicit('cluster');
     if (!queriesServers) this.#rejectServerFlags();
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };
     const checks = withSavedLogs(diagnosis.checks, savedLogs).map((check) => ({
@@ -90,16 +91,15 @@ A check that needs more access is reported as "unknown", with a way to enable it
   }
 
   #rejectServerFlags(): void {
-    const name = ['deep', 'admin-url'].find((flag) => this.isExplicit(flag));
+    const name = ['deep', 'admin-url'].find((flag) => this.invocation.isExplicit(flag));
     if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect or --cluster`);
   }
 
   async #examineServers(flags: DoctorFlags): Promise<Diagnosis> {
     const signal = this.interruption();
     const inspectorOptions = this.inspectorOptions(flags, 'The containers of the servers are not checked');
-    const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
+    const own = await this.findManagedEnsemble(flags);
     const connection = await this.connection(flags);
-    const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };
     const progress = flags.deep ? trackNodes(await this.output.progress(), 'Read the tree') : undefined;
     const request = {
       ...inspectorOptions,
@@ -111,7 +111,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     };
     const facts = await unlessAborted(examine(request), signal);
     progress?.done();
-    const ensemble = name ?? connection.servers.map(formatServer).join();
+    const ensemble = own?.name ?? connection.servers.map(formatServer).join();
     return { checks: diagnose(facts), servers: facts.servers, ensemble };
   }
 }

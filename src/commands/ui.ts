@@ -4,8 +4,8 @@ import { dryRunFlag, protectionYesFlag } from '../cli/flags/confirm.js';
 import { advanced } from '../cli/flags/help-group.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
-import type { RemoteFlagValues } from '../cli/flags/remote.js';
 import { withoutVariable } from '../cli/flags/without-variable.js';
+import type { Target } from '../cli/target/target.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -16,6 +16,11 @@ import { withSecretFilter } from '../ui/secret-filter.js';
 import { serve } from '../ui/server.js';
 import { formatConnectString } from '../zookeeper/index.js';
 import type { Streamed } from '../cli/output/output.js';
+
+function shortNameOf(target: Target): string {
+  if (target.kind === 'ensemble') return target.cluster;
+  return target.kind === 'remote' ? target.remote.name : formatConnectString(target.connect);
+}
 
 export default class Ui extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
@@ -44,17 +49,17 @@ The URL contains an access token. Any user of this machine who knows the URL can
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
-    const { remote } = flags as RemoteFlagValues;
-    const name = remote || this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
+    const target = await this.targets.first();
+    const managedCluster = await this.findManagedEnsemble(flags);
     // Fail early for an invalid ensemble name or an unreadable file. Unavailable servers are not an error here, because
     // the web UI reports them.
     await this.connection(flags);
     this.output.suggestions.pinTarget();
     const uiContext: UiContext = withSecretFilter({
-      name: name ?? remote?.name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
-      managedCluster: name === undefined ? undefined : { name, engine: await this.engine(flags) },
+      name: managedCluster?.name ?? shortNameOf(target),
+      managedCluster,
       mayWrite: flags.write && !this.isDryRun,
-      isProtected: remote?.isProtected ?? false,
+      isProtected: target.isProtected,
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
       probe: this.context.queryServer,

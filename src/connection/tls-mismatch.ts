@@ -5,9 +5,9 @@
  */
 import { hasReason, ZkdError } from '../errors.js';
 import {
+  describeTlsOnly,
   formatServer,
   NO_TLS,
-  TLS_ONLY,
   tlsProblemOf,
   type Address,
   type FourLetterProbe,
@@ -73,7 +73,7 @@ async function speaksOtherProtocol(address: Address, probe: FourLetterProbe, sig
 
 function mismatchError(address: Address): ZkdError {
   const server = formatServer(address);
-  const tlsProblem = address.tls ? NO_TLS : TLS_ONLY;
+  const tlsProblem = address.tls ? NO_TLS : describeTlsOnly();
   return new ZkdError('zookeeper-unavailable', `${server} ${tlsProblem}`, {
     details: { reason: 'tls-failed', address: server, tlsProblem },
   });

@@ -104,6 +104,6 @@ export const openSession: OpenSession = async (options) => {
   );
 };
 export { keepSession, type SessionSource } from './keep-session.js';
-export { NO_TLS, secureContextOf, TLS_ONLY } from './server-socket.js';
+export { describeTlsOnly, NO_TLS, secureContextOf } from './server-socket.js';
 export { RequestError, requiresTls } from './errors.js';
 export type { ServerList, Role, ListedServer } from './server-line.js';

@@ -5,6 +5,7 @@
  */
 
 import type { Duplex } from 'node:stream';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { Timestamp } from '../runtime/timestamp.js'; // failure: used after its end
 
 /** The lifetime of a node. Names of sequential nodes end with a ten-digit number from the server. */
@@ -219,8 +220,18 @@ export interface Tunnel {
   connect(server: ServerAddress): Duplex;
 }
 
+/** How the user has selected the servers, so that an error suggests only what applies to them. */
+interface SessionOrigin {
+  /** The prefix of the flags for these servers, such as `to-` in `--to-tls-ca`. */
+  readonly flagPrefix: string;
+  /** What to check if no server responds. Default: the flag or variable with the connection string. */
+  readonly addressFixes?: readonly Suggestion[];
+}
+
 export interface SessionOptions {
   readonly servers: readonly ServerAddress[];
+  /** Default: with `--connect`. */
+  readonly origin?: SessionOrigin;
   /** Default: the servers are reached directly. */
   readonly tunnel?: Tunnel | undefined;
   /** Default: no TLS. */

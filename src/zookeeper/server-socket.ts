@@ -42,7 +42,7 @@ export function connectTls({ host, port, tunnel }: SocketAddress, options: Tls.C
 
 /** The two descriptions of a TLS mismatch. Each completes "the server ...". */
 export const NO_TLS = 'does not use TLS on this port';
-export const TLS_ONLY = 'requires TLS: use --tls-ca';
+export const describeTlsOnly = (flagPrefix = ''): string => `requires TLS: use --${flagPrefix}tls-ca`;
 
 const contexts = new WeakMap<TlsOptions, Tls.SecureContext>();
 
@@ -103,16 +103,17 @@ export function openSocket(
 export function describeTlsFailure(
   { code = '', message }: NodeJS.ErrnoException,
   { cert }: TlsOptions,
+  flagPrefix = '',
 ): string | undefined {
   if (code === 'CERT_HAS_EXPIRED') return 'has an expired certificate';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return `has a certificate for a different name: ${message.replace(/^.*?: /s, '')}`;
   if (/SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY|CERT_SIGNATURE_FAILURE/.test(code))
-    return 'has a certificate from a CA that is not in --tls-ca';
+    return `has a certificate from a CA that is not in --${flagPrefix}tls-ca`;
   if (/ALERT_CERTIFICATE|CERTIFICATE_REQUIRED|ALERT_BAD_CERT|HANDSHAKE_FAILURE|UNKNOWN_CA/i.test(code))
     return cert
       ? `rejected the client certificate, which may be unknown, removed or expired (${code})`
-      : `requires a client certificate: use --tls-cert and --tls-key (${code})`;
+      : `requires a client certificate: use --${flagPrefix}tls-cert and --${flagPrefix}tls-key (${code})`;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH|UNEXPECTED_MESSAGE/.test(code)) return NO_TLS;
   return undefined;
 }

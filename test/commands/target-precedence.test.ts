@@ -62,6 +62,7 @@ const TABLE: [line: string, ...expected: string[]][] = [
   [`ZKD_TO_CONNECT=other ZKD_TO_CLUSTER=zk ${COPY} --cluster zk`, 'zk', 'other'],
   [`ZKD_TO_CONNECT=other ${COPY} --cluster zk --to-cluster prod`, 'zk', 'prod as remote'],
   [`ZKD_TO_CONNECT=${ZK} ZKD_TO_CLUSTER=staging ${COPY} --cluster zk`, REJECTED],
+  [`ZKD_TO_CONNECT=${ZK} ZKD_TO_CLUSTER=staging ${COPY} --cluster prod`, REJECTED],
   [`${COPY} --cluster zk --to-auth-file auth`, REJECTED],
   [`${COPY} --cluster zk --super-user --to-cluster staging`, 'zk as super', 'staging'],
   // Addresses on the second side share the TLS files of the first, unless those belong to a remote.

@@ -48,8 +48,8 @@ export interface RunOptions {
   readonly queryServer?: CommandContext['queryServer'];
   /** Answers the prompts of a command on a terminal. */
   readonly answer?: (question: string) => boolean | Promise<boolean>;
-  /** Makes each opening of a session fail with this error. */
-  readonly openError?: Error;
+  /** Makes each opening of a session fail with this error, or with the one that this function returns. */
+  readonly openError?: Error | ((options: SessionOptions) => Error | undefined);
   /** Called once the command has opened the engine, for example to send a signal during its work. */
   readonly onOpen?: () => void;
 }
@@ -181,7 +181,9 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
         : world.zooKeeper.probe),
     async openSession(sessionOptions) {
       sessions.push(sessionOptions);
-      if (options.openError) throw options.openError;
+      const { openError } = options;
+      const error = typeof openError === 'function' ? openError(sessionOptions) : openError;
+      if (error) throw error;
       const session = await openFakeSession(
         (world instanceof Error ? undefined : world.znodes) ?? new FakeZooKeeper(),
         sessionOptions,

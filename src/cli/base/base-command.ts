@@ -1,6 +1,7 @@
 /**
- * The base class of every command. It parses the input, and executes planned changes. It reports anything thrown as one
- * failure with an exit code. Clients are opened at first use and are always closed.
+ * The base class of every command. It creates the values that a command works with: its invocation, output and targets.
+ * It executes planned changes, and reports anything thrown as one failure with an exit code. Clients are opened at first
+ * use and are always closed.
  *
  * It also works around three problems of oclif. First, oclif takes the exit code from an error's `exitCode` with
  * `--json`, but from `oclif.exit` without it. Second, a parse error under `--json` prints the whole parser state.
@@ -19,19 +20,21 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { restoreAccountVariables } from '../input/account-variables.js';
 import { ChildReport } from '../child-report.js';
-import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
+import { formatFailure, unknownFlagsOf, type Failure } from '../failure.js';
 import { explainFlags } from '../flags/explained.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { ownExitBase } from '../flags/child.js';
 import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
 import { readInvocation, type FlagDefinitions, type Invocation, type UsedVariable } from '../input/invocation.js';
 import { hasJsonFlag } from '../flags/output.js';
-import { describeSharedVariable, findSharedVariables } from '../input/shared-variables.js';
+import { findSharedVariables } from '../input/shared-variables.js';
 import { readTarget, type CommandTarget } from '../output/target-flags.js';
-import type { FailedCommand } from '../hints/table.js';
+import { explainFailure } from '../hints/explain-failure.js';
 import { withRaisedLimit } from '../probe-limit.js';
-import { rejectSettingsFile } from '../input/settings-file-guard.js';
+import { checkVariables } from '../input/check-variables.js';
+import { findOwners } from '../target/ensemble-variables.js';
+import { Protection } from '../target/protection.js';
+import { Targets } from '../target/targets.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns } from '../input/topic-variables.js';
 import { contextOf, type CommandContext } from '../command-context.js';
@@ -62,6 +65,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
    * of them is set.
    */
   static changes: boolean | readonly string[] = false;
+  /** Whether the command changes only files on this machine, so that a protected remote needs no confirmation. */
+  static changesOnlyFiles = false;
 
   protected context: CommandContext = contextOf(this.config);
   protected invocation!: Invocation;
@@ -82,6 +87,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   /** The parsed flags and arguments. */
   protected input: Values = {};
   #sharedVariables: readonly UsedVariable[] = [];
+  #targets: Targets | undefined;
+  #protection: Protection | undefined;
   #hasFailed = false;
   readonly #engine = new Lazy<Engine>();
 
@@ -113,13 +120,9 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     await this.output.loadStyles();
     normalizeBooleanVariables(this.invocation.flags, env);
     if (child && !(this.ctor as typeof ZkdCommand).takesChild) {
-      throw new ZkdError(
-        'usage',
-        `"--" cannot be used here: "zkd ${this.invocation.command}" does not run another command`,
-        {
-          suggestions: [cmd`zkd ${this.invocation.command.split(' ')} --help`],
-        },
-      );
+      throw new ZkdError('usage', `"--" cannot be used here: "zkd ${command}" does not run another command`, {
+        suggestions: [cmd`zkd ${command.split(' ')} --help`],
+      });
     }
     // oclif only checks whether the process's own command is deprecated, which takes as long as a read in the shell.
     if (!shell) await super.init();
@@ -129,8 +132,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     options: Input<F, B, A>,
     argv: string[] = this.argv,
   ): Promise<ParserOutput<F, B, A>> {
-    const { invocation } = this;
-    const { shell } = this.context;
+    const { invocation, output } = this;
+    const { shell, env } = this.context;
     const { args = {}, strict, enableJsonFlag } = options;
     const input = {
       args: shell ? shell.adaptArguments({ ...args }, invocation) : args,
@@ -141,22 +144,59 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const parsed = await this.#parseInput(input as unknown as Input<F, B, A>, argv);
     if (shell) {
       Object.assign(parsed.flags, shell.target.flags);
-      this.output.suggestions.target = mergeTargets(shell.target.forSuggestions, readTarget(invocation));
-      this.output.targetName = shell.target.name;
+      output.suggestions.target = mergeTargets(shell.target.forSuggestions, readTarget(invocation));
+      output.targetName = shell.target.resolved.name;
     } else {
-      this.output.suggestions.target = readTarget(invocation);
+      output.suggestions.target = readTarget(invocation);
     }
     this.input = { ...parsed.args, ...parsed.flags };
     // In a dry run, suggestions keep the form that has `--dry-run`.
-    if (this.isDryRun) this.output.suggestions.isForShell = false;
+    if (this.isDryRun) output.suggestions.isForShell = false;
     this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
     if (!shell) this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
-    if (this.isChanging) await this.#checkVariables();
+    if (this.isChanging) await checkVariables({ invocation, sharedVariables: this.#sharedVariables, env, output });
     for (const { text, isWarning } of explainFlags({ ...this.ctor.flags }, parsed.flags)) {
-      if (isWarning) this.output.printWarning(text);
-      else this.output.printInfo(text);
+      if (isWarning) output.printWarning(text);
+      else output.printInfo(text);
     }
+    this.#targets = this.#createTargets(parsed);
+    await this.#protect(parsed.args);
     return parsed;
+  }
+
+  #createTargets({ flags, args }: { readonly flags: Values; readonly args: Values }): Targets {
+    const { context, invocation, output } = this;
+    return new Targets({
+      context,
+      invocation,
+      output,
+      flags,
+      args,
+      isChanging: () => this.isChanging,
+      engine: () => this.engine(flags),
+      findOwners: (servers) => findOwners(servers, engineChoice(flags, invocation.isExplicit), context),
+      interruption: () => this.interruption(),
+    });
+  }
+
+  /** The ZooKeepers that the flags select. Use this only after `parse`. */
+  protected get targets(): Targets {
+    return this.#targets as Targets;
+  }
+
+  /**
+   * Requires a confirmation if the command changes a protected remote. A command with a plan asks after it has shown
+   * the plan. Other commands ask now.
+   */
+  async #protect(args: Values): Promise<void> {
+    const { remote } = this.targets.changedSelection;
+    const { changesOnlyFiles } = this.ctor as typeof ZkdCommand;
+    if (!remote?.isProtected || !this.isChanging || changesOnlyFiles || this.isDryRun || this.input['yes'] === true)
+      return;
+    const { invocation, output, context } = this;
+    const { promptConsent } = context;
+    this.#protection = new Protection(remote.name, { command: invocation.command, args, output, promptConsent });
+    if (!invocation.accepts('dry-run')) await this.#protection.authorize();
   }
 
   /**
@@ -185,17 +225,6 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const { timeout } = this.input;
     if (isDefault || typeof timeout !== 'number') return;
     this.context = { ...this.context, queryServer: withRaisedLimit(this.context.queryServer, timeout) };
-  }
-
-  /** Rejects or reports environment variables that the user may have set for another command. */
-  async #checkVariables(): Promise<void> {
-    const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
-    if (file && this.invocation.topic !== 'cluster') await rejectSettingsFile(file.value, this.invocation.topic);
-    for (const variable of this.#sharedVariables)
-      this.output.printInfo(describeSharedVariable(variable, this.invocation.topic));
-    const isDryRunSet = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
-    if (isDryRunSet && !('dry-run' in this.input))
-      this.output.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.invocation.command}": this is not a dry run`);
   }
 
   /** Whether this flag was set by an environment variable that the commands of several topics read. */
@@ -243,6 +272,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
 
   /** The function that prompts the user for a confirmation, or undefined if there is no terminal. */
   protected get confirm(): Consent['confirm'] {
+    if (this.#protection) return this.#protection.confirm;
     if (!this.output.terminal.interactive) return undefined;
     return (question) => {
       const target = this.output.targetName;
@@ -251,15 +281,11 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     };
   }
 
-  /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
-  protected isExplicit(flag: string): boolean {
-    return this.invocation.isExplicit(flag) || this.context.shell?.target.explicitFlags.has(flag) === true;
-  }
-
   /** The options for modules that call `executeChange` themselves. */
   protected get changeOptions(): ChangeOptions {
     const yes = this.input['yes'] === true;
-    return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.output.print(steps) };
+    const show: ChangeOptions['show'] = (steps) => this.output.print(steps);
+    return { dryRun: this.isDryRun, yes, confirm: this.confirm, authorize: this.#protection?.authorize, show };
   }
 
   /** Shows, confirms and applies a plan. With `--dry-run`, only shows it. */
@@ -278,10 +304,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
    */
   protected async engine(flags: EngineFlagValues, isExplicit = this.invocation.isExplicit): Promise<Engine> {
     const { timeout: managerTimeoutMs } = flags;
-    const choice = {
-      ...engineChoice(flags, isExplicit),
-      ...(managerTimeoutMs === undefined ? {} : { managerTimeoutMs }),
-    };
+    const choice = { ...engineChoice(flags, isExplicit), managerTimeoutMs };
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 
@@ -295,6 +318,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
 
   /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */
   protected async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    // A command that keeps running makes changes without a plan.
+    await this.#protection?.authorize();
     this.runsUntilInterrupted = true;
     const interruption = this.interruption();
     const signal = AbortSignal.any([interruption, this.output.readerGone]);
@@ -337,25 +362,14 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     if (this.exitsAsChild) await this.reportFailure(failure);
   }
 
-  /** Converts an error into a failure with hints. The hint modules load only for the errors that they can explain. */
-  async #toFailure(error: Error): Promise<Failure<Suggestion>> {
-    const name = this.invocation.command;
-    const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
-    const failure = toFailure(error, name, flags);
-    if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
-    const explained = await this.#explainMissingEnsemble(error, { name, flags });
-    if (failure.code === 'not-found') return toFailure(explained, name, flags);
-    const { findHints } = await import('../hints/usage-error.js');
-    return toFailure(explained, name, flags, findHints(error, { name, flags }, this.argv));
-  }
-
-  async #explainMissingEnsemble(error: Error, command: FailedCommand): Promise<Error> {
-    if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
-    const engine = await this.#engine.peek();
-    if (!engine) return error;
-    const { explainContainerName } = await import('../hints/member-container.js');
-    const { explainCopiedVolumes } = await import('../hints/copied-volumes.js');
-    return explainCopiedVolumes(await explainContainerName(error, command, engine), engine);
+  #toFailure(error: Error): Promise<Failure<Suggestion>> {
+    const explained = error instanceof ZkdError && this.#targets ? this.#targets.explain(error) : error;
+    return explainFailure(explained, {
+      name: this.invocation.command,
+      flags: Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }),
+      argv: this.argv,
+      peekEngine: () => this.#engine.peek(),
+    });
   }
 
   protected async reportFailure(failure: Failure): Promise<void> {
@@ -364,6 +378,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   }
 
   override async finally(): Promise<void> {
+    await this.#targets?.close();
     await this.childReport.close();
     this.output.closeProgress();
     if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
@@ -376,7 +391,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   #reportDryRun(): void {
     const { targetName } = this.output;
     const target = targetName === undefined ? '' : ` on ${targetName}`;
-    const cause = this.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    const cause = this.invocation.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
     this.output.printInfo(`Dry run${target}: nothing was changed${cause}.`);
   }
 

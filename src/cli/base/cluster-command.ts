@@ -1,63 +1,42 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { findMemberByContainer, parseContainerName, explicitName, selectCluster } from '../../cluster/index.js';
+import { findMemberByContainer, parseContainerName, explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
-import { RemoteCommand } from './remote-command.js';
+import { ZkdCommand } from './base-command.js';
 import { clusterFlag } from '../flags/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { rejectOnWindows } from '../native-windows.js';
-import { promptChoice } from '../terminal/prompt.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
+/** The parsed input of a command whose argument is the name of the ensemble. */
 interface ClusterInput {
   readonly args: { readonly name?: string | undefined };
-  readonly flags: {
-    readonly cluster?: string | undefined;
-    readonly 'docker-host'?: string | undefined;
-    readonly context?: string | undefined;
-  };
 }
 
-export abstract class ClusterCommand<Result extends object> extends RemoteCommand<Result> {
-  static override baseFlags = { ...RemoteCommand.baseFlags, ...clusterFlag, ...engineFlags };
+export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {
+  static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   /**
    * Returns the ensemble that the NAME argument, `--cluster` or ZKD_CLUSTER names, or else the only existing ensemble.
    */
-  protected async clusterName(
-    { args, flags }: ClusterInput,
-    options: { readonly requiresExplicitName?: boolean } = {},
-  ): Promise<string> {
-    const name = await selectCluster(() => this.engine(flags), {
-      argument: args.name,
-      flag: flags.cluster,
-      isFlagExplicit: this.isExplicit('cluster'),
-      prompt: this.output.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
-      requiresExplicitName: options.requiresExplicitName ?? false,
-    });
-    this.useEnsemble(name);
-    return name;
+  protected clusterName(input?: ClusterInput, { requiresExplicitName = false } = {}): Promise<string> {
+    return this.targets.ensemble(input?.args.name, requiresExplicitName);
   }
 
   /**
    * Returns the ensemble that the user has named. Disruptive commands use this, so that they never guess their target.
    */
-  protected requireClusterName({ args, flags }: ClusterInput): string {
-    const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
+  protected requireClusterName(input?: ClusterInput): string {
+    const { cluster, isExplicit } = this.targets.selection;
+    const name = explicitName({ argument: input?.args.name, flag: cluster, isFlagExplicit: isExplicit('cluster') });
     if (name === undefined) {
       throw new ZkdError('usage', 'No ensemble specified: use --cluster or ZKD_CLUSTER', {
         suggestions: ['--cluster NAME'],
       });
     }
-    this.useEnsemble(name);
+    this.targets.useEnsemble(name);
     return name;
-  }
-
-  /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
-  protected useEnsemble(name: string): void {
-    this.rejectRemote(name);
-    this.output.targetName = `ensemble "${name}"`;
   }
 
   /**

@@ -6,9 +6,10 @@ import type { EngineFlagValues } from '../flags/engine.js';
 import { advanced } from '../flags/help-group.js';
 import { rootFlag } from '../flags/registry.js';
 import type { SessionFlagValues } from '../flags/session.js';
-import { parseVia } from '../flags/via.js';
 import { timeoutFlag } from '../flags/wait.js';
 import { verboseFlag } from '../flags/verbose.js';
+import { findServingEnsemble } from '../target/find-ensemble.js';
+import { connectStringOf } from '../target/target.js';
 import { SessionCommand } from './session-command.js';
 
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -36,10 +37,10 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
       this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) }),
       this.output.observer(),
     ]);
-    const cluster = await this.identifyCluster(flags);
+    const target = await this.targets.first();
+    const cluster = await findServingEnsemble(target, this.targets.context, async () => engine);
     // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.
-    const isDirect = (await this.selectedCluster(flags)) === undefined && parseVia(flags) === undefined;
-    const connect = isDirect ? flags.connect : undefined;
+    const connect = target.route ? undefined : connectStringOf(target);
     // A change is planned twice, before and after zkd acquires the lease for it. Without `warnOnce`, each warning would
     // appear twice.
     return {

@@ -7,8 +7,7 @@ import {
   type QuotaUsage,
 } from '../../znodes/index.js';
 import { describeLimits } from '../render/quota.js';
-import type { Flags } from './selecting-command.js';
-import { SessionCommand } from './session-command.js';
+import { SessionCommand, type Flags } from './session-command.js';
 
 export interface QuotaCommandResult {
   readonly path: string;

@@ -3,37 +3,32 @@
  * If only a connection string is given, the command neither connects to a container engine nor loads the engine's
  * modules.
  */
-import {
-  Connection,
-  OpenSessions,
-  parseCredentials,
-  readCredentials,
-  type Access,
-  type ConnectedSession,
-  type Credentials,
-  type InspectorOptions,
-} from '../../connection/index.js';
+import { OpenSessions, type ConnectedSession, type Connection, type InspectorOptions } from '../../connection/index.js';
 import type { Engine } from '../../engine/index.js';
-import { hasCode, messageOf, ZkdError } from '../../errors.js';
+import { hasCode, messageOf, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../target/ensemble-variables.js';
 import { explainDenial, findDenial, SHELL_AS_SUPER_USER, USE_SUPER_USER } from '../target/explain-denial.js';
-import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
-import type { EngineFlagValues } from '../flags/engine.js';
-import { adminUrlsOf, rewordForOtherSide, type OtherSideFlagValues } from '../flags/session.js';
+import { engineFlags, type EngineFlagValues } from '../flags/engine.js';
+import { adminUrlsOf, sessionFlags, type SessionFlagValues } from '../flags/session.js';
 import type { ShellContext } from '../shell/shell-context.js';
-import { AccessingCommand } from './accessing-command.js';
-import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
+import { findNamedEnsemble, findServingEnsemble } from '../target/find-ensemble.js';
+import { FIRST_SIDE } from '../target/side.js';
+import { mayBeOnEngine, type Target } from '../target/target.js';
+import { ZkdCommand } from './base-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { parseVia } from '../flags/via.js';
 
-export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
+export type Flags = SessionFlagValues & EngineFlagValues;
+
+export abstract class SessionCommand<Result extends object> extends ZkdCommand<Result> {
+  static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
+
   protected readonly sessions = new OpenSessions();
   #isEngineUnavailable = false;
   /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
-  #firstSide: (ConnectedSession & { readonly flags: Flags }) | undefined;
+  #firstSide: ConnectedSession | undefined;
   /**
    * Whether to exit the process at the end of the command without closing the sessions. The sessions and their
    * ephemeral nodes then remain until the servers expire the sessions.
@@ -86,7 +81,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         reported.add(text);
       },
       // Behind a tunnel, the addresses of servers and clients say nothing about the containers of this engine.
-      queryEngine: async (query) => (parseVia(flags) ? undefined : this.queryEngine(flags, consequence, query)),
+      queryEngine: async (query) => {
+        const { route } = await this.targets.first();
+        return route ? undefined : this.queryEngine(flags, consequence, query);
+      },
     };
   }
 
@@ -121,10 +119,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     const { shell } = this.context;
     // `znode restore` works as the super user even if the shell does not.
     const canBorrow = shell !== undefined && (!flags['super-user'] || shell.target.flags['super-user'] === true);
-    const connected = canBorrow
-      ? await this.#borrow(shell)
-      : await this.#open(flags, firstSide(flags), await this.#credentials(flags));
-    this.#firstSide = { ...connected, flags };
+    const connected = canBorrow ? await this.#borrow(shell) : await this.#open(await this.targets.first(), flags);
+    this.#firstSide = connected;
     return connected;
   }
 
@@ -136,12 +132,28 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
 
   /** Returns the connection to the selected ensemble without opening a session. */
   protected async connection(flags: Flags): Promise<Connection> {
-    return this.#connection(flags, firstSide(flags), await this.#credentials(flags), false);
+    return this.connectionTo(await this.targets.first(), flags);
   }
 
-  async #credentials({ 'auth-file': file, remote }: Flags): Promise<Credentials> {
-    if (file !== undefined) return readCredentials(file);
-    return remote ? [] : parseCredentials(this.context.env['ZKD_AUTH'] ?? '', 'ZKD_AUTH');
+  /** Returns a connection with the settings of the flags. `--super-user` applies only to the first side. */
+  protected connectionTo(target: Target, flags: Flags, needsTls = false): Promise<Connection> {
+    return this.targets.connect(target, {
+      isSuperUser: flags['super-user'] === true && target.side === FIRST_SIDE,
+      needsTls,
+      mayBeReadOnly: flags['read-only'],
+      sessionTimeoutMs: flags['session-timeout'],
+      timeoutMs: flags.timeout,
+    });
+  }
+
+  /**
+   * Returns the ensemble that the user has named, for a command that shows more about an ensemble that zkd manages.
+   * With `--connect`, the command shows only what any client can see.
+   */
+  protected async findManagedEnsemble(flags: Flags): Promise<{ name: string; engine: Engine } | undefined> {
+    if (this.invocation.isExplicit('connect')) return undefined;
+    const name = await findNamedEnsemble(await this.targets.first(), this.targets.context);
+    return name === undefined ? undefined : { name, engine: await this.engine(flags) };
   }
 
   /**
@@ -176,20 +188,9 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
    * Opens a session with the second ensemble, which `--to-connect` or `--to-cluster` selects. Returns undefined if
    * neither is set.
    */
-  protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<ConnectedSession | undefined> {
-    const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
-    if (connect === undefined && cluster === undefined) {
-      const strayFlag =
-        authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isExplicit(name)) : 'to-auth-file';
-      if (strayFlag === undefined) return undefined;
-      throw new ZkdError('usage', `--${strayFlag} requires --to-connect or --to-cluster`);
-    }
-    const auth = authFile === undefined ? [] : await readCredentials(authFile);
-    try {
-      return await this.#open(flags, { connect, cluster, names: ['to-connect', 'to-cluster'] }, auth);
-    } catch (error) {
-      throw error instanceof ZkdError ? rewordForOtherSide(error) : error;
-    }
+  protected async connectOtherSide(flags: Flags): Promise<ConnectedSession | undefined> {
+    const target = await this.targets.second();
+    return target && this.#open(target, flags);
   }
 
   /**
@@ -198,36 +199,14 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
    */
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
-    const owners = await this.ownersOf(flags, servers);
+    if (!mayBeOnEngine(await this.targets.first())) return;
+    const owners = await this.targets.context.findOwners(servers);
     const ephemeral = owners.find(({ isEphemeral }) => isEphemeral);
     if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 
-  /** Creates a connection. The servers are resolved each time, because the members or ports may have changed. */
-  async #connection(
-    flags: Flags,
-    selection: TargetSelection,
-    auth: Credentials,
-    needsTls: boolean,
-  ): Promise<Connection> {
-    const target = await this.resolveAccess(flags, selection, needsTls);
-    const access: Access = {
-      ...target,
-      ...(auth.length > 0 && { auth: [...auth, ...(target.auth ?? [])] }),
-      ...(flags['read-only'] && { mayBeReadOnly: true }),
-      sessionTimeoutMs: flags['session-timeout'],
-      timeoutMs: flags.timeout,
-    };
-    return new Connection(access, this.context);
-  }
-
-  async #open(
-    flags: Flags,
-    selection: TargetSelection,
-    auth: Credentials,
-    needsTls = false,
-  ): Promise<ConnectedSession> {
-    const connection = await this.#connection(flags, selection, auth, needsTls);
+  async #open(target: Target, flags: Flags, needsTls = false): Promise<ConnectedSession> {
+    const connection = await this.connectionTo(target, flags, needsTls);
     try {
       const connected = await this.sessions.open(connection, {
         signal: this.interruption(),
@@ -237,10 +216,9 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       return connected;
     } catch (error) {
       // The ensemble may have been converted to TLS since the variables were set.
-      if (!needsTls && selection.cluster !== undefined && requiresTls(error))
-        return this.#open(flags, selection, auth, true);
-      const cluster = this.chosenCluster(selection);
-      throw cluster === undefined ? error : withManagedFipsAdvice(error, cluster);
+      const isNamed = target.kind === 'ensemble' || (target.kind === 'addresses' && target.namedCluster !== undefined);
+      if (!needsTls && isNamed && requiresTls(error)) return this.#open(target, flags, true);
+      throw target.kind === 'ensemble' ? withManagedFipsAdvice(error, target.cluster) : error;
     }
   }
 
@@ -251,14 +229,15 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   protected async reportPartialAccess(): Promise<void> {
     this.setExitCode('partial');
     const first = this.#firstSide;
-    if (!first || first.session.isSuperUser || !(await this.#isManaged(first.flags))) return;
+    if (!first || first.session.isSuperUser || !(await this.#isManaged())) return;
     this.output.suggestNext(this.context.shell ? SHELL_AS_SUPER_USER : USE_SUPER_USER);
   }
 
-  async #isManaged(flags: Flags): Promise<boolean> {
+  async #isManaged(): Promise<boolean> {
+    const target = await this.targets.first();
     // The shell does not query the engine again.
-    if (this.context.shell) return flags.connect === undefined;
-    return (await this.findClusterForSuperUser(flags)) !== undefined;
+    if (this.context.shell) return target.kind === 'ensemble';
+    return (await findServingEnsemble(target, this.targets.context)) !== undefined;
   }
 
   override async catch(error: Error): Promise<void> {
@@ -271,12 +250,11 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   async #explain(error: Error): Promise<Error> {
     const denied = findDenial(error);
     if (!this.#firstSide || !denied) return error;
-    const { flags, ...connected } = this.#firstSide;
     return explainDenial(error as ZkdError, denied, {
-      ...connected,
-      isOwn: await this.#isManaged(flags),
-      hasSuperUserFlag: 'super-user' in { ...this.ctor.flags },
-      hasTwoSides: this.hasOtherSide,
+      ...this.#firstSide,
+      isOwn: await this.#isManaged(),
+      hasSuperUserFlag: this.invocation.accepts('super-user'),
+      hasTwoSides: this.targets.hasSecondSide,
       shellCredentials: this.context.shell?.credentials,
     });
   }

@@ -8,8 +8,7 @@ import {
   type SessionReport,
   type ServerSessionData,
 } from '../../sessions/index.js';
-import type { Flags } from './selecting-command.js';
-import { SessionCommand } from './session-command.js';
+import { SessionCommand, type Flags } from './session-command.js';
 
 type OwnReport = SessionReport & { readonly ownId: string };
 

@@ -144,7 +144,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
         throw new ZkdError('usage', `--${flag} requires an existing ensemble: use it with "cluster up"`);
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
-    this.useEnsemble(name);
+    this.targets.useEnsemble(name);
     this.output.suggestions.imply('cluster', name);
     const explicitSettings = mergeExplicitSettings(flags, file.settings);
     await this.warnIfContainerName(name, flags);
@@ -170,7 +170,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
 
   /** Returns the name from the command line, from ZKD_CLUSTER or from the settings file, in this order. */
   #chooseName({ args, flags }: UpInput, nameInFile: string | undefined): string | undefined {
-    const isFlagExplicit = this.isExplicit('cluster');
+    const isFlagExplicit = this.invocation.isExplicit('cluster');
     const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit }) ?? nameInFile;
     if (nameInFile === undefined) return name;
     const nameOnCommandLine = args.name ?? (isFlagExplicit ? flags.cluster : undefined);

@@ -7,12 +7,12 @@ import { ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Flags } from '../base/selecting-command.js';
-import { SessionCommand } from '../base/session-command.js';
-import { otherSideFlags, type OtherSideFlagValues } from '../flags/session.js';
+import { SessionCommand, type Flags } from '../base/session-command.js';
+import { otherSideFlags } from '../flags/session.js';
 import { superUserFlag } from '../flags/super-user.js';
 import { readOnlyFlag } from '../flags/znode.js';
 import type { FlagDefinitions } from '../input/invocation.js';
+import type { Selection } from '../target/selection.js';
 import type { ParsedLine, SurfaceCommand } from './line.js';
 import { completePath } from './znode-paths.js';
 
@@ -72,15 +72,16 @@ class PathLookup extends SessionCommand<string[]> {
   }
 
   async run(): Promise<string[]> {
-    const parsed = await this.parse(PathLookup);
-    const flags = parsed.flags as Flags & OtherSideFlagValues;
-    const timeoutMs = usesTunnel(parsed.flags) ? TUNNEL_TIMEOUT_MS : TIMEOUT_MS;
+    const { flags } = await this.parse(PathLookup);
+    const timeoutMs = [this.targets.selection, this.targets.changedSelection].some(usesTunnel)
+      ? TUNNEL_TIMEOUT_MS
+      : TIMEOUT_MS;
     this.#timer = setTimeout(() => this.#deadline.abort(new ZkdError('timeout', 'The lookup timed out')), timeoutMs);
     const lookup = this.#openSession(flags).then((session) => completePath(session, this.#request.partial));
     return unlessAborted(lookup, this.interruption());
   }
 
-  async #openSession(flags: Flags & OtherSideFlagValues): Promise<ZooKeeperSession> {
+  async #openSession(flags: Flags): Promise<ZooKeeperSession> {
     const otherSide = this.#request.isOtherSide ? await this.connectOtherSide(flags) : undefined;
     return otherSide?.session ?? this.session(flags);
   }
@@ -96,8 +97,7 @@ class PathLookup extends SessionCommand<string[]> {
   }
 }
 
-const usesTunnel = (flags: Readonly<Record<string, unknown>>): boolean =>
-  ['via', 'via-command', 'to-via', 'to-via-command'].some((name) => flags[name] !== undefined);
+const usesTunnel = ({ access }: Selection): boolean => (access.via ?? access['via-command']) !== undefined;
 
 /** Returns the optional flags that the command on the line has. The variables of other flags must have no effect. */
 function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagDefinitions {

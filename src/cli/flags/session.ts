@@ -1,12 +1,11 @@
 /** Flags that select the ZooKeeper ensemble, the timeouts and the credentials of a session. */
 import { custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
-import { rewordSuggestion } from '../../runtime/text/suggestion.js';
-import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
+import { parseConnectString } from '../../zookeeper/index.js';
 import { repeatedValues } from './repeated.js';
-import { otherSideTlsFlags, tlsFlags, type TlsFlagValues } from './tls.js';
+import { otherSideTlsFlags, tlsFlags } from './tls.js';
 import { durationFlag } from './duration.js';
-import { otherSideViaFlags, viaFlags, type ViaFlagValues } from './via.js';
+import { otherSideViaFlags, viaFlags } from './via.js';
 
 const GROUP = 'ZOOKEEPER';
 
@@ -55,13 +54,12 @@ export const sessionFlags = {
   ...viaFlags,
 };
 
-/** Parsed values of {@link sessionFlags}. */
-export interface SessionFlagValues extends TlsFlagValues, ViaFlagValues {
-  readonly connect?: ConnectTarget | undefined;
-  readonly cluster?: string | undefined;
+/** The parsed flags that set up a session. Those that select the servers are part of the target. */
+export interface SessionFlagValues {
   readonly timeout: number;
   readonly 'session-timeout': number;
-  readonly 'auth-file'?: string | undefined;
+  readonly 'read-only'?: boolean;
+  readonly 'super-user'?: boolean;
   readonly 'admin-url'?: readonly string[] | undefined;
 }
 
@@ -93,14 +91,6 @@ export const otherSideFlags = {
   ...otherSideViaFlags,
 };
 
-/** Parsed values of {@link otherSideFlags}. */
-export interface OtherSideFlagValues {
-  readonly 'to-connect'?: ConnectTarget | undefined;
-  readonly 'to-cluster'?: string | undefined;
-  readonly 'to-plain'?: boolean | undefined;
-  readonly 'to-auth-file'?: string | undefined;
-}
-
 function parseAdminUrls(input: string): URL[] {
   return input.split(',').map((text) => {
     const url = /^https?:\/\/[^@]+$/.test(text.trim()) && URL.canParse(text) ? new URL(text) : undefined;
@@ -124,16 +114,3 @@ export const adminFlag = {
 
 export const adminUrlsOf = (flags: SessionFlagValues): URL[] =>
   repeatedValues(flags['admin-url']).flatMap(parseAdminUrls);
-
-/** Rewrites a connection error so that it mentions the `--to-*` flags of the second ensemble. */
-export function rewordForOtherSide(error: ZkdError): ZkdError {
-  const { code, message, cause, details, suggestions } = error;
-  if (code === 'usage') return error;
-  const reword = (text: string): string =>
-    text
-      .replace('--connect or ZKD_CONNECT', '--to-connect or ZKD_TO_CONNECT')
-      .replace('Connect without TLS', '--to-plain')
-      .replaceAll('--tls-', '--to-tls-');
-  const reworded = suggestions.map((suggestion) => rewordSuggestion(suggestion, reword));
-  return new ZkdError(code, reword(message), { cause, details, suggestions: reworded });
-}

@@ -1,7 +1,6 @@
 /** Flags for reaching ZooKeeper servers through a tunnel. */
 import { string } from '@oclif/core/flags';
-import { parseCommandRoute, parseSshRoute, type Route } from '../../connection/index.js';
-import { ZkdError } from '../../errors.js';
+import { parseCommandRoute, parseSshRoute } from '../../connection/index.js';
 
 const GROUP = 'ZOOKEEPER';
 
@@ -34,25 +33,3 @@ export const otherSideViaFlags = {
   'to-via': sshFlag('to-via', 'Like --via, for the second ZooKeeper. [default: no tunnel]'),
   'to-via-command': commandFlag('to-via-command', 'Like --via-command, for the second ZooKeeper.'),
 };
-
-/** Parsed values of {@link viaFlags} and {@link otherSideViaFlags}. */
-export type ViaFlagValues = {
-  readonly [Name in keyof typeof viaFlags | keyof typeof otherSideViaFlags]?: string | undefined;
-};
-
-/** Returns the route that the flags of one side describe, or undefined if that side is reached directly. */
-export function parseVia(flags: ViaFlagValues, name: 'via' | 'to-via' = 'via'): Route | undefined {
-  const url = flags[name];
-  const command = flags[`${name}-command`];
-  if (url !== undefined && command !== undefined)
-    throw new ZkdError('usage', `--${name} cannot be used with --${name}-command`);
-  if (url !== undefined) return parseSshRoute(url, `--${name}`);
-  return command === undefined ? undefined : parseCommandRoute(command, `--${name}-command`);
-}
-
-/** Returns the error for a tunnel without a connection string. `connectFlag` is `connect` or `to-connect`. */
-export function missingConnectError({ kind }: Route, connectFlag: string): ZkdError {
-  const viaFlag = connectFlag.replace('connect', kind === 'ssh' ? 'via' : 'via-command');
-  const addresses = "the servers' addresses at the far end of the tunnel";
-  return new ZkdError('usage', `--${viaFlag} requires --${connectFlag}, with ${addresses}`);
-}

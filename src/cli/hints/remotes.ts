@@ -3,11 +3,11 @@ import type { ZkdError } from '../../errors.js';
 import { listRemotes, type Remote } from '../../remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { advice, cmd, isAboutCredentials, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Side } from '../flags/remote.js';
+import { isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { Side } from '../target/side.js';
 
 /** The remotes of a command. A side that is an ensemble or a connection string has none. */
-export interface Sides {
+interface Sides {
   readonly first?: Remote;
   readonly second?: Remote;
   readonly hasSecondSide: boolean;
@@ -32,29 +32,11 @@ export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.
   return error.suggesting([`Did you mean the remote "${similar}"?`, ...error.suggestions]);
 }
 
-/** Replaces the advice about variables, which a remote ignores, by advice about the remote's settings. */
-export function explainRemoteSettings(error: ZkdError, sides: Sides): ZkdError {
-  let explained = explainCredentials(error, sides);
-  if (sides.first) explained = explainAddresses(explained, sides.first, '');
-  return sides.second ? explainAddresses(explained, sides.second, 'to-') : explained;
-}
-
-function explainAddresses(error: ZkdError, { name, access }: Remote, side: Side): ZkdError {
-  const isAboutAddresses = (suggestion: Suggestion): boolean => String(suggestion).startsWith(`Check --${side}connect`);
-  if (!error.suggestions.some(isAboutAddresses)) return error;
-  const hasTunnel = (access.via ?? access['via-command']) !== undefined;
-  const condition = hasTunnel ? ', which have to work at the far end of the tunnel' : '';
-  const others = error.suggestions.filter(
-    (suggestion) => !isAboutAddresses(suggestion) && !suggestsCommand(suggestion, 'cluster', 'ls'),
-  );
-  return error.suggesting([
-    advice`Check the addresses of remote "${name}"${condition}: ${cmd`zkd remote ls`}`,
-    ...others,
-  ]);
-}
-
-/** With two sides, zkd cannot tell which has denied the request, so each gets its own advice. */
-function explainCredentials(error: ZkdError, { first, second, hasSecondSide }: Sides): ZkdError {
+/**
+ * Replaces the advice about ZKD_AUTH, which a remote ignores, by advice about the remote's credentials. With two sides,
+ * zkd cannot tell which has denied the request, so each gets its own advice.
+ */
+export function explainRemoteCredentials(error: ZkdError, { first, second, hasSecondSide }: Sides): ZkdError {
   const original = error.suggestions.filter(isAboutCredentials);
   if (original.length === 0 || !(first ?? second)) return error;
   const fixes = first ? [describeCredentials(first, '')] : original;

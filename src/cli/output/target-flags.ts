@@ -4,7 +4,7 @@
  */
 import { ACCESS_SETTINGS, type Remote } from '../../remotes/index.js';
 import type { Invocation } from '../input/invocation.js';
-import type { Side } from '../flags/remote.js';
+import type { Side } from '../target/side.js';
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
 export const ENSEMBLE_FLAGS = ['connect', 'cluster'];

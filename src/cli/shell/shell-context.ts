@@ -5,17 +5,17 @@ import type { Interruption } from '../../runtime/process/interruption.js';
 import type { Failure } from '../failure.js';
 import type { CommandTarget } from '../output/target-flags.js';
 import type { Invocation } from '../input/invocation.js';
+import type { Selection } from '../target/selection.js';
+import type { Target } from '../target/target.js';
 
 /** The ZooKeeper that the shell has selected at its start. */
 export interface ShellTarget {
-  /** The parsed flags that select and access it. They replace those of each command. */
+  readonly selection: Selection;
+  readonly resolved: Target;
+  /** The parsed flags for the session and the engine, which a line does not have. */
   readonly flags: Readonly<Record<string, unknown>>;
-  /** Those of these flags that are on the shell's command line. */
-  readonly explicitFlags: ReadonlySet<string>;
   /** The flags that suggested commands need outside the shell. */
   readonly forSuggestions: CommandTarget;
-  /** Its name in prompts and summaries. */
-  readonly name: string;
 }
 
 export interface ShellContext {

@@ -8,6 +8,7 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { CommandContext } from '../command-context.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import { variableOf, type Side } from './side.js';
 
 /** How long to wait for the engine. An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
@@ -47,13 +48,13 @@ interface VariableConflict {
   readonly owner: string;
   readonly cluster: string;
   readonly chroot: string | null;
-  /** The names of the flags that belong to the two variables. */
-  readonly flags: readonly [connect: string, cluster: string];
+  readonly side: Side;
 }
 
 /** Returns the error for two variables that select different ensembles. */
-export function variableConflictError({ owner, cluster, chroot, flags }: VariableConflict): ZkdError {
-  const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
+export function variableConflictError({ owner, cluster, chroot, side }: VariableConflict): ZkdError {
+  const connectVariable = variableOf(side, 'connect');
+  const clusterVariable = variableOf(side, 'cluster');
   const message = `${connectVariable} points to ensemble "${owner}", but ${clusterVariable} is "${cluster}"`;
   // Without the chroot, the same path refers to a different znode.
   const useCluster =

@@ -1,32 +1,42 @@
 /** Confirms the changes of one command on a protected remote, for which the user has to type the remote's name. */
 import { ZkdError } from '../../errors.js';
 import { requireConsent, USE_YES } from '../../runtime/consent.js';
+import { asShellWord } from '../../runtime/text/encode-text.js';
+import type { CommandContext } from '../command-context.js';
+import type { Output } from '../output/output.js';
 
-/** Shows a question, and returns whether the user has typed the remote's name. */
-type PromptName = (question: string) => Promise<boolean>;
+/** The arguments that say what a command changes. A prompt never repeats the others, because data may be secret. */
+const SUBJECT_ARGUMENTS = ['path', 'from', 'to', 'key', 'service', 'container'];
+
+interface ProtectedCommand {
+  readonly command: string;
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly output: Output;
+  readonly promptConsent: CommandContext['promptConsent'];
+}
 
 export class Protection {
   readonly #name: string;
-  readonly #command: string;
-  readonly #promptName: PromptName;
+  readonly #command: ProtectedCommand;
   #isConfirmed = false;
 
-  constructor(name: string, command: string, promptName: PromptName) {
+  /** Throws `usage` if there is no terminal at which the user could confirm. */
+  constructor(name: string, command: ProtectedCommand) {
+    if (!command.output.terminal.interactive) {
+      throw new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation`, {
+        suggestions: [USE_YES],
+        details: { remote: name },
+      });
+    }
     this.#name = name;
     this.#command = command;
-    this.#promptName = promptName;
-  }
-
-  static noTerminalError(name: string): ZkdError {
-    return new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation`, {
-      suggestions: [USE_YES],
-      details: { remote: name },
-    });
   }
 
   /** Asks a question of the command. The name as the answer also authorizes the command. */
   readonly confirm = async (question: string): Promise<boolean> => {
-    const isConfirmed = await this.#promptName(`On protected remote "${this.#name}": ${question}`);
+    const { output, promptConsent } = this.#command;
+    output.closeProgress();
+    const isConfirmed = await promptConsent(`On protected remote "${this.#name}": ${question}`, this.#name);
     this.#isConfirmed ||= isConfirmed;
     return isConfirmed;
   };
@@ -34,6 +44,9 @@ export class Protection {
   /** Rejects with `refused` unless the user types the name now, or has typed it before. */
   readonly authorize = async (): Promise<void> => {
     if (this.#isConfirmed) return;
-    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "zkd ${this.#command}"?` });
+    const { command, args } = this.#command;
+    const subjects = SUBJECT_ARGUMENTS.map((name) => args[name]).filter((value) => typeof value === 'string');
+    const line = [command, ...subjects.map(asShellWord)].join(' ');
+    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "zkd ${line}"?` });
   };
 }

@@ -15,7 +15,7 @@ export class Tunnels {
     route: Route,
     servers: readonly ServerAddress[],
     { env, platform, stderr }: CommandContext,
-    signal?: AbortSignal,
+    signal: AbortSignal,
   ): Promise<Tunnel> {
     rejectOnWindows(platform, 'A tunnel', 'shell');
     if (env['ZKD_CLIENT'] === 'zookeeper')
@@ -25,7 +25,7 @@ export class Tunnels {
     if (this.#isClosed) throw new ZkdError('failure', 'The command has ended');
     const tunnel = this.#tunnels.get(route.text) ?? new ProgramTunnel(route, { env, canPrompt: stderr.isTTY === true });
     this.#tunnels.set(route.text, tunnel);
-    await (signal ? unlessAborted(tunnel.prepare(), signal) : tunnel.prepare());
+    await unlessAborted(tunnel.prepare(), signal);
     return tunnel;
   }
 

@@ -70,7 +70,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
     const { args, flags } = await this.parse(ClusterBackup);
     this.#checkArguments(args.file, flags);
     await this.#warnIfEnsembleName(args.file, flags);
-    const name = await this.clusterName({ args: {}, flags });
+    const name = await this.clusterName();
     const file = args.file === '-' ? null : args.file;
     const context = await this.actionContext(flags);
     const plan = await planBackup(

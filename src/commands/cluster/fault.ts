@@ -71,7 +71,7 @@ You must name the ensemble with --cluster or ZKD_CLUSTER.`;
         suggestions: ['--container NAME'],
       });
     const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? DEFAULT_ISOLATION_MS };
-    const name = this.requireClusterName({ args: {}, flags });
+    const name = this.requireClusterName();
     const context = await this.upContext(flags);
     const result = await (request
       ? injectFault({ name, ...request }, context)

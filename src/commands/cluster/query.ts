@@ -57,10 +57,9 @@ crst and srst require a confirmation, because they reset counters that your moni
   }
 
   async run(): Promise<QueryResult> {
-    const parsed = await this.parse(ClusterQuery);
-    const { word, name } = parsed.args;
+    const { args, flags } = await this.parse(ClusterQuery);
+    const { word, name } = args;
     checkWord(word, name);
-    const flags = await this.withNameArgument(parsed.flags, name);
     const signal = this.interruption();
     const ensemble = await unlessAborted(this.findEnsemble(flags), signal);
     const { probe } = ensemble.connection;

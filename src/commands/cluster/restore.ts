@@ -112,17 +112,17 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
   async run(): Promise<RestoreResult> {
     const { args, flags, raw } = await this.parse(ClusterRestore);
     const { from, argument } = this.#chooseOrigin(args, flags);
-    const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
-    if ('cluster' in from) this.rejectRemote(from.cluster);
-    if (name !== undefined) this.rejectRemote(name);
+    const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.invocation.isExplicit('cluster') });
+    if ('cluster' in from) this.targets.checkEnsembleName(from.cluster);
+    if (name !== undefined) this.targets.checkEnsembleName(name);
 
     const result = await restore(
       {
         from,
         name,
-        isNameFromVariable: name !== undefined && argument === undefined && !this.isExplicit('cluster'),
+        isNameFromVariable: name !== undefined && argument === undefined && !this.invocation.isExplicit('cluster'),
         flags: repeatableFlags(raw),
-        checkName: (chosen) => this.rejectRemote(chosen),
+        checkName: (chosen) => this.targets.checkEnsembleName(chosen),
         before: flags.before,
         dryRun: flags['dry-run'],
         yes: flags.yes,
@@ -153,7 +153,9 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
     // If any `--from-*` location flag is on the command line, ignore the environment variables of all location flags.
-    const explicit = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
+    const explicit = Object.entries(flags).filter(
+      ([flag]) => LOCATION_FLAGS.includes(flag) && this.invocation.isExplicit(flag),
+    );
     const locations = explicit.length > 0 ? Object.fromEntries(explicit) : flags;
     const cluster = flags['from-cluster'];
     const from = cluster === undefined ? dataOriginOf(locations) : { cluster };

@@ -59,10 +59,10 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
   async run(): Promise<UpResult> {
     const { args, flags } = await this.parse(ClusterRun);
     const child = this.childCommand(flags);
-    if (this.isExplicit('logs') && !(child && flags.logs))
+    if (this.invocation.isExplicit('logs') && !(child && flags.logs))
       throw new ZkdError('usage', '--logs requires a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
-    const cluster = this.isExplicit('cluster') ? flags.cluster : undefined;
+    const cluster = this.invocation.isExplicit('cluster') ? flags.cluster : undefined;
     const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, generateRunName());
     const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
       this.#runChild({ ...child, env: { ...child.env, ...environment } }),

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalConnection, externalServerFlags } from '../../cli/flags/external-servers.js';
+import { externalServerFlags } from '../../cli/flags/external-servers.js';
 import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { renderStatus } from '../../cli/render/cluster.js';
 import {
@@ -10,6 +10,8 @@ import {
   createLiveScreen,
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
+import type { EngineFlagValues } from '../../cli/flags/engine.js';
+import type { Target } from '../../cli/target/target.js';
 import {
   checkStatus,
   watchStatus,
@@ -17,7 +19,6 @@ import {
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
-import { Tunnels } from '../../cli/target/tunnels.js';
 import { checkExternalServers, hasTimedOut } from '../../health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -49,22 +50,14 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
     ...externalServerFlags,
   };
 
-  readonly #tunnels = new Tunnels();
-
   async run(): Promise<StatusResult<string>> {
     // Set this before the flags are parsed, so that a usage error is also printed as one line.
-    this.isStream = this.isExplicit('watch');
+    this.isStream = this.invocation.isExplicit('watch');
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
-    const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
-    const servers = await externalConnection(parsed.flags, isNamed, this.context, this.#tunnels);
-    const name = servers ? '' : await this.clusterName(parsed);
-    const probe = this.context.queryServer;
-    const check: Check = async (after) =>
-      servers
-        ? checkExternalServers(servers, { probe, after })
-        : checkStatus(await this.engine(parsed.flags), name, probe, after);
-    if (watch) return this.#watch(check, interval, servers?.tunnel ? 'tunnel' : 'container engine');
+    const target = await this.targets.first();
+    const check = await this.#createCheck(target, parsed.flags);
+    if (watch) return this.#watch(check, interval, target.route ? 'tunnel' : 'container engine');
     const { status: result, view } = await check();
     this.output.printReport(renderStatus(this.#withTargetFlags(result), this.output.layout));
     if (!result.healthy) {
@@ -73,6 +66,14 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
       for (const suggestion of result.suggestions) this.output.suggestNext(suggestion);
     }
     return this.#withTargetFlags(result);
+  }
+
+  async #createCheck(target: Target, flags: EngineFlagValues): Promise<Check> {
+    const probe = this.context.queryServer;
+    if (target.kind === 'ensemble')
+      return async (after) => checkStatus(await this.engine(flags), target.cluster, probe, after);
+    const connection = await this.targets.connect(target);
+    return (after) => checkExternalServers(connection, { probe, after });
   }
 
   #withTargetFlags(status: StatusResult): StatusResult<string> {
@@ -114,10 +115,5 @@ To check a ZooKeeper that zkd does not manage, pass --connect or the name of a r
   #reportOutage(update: Exclude<StatusUpdate, { kind: 'status' }>, source: string): void {
     if (update.kind === 'back') this.output.printInfo(`The ${source} is available again`);
     else this.output.printWarning(`${update.error.message}; retrying until it responds`);
-  }
-
-  override async finally(): Promise<void> {
-    await this.#tunnels.close();
-    await super.finally();
   }
 }

@@ -39,8 +39,8 @@ Works with any ZooKeeper, and opens no session. If a server does not allow the f
   #view: LiveView | undefined;
 
   async run(): Promise<LoadReport> {
-    const parsed = await this.parse(ClusterTop);
-    const flags = await this.withNameArgument(parsed.flags, parsed.args.name);
+    const { flags } = await this.parse(ClusterTop);
+    await this.targets.first();
     let lastReport: LoadReport | undefined;
     const finished = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {

@@ -62,7 +62,7 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
       const trace = async (signal: AbortSignal) =>
         traceEnsemble(request, { engine: await this.engine(parsed.flags), signal }, output);
       await (follow ? this.stream(trace) : trace(this.interruption()));
-    } else if (parsed.args.name !== undefined || this.isExplicit('cluster')) {
+    } else if (parsed.args.name !== undefined || this.invocation.isExplicit('cluster')) {
       const flag = folder === undefined ? '--log' : '--from-dir';
       throw new ZkdError('usage', `${flag} cannot be used with an ensemble name`);
     } else if (folder === undefined) {

@@ -1,13 +1,12 @@
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalConnection, externalServerFlags } from '../../cli/flags/external-servers.js';
+import { externalServerFlags } from '../../cli/flags/external-servers.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitForEnsemble, type WaitResult } from '../../cluster/index.js';
 import { waitForServers } from '../../health/index.js';
 import { ZkdError } from '../../errors.js';
-import { Tunnels } from '../../cli/target/tunnels.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -35,36 +34,30 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
     ...verboseFlag,
   };
 
-  readonly #tunnels = new Tunnels();
-
   async run(): Promise<WaitResult> {
     const parsed = await this.parse(ClusterWait);
     const { for: state, timeout: timeoutMs } = parsed.flags;
-    const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
-    const servers = await externalConnection(parsed.flags, isNamed, this.context, this.#tunnels);
-    if (servers && state !== 'ready')
+    const target = await this.targets.first();
+    if (target.kind !== 'ensemble' && state !== 'ready')
       throw new ZkdError(
         'usage',
         `--for ${state} cannot be used with --connect, because it checks the containers of an ensemble`,
       );
     let result: WaitResult;
-    if (servers) {
+    if (target.kind !== 'ensemble') {
+      const servers = await this.targets.connect(target);
       const observer = await this.output.observer();
       const context = { probe: this.context.queryServer, observer, signal: this.interruption() };
       result = await waitForServers(servers, timeoutMs, context);
     } else {
-      const name = await this.clusterName(parsed);
+      const name = target.cluster;
       result = await waitForEnsemble({ name, for: state, timeoutMs }, await this.upContext(parsed.flags));
     }
     this.output.print(
       `${this.output.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`,
     );
-    if (state === 'ready') this.output.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
+    if (state === 'ready')
+      this.output.suggestNext(cmd`zkd cluster status ${target.kind === 'ensemble' ? [target.cluster] : []}`);
     return result;
-  }
-
-  override async finally(): Promise<void> {
-    await this.#tunnels.close();
-    await super.finally();
   }
 }

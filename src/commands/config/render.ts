@@ -78,7 +78,8 @@ With --out, the file is replaced atomically, and only if its content changes. If
     const { args, flags } = await this.parse(ConfigRender);
     const { out, watch, root, registry, settle: settleMs } = flags;
     if (watch && out === undefined) throw new ZkdError('usage', '--watch requires --out');
-    const unusableFlag = out === undefined ? FLAGS_THAT_REQUIRE_OUT.find((name) => this.isExplicit(name)) : undefined;
+    const unusableFlag =
+      out === undefined ? FLAGS_THAT_REQUIRE_OUT.find((name) => this.invocation.isExplicit(name)) : undefined;
     if (unusableFlag !== undefined) throw new ZkdError('usage', `--${unusableFlag} requires --out`);
     if (out !== undefined) this.#checkPlatform(out, flags);
     const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_SIZE_LIMIT));

@@ -39,7 +39,7 @@ Pass a secret on stdin or with --file, because other users can see the arguments
     const { root, version } = flags;
     const repeatedFlags = flagsToRepeat(flags);
     const input = await readData(
-      { data: argument, file: flags.file, isFileExplicit: this.isExplicit('file') },
+      { data: argument, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
     );
     if (input === undefined) {

@@ -19,6 +19,7 @@ import {
   type RegisterOnceResult,
 } from '../../registry/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
+import { findServingEnsemble } from '../../cli/target/find-ensemble.js';
 
 interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
@@ -98,7 +99,10 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
       this.output.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
-    const rules: AgentRules = { ...flagRules, cluster: await this.identifyCluster(flags) };
+    const cluster = await findServingEnsemble(await this.targets.first(), this.targets.context, () =>
+      this.engine(flags),
+    );
+    const rules: AgentRules = { ...flagRules, cluster };
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;

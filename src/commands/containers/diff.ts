@@ -1,6 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { readDrift, type Drift } from '../../registry/index.js';
 
@@ -46,7 +47,7 @@ export default class ContainersDiff extends SessionCommand<DiffResult> {
     const engine = await this.engine(flags);
     const { advertise, explicit: isExplicit, network, root } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
-    const cluster = await this.identifyCluster(flags);
+    const cluster = await findServingEnsemble(await this.targets.first(), this.targets.context, async () => engine);
     const rules = { advertise, isExplicit, network, root, cluster, hostAddress, tags: [], payload: 'none' } as const;
     const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
     for (const { container, problem } of problems) this.output.printWarning(`${container}: ${problem}`);

@@ -57,7 +57,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     const { args, flags } = await this.parse(ContainersResolve);
     const { service } = args;
     const { root, strategy, key } = flags;
-    if (strategy !== 'hash' && this.isExplicit('key'))
+    if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
     const found = await this.inSession(flags, async (session) => {

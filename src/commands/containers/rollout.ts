@@ -72,7 +72,8 @@ Settings that you omit keep their values, and a new command follows "--". The on
           suggestions: [cmd`zkd containers rollout --help`],
         },
       );
-    if (image === undefined && this.isExplicit('pull')) throw new ZkdError('usage', '--pull requires --image');
+    if (image === undefined && this.invocation.isExplicit('pull'))
+      throw new ZkdError('usage', '--pull requires --image');
     if (flags.payload === 'spring') this.output.printWarning(springPayloadWarning(service));
 
     const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };

@@ -127,8 +127,8 @@ Running the command again creates missing containers and starts stopped ones, bu
   };
 
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
-    const { args, flags: parsedFlags } = await this.parse(ContainersRun);
-    const flags = await this.preferClusterForNetwork(parsedFlags);
+    const { args, flags } = await this.parse(ContainersRun);
+    await this.targets.selectForContainer(flags.network);
     const desired = await this.#desiredApp(args.image, flags);
     checkRun(desired);
     // Validate the service name now. Otherwise `--wait` would reject a reserved name only after the containers have
@@ -136,7 +136,7 @@ Running the command again creates missing containers and starts stopped ones, bu
     if (flags.wait) servicePath(flags.root, desired.service);
     if (desired.payload === 'spring') this.output.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine(flags);
-    const target = await this.#resolveTarget(engine, flags);
+    const target = await this.#findZooKeeper(engine, flags);
     const userFolder = flags['user-files'];
     const user = userFolder === undefined ? undefined : await readUserFolder(userFolder, target.connect);
     const container = { ...desired.container, ...(user && { env: { ...user.env, ...desired.container.env } }) };
@@ -186,25 +186,24 @@ Running the command again creates missing containers and starts stopped ones, bu
     };
   }
 
-  async #resolveTarget(
+  async #findZooKeeper(
     engine: Engine,
     flags: TargetFlags,
   ): Promise<Pick<RunRequest, 'network' | 'connect' | 'ensemble' | 'owner'>> {
     const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const cluster = await this.selectedCluster(flags);
-    if (cluster === undefined) {
-      const connect = flags.connect ? formatConnectString(flags.connect) : '';
+    const target = await this.targets.first();
+    if (target.kind !== 'ensemble') {
+      const connect = formatConnectString(target.connect);
       if (explicitNetwork === undefined) {
         throw new ZkdError('usage', '--connect requires --network', {
           suggestions: ['--network NAME'],
         });
       }
-      if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
+      if (target.connect.servers.some(({ host }) => isLoopback(host)))
         this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      this.output.targetName = connect;
       return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root } };
     }
-    this.output.targetName = `ensemble "${cluster}"`;
+    const { cluster } = target;
     const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
     const owner = { cluster, ensembleId, root: flags.root };
     if (explicitNetwork === undefined || explicitNetwork === access.network)

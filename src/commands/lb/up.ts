@@ -15,7 +15,6 @@ import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../
 import { advanced } from '../../cli/flags/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
-import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -111,22 +110,22 @@ Run the command again to change a setting; those that you omit keep their values
   };
 
   async run(): Promise<LbUpResult | LbUpDryRun> {
-    const { args, flags: explicitFlags } = await this.parse(LbUp);
-    const flags = await this.preferClusterForNetwork(explicitFlags);
+    const { args, flags } = await this.parse(LbUp);
+    await this.targets.selectForContainer(flags.network);
     const startedAt = performance.now();
     const signal = this.interruption();
     const { publish, network, image } = flags;
     const certificate = await readCertificate(flags);
     this.#warnAboutExpiry(certificate?.summary);
     const engine = await this.engine(flags);
-    const cluster = await this.selectedCluster(flags);
+    const target = await this.targets.first();
     const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) });
     const options: UpOptions = {
       service: args.service,
       name: flags.name,
       registry: {
-        cluster: cluster ?? null,
-        connect: cluster === undefined ? this.#connectString(flags) : null,
+        cluster: target.kind === 'ensemble' ? target.cluster : null,
+        connect: target.kind === 'ensemble' ? null : formatConnectString(target.connect),
         root: flags.root,
       },
       settings: {
@@ -155,7 +154,7 @@ Run the command again to change a setting; those that you omit keep their values
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
       this.output.printWarning(`The balancer keeps its ${balancer.slots} slots, because --slots can only be increased`);
-    this.#warnAboutIneffectiveFlags(explicitFlags, balancer);
+    this.#warnAboutIneffectiveFlags(flags, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin) this.#warnAboutNetwork(other);
     this.#printResult(result);
@@ -188,10 +187,6 @@ Run the command again to change a setting; those that you omit keep their values
     };
     if (checkPath === null) warnIfSet(['check-host', 'check-status'], '--check-path');
     if (mode === 'tcp') warnIfSet(['request-timeout'], '--mode http');
-  }
-
-  #connectString({ connect }: SessionFlagValues): string | null {
-    return connect === undefined ? null : formatConnectString(connect);
   }
 
   #printResult({ balancer, changed, plan, servers }: UpResult): void {

@@ -67,7 +67,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
     const [file, ...rest] = this.invocation.child ?? [];
     const hasCommand = file !== undefined;
     // A command after "--" overrides ZKD_CONTAINER, but conflicts with an explicit --container.
-    const hasContainer = flags.container !== undefined && (!hasCommand || this.isExplicit('container'));
+    const hasContainer = flags.container !== undefined && (!hasCommand || this.invocation.isExplicit('container'));
     if (!hasCommand && !hasContainer)
       throw usageError('Nothing to run: pass a command after "--", or use --container NAME');
     if (hasCommand && hasContainer) throw usageError('--container cannot be used with a command after "--"');

@@ -7,8 +7,10 @@ import { queryOptionalEngine } from '../../cli/target/ensemble-variables.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { externalServerFlags } from '../../cli/flags/external-servers.js';
-import { readTls, tlsFlags } from '../../cli/flags/tls.js';
-import { parseVia } from '../../cli/flags/via.js';
+import { tlsFlags } from '../../cli/flags/tls.js';
+import { hasTls, loadTls } from '../../cli/target/credentials.js';
+import { parseRoute } from '../../cli/target/route.js';
+import { FIRST_SIDE } from '../../cli/target/side.js';
 import { remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
 import { readCredentials } from '../../connection/index.js';
@@ -63,11 +65,11 @@ async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings
     const isFile = FILE_SETTINGS.some((name) => name === setting);
     access[setting] = isFile ? await resolveFile(setting, value) : value;
   }
-  parseVia(flags);
+  parseRoute(flags, FIRST_SIDE);
   if (/^\s*["']?\.\.?\//.test(flags['via-command'] ?? ''))
     throw new ZkdError('usage', 'The program of --via-command depends on the working directory: use its absolute path');
   if (flags['auth-file'] !== undefined) await readCredentials(flags['auth-file']);
-  await readTls(flags, undefined, 'tls');
+  if (hasTls(flags)) await loadTls({ side: FIRST_SIDE, files: flags }, {});
   return access;
 }
 

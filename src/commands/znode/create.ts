@@ -104,12 +104,12 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
   };
 
   async run(): Promise<CreateResult> {
-    this.isStream = !this.context.shell && this.isExplicit('ephemeral');
+    this.isStream = !this.context.shell && this.invocation.isExplicit('ephemeral');
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
     const acl = aclOf(repeatedValues(flags.acl));
     const data = await readData(
-      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file') },
+      { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
     );
     const request = {

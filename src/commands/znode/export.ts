@@ -1,11 +1,10 @@
 import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
-import type { Flags } from '../../cli/base/selecting-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';

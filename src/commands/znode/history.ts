@@ -19,6 +19,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { readOwners } from '../../sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
+import { findNamedEnsemble } from '../../cli/target/find-ensemble.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -52,7 +53,8 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeHistory);
-    const origin = dataOriginOf(flags) ?? ensembleOrigin(await this.findOwnCluster(flags));
+    const origin =
+      dataOriginOf(flags) ?? ensembleOrigin(await findNamedEnsemble(await this.targets.first(), this.targets.context));
     const history = new History({ ...flags, path: args.path });
     const signal = this.interruption();
     const context = {

@@ -9,6 +9,7 @@ import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
+import { findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -69,12 +70,13 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
       throw new ZkdError('usage', 'No point in time was specified: use --before ZXID or --before TIME', {
         suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
-    const cluster = await this.findOwnCluster(flags);
+    const target = await this.targets.first();
+    const cluster = await findNamedEnsemble(target, this.targets.context);
     const origin = files ?? ensembleOrigin(cluster);
     const signal = this.interruption();
     const observer = await this.output.observer();
     const progress = await this.output.progress();
-    const isSuperUser = cluster !== undefined && cluster === (await this.findClusterForSuperUser(flags));
+    const isSuperUser = cluster !== undefined && cluster === (await findServingEnsemble(target, this.targets.context));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
     const request = { path, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
     return withCleanUp(async (defer) => {

@@ -45,7 +45,7 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
       throw new ZkdError('usage', '--create cannot be used with --version: a new node has no version to compare');
     }
     const input = await readData(
-      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file') },
+      { data: args.data, file: flags.file, isFileExplicit: this.invocation.isExplicit('file') },
       this.context.stdin,
     );
     if (input === undefined) {

@@ -1,8 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import type { Streamed } from '../../cli/output/output.js';
-import { firstSide, type Flags } from '../../cli/base/selecting-command.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { engineChoice } from '../../cli/flags/engine.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { readOnlyFlag } from '../../cli/flags/znode.js';
@@ -11,6 +10,7 @@ import { Interpreter } from '../../cli/shell/interpreter.js';
 import { runScript } from '../../cli/shell/run-script.js';
 import type { ShellTarget } from '../../cli/shell/shell-context.js';
 import { ShellSession, type OpenOnConnection } from '../../cli/shell/shell-session.js';
+import type { Target } from '../../cli/target/target.js';
 import { asLine } from '../../cli/terminal/style.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
@@ -66,7 +66,7 @@ With piped input, it prints only the results, and stops at the first error.`;
     this.#hasParsedFlags = true;
     const shell = await this.#open(flags);
     this.runsUntilInterrupted = true;
-    if (this.context.stdin.isTTY === true) await this.#runAtTerminal(shell, flags);
+    if (this.context.stdin.isTTY === true) await this.#runAtTerminal(shell);
     else process.exitCode = await this.#runScript(shell);
     return {};
   }
@@ -74,6 +74,7 @@ With piped input, it prints only the results, and stops at the first error.`;
   async #open(flags: Flags & { readonly yes: boolean }): Promise<Shell> {
     const { config, context } = this;
     const connected = await this.connect(flags);
+    const target = await this.#describeTarget(flags);
     const onOutage = (cause: string): void => this.output.printWarning(`${cause}; retrying`);
     const open: OpenOnConnection = async (auth, signal) =>
       (await this.sessions.open(connected.connection, { auth, signal, onOutage })).session;
@@ -85,29 +86,29 @@ With piped input, it prints only the results, and stops at the first error.`;
       catalog,
       targetFlags: new Set(definitions.flatMap(([name, { char }]) => (char ? [`--${name}`, `-${char}`] : `--${name}`))),
       yes: flags.yes,
-      trustsZkCli: context.stdin.isTTY !== true && flags.remote?.isProtected !== true,
+      trustsZkCli: context.stdin.isTTY !== true && !target.resolved.isProtected,
     };
     const outputFlags = ['quiet', 'no-color'].filter(this.invocation.isExplicit).map((name) => `--${name}`);
     if (this.output.isJson) outputFlags.push('--json');
-    const target = this.#describeTarget(flags, names);
     const interpreter = new Interpreter({ config, context, target, session, rules, outputFlags });
     return { interpreter, session, catalog, abandonment: delayed(this.interruption(), COMMAND_STOP_TIMEOUT_MS) };
   }
 
-  #describeTarget(flags: Flags, names: readonly string[]): ShellTarget {
-    const cluster = this.chosenCluster(firstSide(flags));
+  async #describeTarget(flags: Flags): Promise<ShellTarget> {
+    const { timeout, 'session-timeout': sessionTimeout, 'read-only': isReadOnly, 'super-user': isSuperUser } = flags;
     const { dockerHost, context } = engineChoice(flags, this.invocation.isExplicit);
     return {
+      selection: this.targets.selection,
+      resolved: await this.targets.first(),
       flags: {
-        ...Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name))),
-        ...(cluster !== undefined && { cluster, connect: undefined }),
-        remote: flags.remote,
+        timeout,
+        'session-timeout': sessionTimeout,
+        'read-only': isReadOnly,
+        'super-user': isSuperUser,
         'docker-host': dockerHost,
         context,
       },
-      explicitFlags: new Set(names.filter((name) => this.isExplicit(name))),
       forSuggestions: this.output.suggestions.target,
-      name: this.output.targetName ?? '',
     };
   }
 
@@ -125,9 +126,10 @@ With piped input, it prints only the results, and stops at the first error.`;
     });
   }
 
-  async #runAtTerminal(shell: Shell, flags: Flags): Promise<void> {
+  async #runAtTerminal(shell: Shell): Promise<void> {
     const { TerminalShell } = await import('../../cli/shell/run-terminal.js');
-    const label = this.#label(flags);
+    const target = await this.targets.first();
+    const label = this.#label(target);
     const terminal = new TerminalShell({
       ...shell,
       context: this.context,
@@ -136,18 +138,18 @@ With piped input, it prints only the results, and stops at the first error.`;
       warn: (text) => this.output.printWarning(text),
     });
     this.output.foreground = terminal.editor;
-    this.output.printInfo(`Connected to ${this.output.targetName}. Enter "help" for the commands, and Ctrl-D to exit.`);
+    this.output.printInfo(`Connected to ${target.name}. Enter "help" for the commands, and Ctrl-D to exit.`);
     // Ctrl-C cancels a command, not the shell.
     await this.signals.withForegroundProgram(() => terminal.run());
   }
 
   /** Returns the short name of the target for the prompt. */
-  #label(flags: Flags): string {
+  #label(target: Target): string {
     const style = this.output.style.stderr;
-    const { remote, connect } = flags;
-    if (remote) return remote.isProtected ? style.bad(`${remote.name} (protected)`) : style.strong(remote.name);
-    const cluster = this.chosenCluster(firstSide(flags));
-    if (cluster !== undefined || !connect) return style.strong(cluster ?? '');
+    if (target.kind === 'ensemble') return style.strong(target.cluster);
+    if (target.kind === 'remote')
+      return target.isProtected ? style.bad(`${target.remote.name} (protected)`) : style.strong(target.remote.name);
+    const { connect } = target;
     const [first, ...others] = connect.servers.map(formatServer);
     return style.strong(`${first}${others.length > 0 ? ',...' : ''}${connect.chroot ?? ''}`);
   }

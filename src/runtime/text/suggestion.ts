@@ -97,13 +97,6 @@ export function uniqueSuggestions(suggestions: readonly Suggestion[]): Suggestio
   return [...new Map(suggestions.map((suggestion) => [String(suggestion), suggestion])).values()];
 }
 
-/** Rewrites the text of a suggestion, and leaves its commands as they are. */
-export function rewordSuggestion(suggestion: Suggestion, reword: (text: string) => string): Suggestion {
-  if (typeof suggestion === 'string') return reword(suggestion);
-  const parts = suggestion.parts.map((part) => (typeof part === 'string' ? reword(part) : part));
-  return new Advice(parts, suggestion.kind);
-}
-
 /** Whether one of the suggestion's commands contains all of these arguments. */
 export function suggestsCommand(suggestion: Suggestion, ...words: readonly string[]): boolean {
   if (typeof suggestion === 'string') return false;

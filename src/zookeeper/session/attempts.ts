@@ -113,7 +113,8 @@ export async function attemptConnection(
   });
 }
 
-export function unreachableError({ servers, tunnel }: SessionOptions, diagnoses: Diagnoses): ZkdError {
+export function unreachableError(options: SessionOptions, diagnoses: Diagnoses): ZkdError {
+  const { servers, tunnel } = options;
   const tunnelErrors = servers.map((server) => diagnoses.get(server)?.tunnelError);
   if (tunnelErrors[0] && !tunnelErrors.includes(undefined)) return tunnelErrors[0];
   const problems = servers.map((server) => ({
@@ -130,21 +131,27 @@ export function unreachableError({ servers, tunnel }: SessionOptions, diagnoses:
     },
     suggestions: suggestFixes(
       problems.map(({ problem }) => problem),
-      tunnel !== undefined,
+      options,
     ),
   });
 }
 
-function suggestFixes(problems: readonly string[], hasTunnel: boolean): Suggestion[] {
+function suggestFixes(problems: readonly string[], { tunnel, origin }: SessionOptions): readonly Suggestion[] {
+  const prefix = origin?.flagPrefix ?? '';
+  const tls = `--${prefix}tls`;
   if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
-  if (problems.includes('tls-only')) return ["Pass --tls-ca FILE with the CA that signed the servers' certificates"];
-  if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];
+  if (problems.includes('tls-only')) return [`Pass ${tls}-ca FILE with the CA that signed the servers' certificates`];
+  // Only a second ZooKeeper has a flag that turns TLS off, because it would otherwise use the files of the first.
+  const turnOffTls = prefix === '' ? 'Connect without TLS' : `--${prefix}plain`;
+  if (problems.includes('no-tls')) return [`${turnOffTls}, or use the server's secure client port`];
   if (problems.includes('tls-failed'))
     return [
-      "Check that --tls-ca has the servers' CA, and that they accept the certificate in --tls-cert",
-      'If their certificates have a different host name, pass it with --tls-server-name',
+      `Check that ${tls}-ca has the servers' CA, and that they accept the certificate in ${tls}-cert`,
+      `If their certificates have a different host name, pass it with ${tls}-server-name`,
     ];
-  if (hasTunnel)
-    return ['Check --connect or ZKD_CONNECT: it needs the addresses that work at the far end of the tunnel'];
-  return ['Check --connect or ZKD_CONNECT', cmd`zkd cluster ls`];
+  if (origin?.addressFixes) return origin.addressFixes;
+  const check = `Check --${prefix}connect or ZKD_${prefix.toUpperCase().replace('-', '_')}CONNECT`;
+  return tunnel
+    ? [`${check}: it needs the addresses that work at the far end of the tunnel`]
+    : [check, cmd`zkd cluster ls`];
 }

@@ -6,12 +6,12 @@ import type { TlsOptions } from '../port.js';
 import {
   connectTls,
   describeTlsFailure,
+  describeTlsOnly,
   endAtResponse,
   isTunnelFailure,
   NO_TLS,
   openSocket,
   setupMsOf,
-  TLS_ONLY,
   type SocketAddress,
 } from '../server-socket.js';
 
@@ -42,6 +42,8 @@ export interface ServerDiagnosis {
 
 export interface ProbeOptions {
   readonly timeoutMs: number;
+  /** The prefix of the TLS flags that a diagnosis names. */
+  readonly flagPrefix?: string;
   readonly tls?: TlsOptions | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -58,7 +60,9 @@ export async function probeServer(server: SocketAddress, options: ProbeOptions):
       : first.diagnosis;
   }
   const speaksTls = await detectTls(server, halfTimeout);
-  return speaksTls ? { problem: 'tls-only', description: TLS_ONLY, serves: 'no' } : first.diagnosis;
+  return speaksTls
+    ? { problem: 'tls-only', description: describeTlsOnly(options.flagPrefix), serves: 'no' }
+    : first.diagnosis;
 }
 
 /** The result of `srvr`. It is not conclusive if a mismatch in the use of TLS could also explain it. */
@@ -91,7 +95,7 @@ const SERVES: ProbeResponse = {
 };
 
 /** Sends `srvr`, the only four-letter word that every server allows by default, and evaluates the response. */
-function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): Promise<ProbeResponse> {
+function sendSrvr(server: SocketAddress, { timeoutMs, tls, flagPrefix, signal }: ProbeOptions): Promise<ProbeResponse> {
   return new Promise((resolve) => {
     const socket = openSocket(server, tls, () => {
       isConnected = true;
@@ -119,7 +123,7 @@ function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOption
     signal?.addEventListener('abort', onTimeout, { once: true });
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      const tlsFailure = tls && describeTlsFailure(error, tls);
+      const tlsFailure = tls && describeTlsFailure(error, tls, flagPrefix);
       if (tlsFailure !== undefined) finish(notServing('tls-failed', tlsFailure));
       else if (server.tunnel && error.code !== 'ECONNRESET') finish(evaluateTunnelError(error));
       else if (!isConnected) finish(evaluateConnectError(error, tls));

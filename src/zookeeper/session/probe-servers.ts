@@ -55,7 +55,7 @@ export async function resolveServers(
  * serve requests. Never rejects.
  */
 export async function probeServers(
-  options: Pick<SessionOptions, 'servers' | 'tls' | 'tunnel'>,
+  options: Pick<SessionOptions, 'servers' | 'tls' | 'tunnel' | 'origin'>,
   timeMs: number,
   signal: AbortSignal,
 ): Promise<ProbeResult[]> {
@@ -69,7 +69,7 @@ export async function probeServers(
     if (!result.address) return;
     const diagnosis = await probeServer(
       { ...result.address, name: result.server.host },
-      { timeoutMs: timeMs, tls: options.tls, signal },
+      { timeoutMs: timeMs, tls: options.tls, flagPrefix: options.origin?.flagPrefix, signal },
     );
     diagnoses.set(result, diagnosis);
     if (diagnosis.serves === 'yes') onServing();

@@ -40,7 +40,10 @@ export async function createTargetWorld() {
     const variables = words.filter((word) => /^[A-Z_]+=/.test(word));
     const [topic = '', ...rest] = words.slice(variables.length);
     const id = topic === 'doctor' ? topic : `${topic}:${rest.shift()}`;
-    const env = { ZKD_CLUSTER: '', ...Object.fromEntries(variables.map((word) => word.split('='))) };
+    const env = {
+      ZKD_CLUSTER: '',
+      ...Object.fromEntries(variables.map((word) => word.split('=') as [string, string])),
+    };
     const probed = new Set<string>();
     const { probe } = world.zooKeeper;
     const recordProbe = (...request: Parameters<typeof probe>) => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { readTls } from '../../../src/cli/flags/tls.js';
+import { loadTls } from '../../../src/cli/target/credentials.js';
 
 const CERTIFICATE = new X509Certificate(rootCertificates[0] ?? '').toString();
 let folder: string;
@@ -16,5 +16,5 @@ afterAll(() => rm(folder, { recursive: true }));
 it.each(['utf8', 'utf16le'] as const)('certificates are read without the byte-order mark of %s', async (encoding) => {
   const ca = join(folder, `${encoding}.pem`);
   await writeFile(ca, `\uFEFF${CERTIFICATE.replaceAll('\n', '\r\n')}`, encoding);
-  expect(String((await readTls({ 'tls-ca': ca }, {}, 'tls'))?.ca)).toBe(CERTIFICATE);
+  expect(String((await loadTls({ side: '', files: { 'tls-ca': ca } }, {})).ca)).toBe(CERTIFICATE);
 });

@@ -55,7 +55,7 @@ On a swarm, or before ZooKeeper 3.8.5, the members restart one at a time. Add se
     const { out, renew, timeout: timeoutMs, 'dry-run': dryRun } = flags;
     const names = args.name.map(parseUserName);
     const validMs = parseLifetimeMs(flags.valid, 'Validity');
-    const cluster = await this.clusterName({ args: {}, flags });
+    const cluster = await this.clusterName();
     const result = await addUsers(
       { cluster, names, out, validMs, renew, timeoutMs, dryRun },
       await this.upContext(flags),

@@ -42,7 +42,7 @@ If a member is down and cannot start, the others restart without it. zkd asks fo
   async run(): Promise<UserRemoval> {
     const { args, flags } = await this.parse(UserRm);
     const name = parseUserName(args.name);
-    const cluster = await this.clusterName({ args: {}, flags });
+    const cluster = await this.clusterName();
     const result = await removeUser(
       { cluster, name, onlyOld: flags.old, timeoutMs: flags.timeout, dryRun: flags['dry-run'], yes: flags.yes },
       await this.upContext(flags),

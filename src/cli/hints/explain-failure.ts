@@ -1,0 +1,32 @@
+/** Converts the error of a command into a failure with hints. Each kind of hint loads only when it can apply. */
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import { toFailure, type Failure } from '../failure.js';
+import type { FailedCommand } from './table.js';
+
+interface FailedCall extends FailedCommand {
+  /** The words on the command line, which may not have been parsed. */
+  readonly argv: readonly string[];
+  /** Returns the engine if the command has opened it. */
+  readonly peekEngine: () => Promise<Engine | undefined>;
+}
+
+export async function explainFailure(error: Error, call: FailedCall): Promise<Failure<Suggestion>> {
+  const { name, flags, argv } = call;
+  const failure = toFailure(error, name, flags);
+  if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
+  const explained = await explainMissingEnsemble(error, call);
+  if (failure.code === 'not-found') return toFailure(explained, name, flags);
+  const { findHints } = await import('./usage-error.js');
+  return toFailure(explained, name, flags, findHints(error, call, argv));
+}
+
+async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {
+  if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
+  const engine = await call.peekEngine();
+  if (!engine) return error;
+  const { explainContainerName } = await import('./member-container.js');
+  const { explainCopiedVolumes } = await import('./copied-volumes.js');
+  return explainCopiedVolumes(await explainContainerName(error, call, engine), engine);
+}

@@ -1,0 +1,59 @@
+/** Reads the credentials and the TLS files of a target. They are read for each connection, because they may change. */
+import { loadTlsFiles, parseCredentials, readCredentials, type Credentials } from '../../connection/index.js';
+import { ZkdError } from '../../errors.js';
+import type { AccessSettings } from '../../remotes/index.js';
+import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
+import { decodeLines } from '../../runtime/text/decode-text.js';
+import type { TlsOptions } from '../../zookeeper/index.js';
+import type { Side } from './side.js';
+
+export interface CredentialSource {
+  readonly file?: string;
+  /** The variable that applies without a file. */
+  readonly variable?: string;
+}
+
+export interface TlsSource {
+  /** The side whose flags name the files, for messages. */
+  readonly side: Side;
+  readonly files: AccessSettings;
+  /** The variable that can provide a passphrase. A remote has none. */
+  readonly passphraseVariable?: string;
+}
+
+const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
+
+/** Returns whether the settings ask for TLS. A passphrase alone does not. */
+export const hasTls = (settings: AccessSettings): boolean =>
+  (['tls-ca', 'tls-cert', 'tls-key', 'tls-server-name'] as const).some((name) => settings[name] !== undefined);
+
+export async function loadCredentials(
+  { file, variable }: CredentialSource,
+  env: NodeJS.ProcessEnv,
+): Promise<Credentials> {
+  if (file !== undefined) return readCredentials(file);
+  return variable === undefined ? [] : parseCredentials(env[variable] ?? '', variable);
+}
+
+export async function loadTls(
+  { side, files, passphraseVariable }: TlsSource,
+  env: NodeJS.ProcessEnv,
+): Promise<TlsOptions> {
+  const prefix = `${side}tls` as const;
+  const { 'tls-ca': ca, 'tls-cert': cert, 'tls-key': key, 'tls-passphrase-file': passphraseFile } = files;
+  if (ca === undefined) {
+    throw new ZkdError('usage', `TLS requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
+      suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for the CAs that this system trusts`],
+    });
+  }
+  if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);
+  const fromVariable = passphraseVariable && env[passphraseVariable];
+  const bytes =
+    passphraseFile === undefined
+      ? Buffer.from(fromVariable ?? '')
+      : await readFileAtMost(passphraseFile, { label: 'The passphrase', maxKilobytes: 64 });
+  const passphrases = decodeLines(bytes, `File ${JSON.stringify(passphraseFile)}`).filter(Boolean);
+  const { readTlsFiles } = await loadTlsFiles();
+  const options = await readTlsFiles({ ca, cert, key, passphrases, prefix, passphraseVariable });
+  return { ...options, serverName: files['tls-server-name'] };
+}

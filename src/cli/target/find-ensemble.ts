@@ -1,0 +1,40 @@
+/** Finds the managed ensemble behind a target, which the user may have selected by its addresses. */
+import type { Engine } from '../../engine/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { sharesServer } from '../../zookeeper/index.js';
+import type { TargetContext } from './resolve-target.js';
+import { mayBeOnEngine, type Target } from './target.js';
+
+/**
+ * Returns the ensemble that serves the target's requests. For addresses, that is the only ensemble with a running
+ * member there. Without an engine there is none, unless the command needs the engine anyway and passes it.
+ */
+export async function findServingEnsemble(
+  target: Target,
+  context: TargetContext,
+  getEngine?: () => Promise<Engine>,
+): Promise<string | undefined> {
+  if (target.kind === 'ensemble') return target.cluster;
+  if (!mayBeOnEngine(target)) return undefined;
+  const { servers } = target.connect;
+  const { findAddressOwners } = await import('../../cluster/index.js');
+  const owners = getEngine ? await findAddressOwners(await getEngine(), servers) : await context.findOwners(servers);
+  return owners.length === 1 ? owners[0]?.name : undefined;
+}
+
+/**
+ * Returns the ensemble that the user has named, whether it runs or not. After `cluster env`, that is the one in
+ * ZKD_CLUSTER, as long as the connection string has its addresses and no chroot.
+ */
+export async function findNamedEnsemble(target: Target, context: TargetContext): Promise<string | undefined> {
+  if (target.kind === 'ensemble') return target.cluster;
+  if (target.kind === 'remote' || !mayBeOnEngine(target)) return undefined;
+  const { namedCluster, connect } = target;
+  if (namedCluster === undefined || connect.chroot !== null) return undefined;
+  const { readAccess } = await import('../../cluster/index.js');
+  const access = await context
+    .engine()
+    .then((engine) => readAccess(engine, namedCluster))
+    .catch(ignoreError('The connection string works without the ensemble'));
+  return access && sharesServer(access.servers, connect.servers) ? namedCluster : undefined;
+}

@@ -1,0 +1,103 @@
+/** Turns a selection into a target. This asks the engine only if the selection alone is not enough. */
+import type { AddressOwner } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { findRemote } from '../../remotes/index.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
+import { listRemoteNames } from '../hints/remotes.js';
+import { variableConflictError } from './ensemble-variables.js';
+import { missingConnectError, parseRoute } from './route.js';
+import type { Selection } from './selection.js';
+import { asEnsemble, type Target } from './target.js';
+
+export interface TargetContext {
+  readonly env: NodeJS.ProcessEnv;
+  /** Returns whether the command makes changes, which it must not do if its target is in doubt. */
+  isChanging(): boolean;
+  engine(): Promise<Engine>;
+  /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
+  findOwners(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
+  warn(text: string): void;
+  /** Prompts the user to choose an ensemble. Undefined without a terminal. */
+  readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
+}
+
+/** Returns the target of one side. Rejects with `usage` if the selection contradicts itself or is ambiguous. */
+export async function resolveTarget(selection: Selection, context: TargetContext): Promise<Target> {
+  rejectConflictingFlags(selection);
+  const { side, remote, connect, credentials, tls } = selection;
+  const route = parseRoute(selection.access, side);
+  const common = { side, credentials, tls, route, isProtected: remote?.isProtected ?? false };
+  if (remote && connect) return { ...common, kind: 'remote', remote, connect, name: `remote "${remote.name}"` };
+  if (connect) {
+    // Behind a tunnel, the same addresses belong to other servers than on this machine.
+    const ensemble = route ? undefined : await compareVariables(selection, connect, context);
+    const name =
+      ensemble !== undefined && connect.chroot === null ? `ensemble "${ensemble}"` : formatConnectString(connect);
+    return { ...common, kind: 'addresses', connect, namedCluster: selection.cluster, name };
+  }
+  if (route) throw missingConnectError(route, side);
+  if (tls && !selection.logsIn) throw new ZkdError('usage', 'The TLS flags require --connect');
+  return asEnsemble(common, await chooseEnsemble(selection, context));
+}
+
+function rejectConflictingFlags({ side, argument, isExplicit }: Selection): void {
+  if (!isExplicit('connect')) return;
+  if (argument !== undefined) throw new ZkdError('usage', '--connect cannot be used with an ensemble name');
+  if (isExplicit('cluster')) throw new ZkdError('usage', `--${side}connect cannot be used with --${side}cluster`);
+}
+
+/**
+ * Checks that the variables for the connection string and for the name select the same ensemble. Returns that ensemble
+ * if both are set and the engine confirms it.
+ */
+async function compareVariables(
+  { side, cluster, isExplicit }: Selection,
+  { servers, chroot }: ConnectTarget,
+  context: TargetContext,
+): Promise<string | undefined> {
+  if (cluster === undefined || isExplicit('connect')) return undefined;
+  const owners = await context.findOwners(servers);
+  const otherOwner = owners.find(({ name }) => name !== cluster);
+  if (!otherOwner) return owners[0]?.name;
+  const conflict = variableConflictError({ owner: otherOwner.name, cluster, chroot, side });
+  if (context.isChanging()) throw conflict;
+  context.warn(`${conflict.message}. This command reads "${otherOwner.name}"`);
+  return undefined;
+}
+
+/**
+ * Returns the named ensemble, or else the only one, or else the one that the user picks at a prompt. A command that
+ * stops or removes members sets `requiresExplicitName`, so that it does not guess in a script.
+ */
+export async function chooseEnsemble(
+  { side, argument, cluster, isExplicit, acceptsAddresses }: Selection,
+  context: TargetContext,
+  requiresExplicitName = false,
+): Promise<string> {
+  const { selectCluster } = await import('../../cluster/index.js');
+  const { prompt, env } = context;
+  const request = { argument, flag: cluster, isFlagExplicit: isExplicit('cluster'), prompt, requiresExplicitName };
+  try {
+    return await selectCluster(() => context.engine(), request);
+  } catch (error) {
+    const isNamed = (argument ?? cluster) !== undefined;
+    if (isNamed || !acceptsAddresses || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
+    // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
+    const remotes = listRemoteNames(env).map((name) => `--${side}cluster ${name}`);
+    throw error.suggesting([...remotes, ...error.suggestions, `--${side}connect HOST:PORT`]);
+  }
+}
+
+/** Throws `usage` if this name, which has to be that of an ensemble on the engine, belongs to a remote. */
+export function rejectRemote(name: string, env: NodeJS.ProcessEnv): void {
+  if (!findRemote(name, env)) return;
+  throw new ZkdError('usage', `"${name}" is a remote, and zkd does not manage the containers of remotes`, {
+    suggestions: [
+      'For an ensemble on this engine, use another name',
+      advice`To use this name for an ensemble, remove the remote: ${cmd`zkd remote rm ${name}`}`,
+    ],
+    details: { remote: name },
+  });
+}

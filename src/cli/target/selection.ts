@@ -1,0 +1,132 @@
+/**
+ * Reads what the flags, the variables and the remotes select for one side of a command, and applies their precedence.
+ * test/commands/target-precedence.test.ts shows the rules as a table. Nothing here needs the engine.
+ */
+import { ZkdError } from '../../errors.js';
+import { ACCESS_SETTINGS, findRemote, type AccessSettings, type Remote } from '../../remotes/index.js';
+import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
+import { hasTls, type CredentialSource, type TlsSource } from './credentials.js';
+import { FIRST_SIDE, variableOf, type Side } from './side.js';
+
+/** The parsed command line, and what the command can do with a target. */
+export interface SelectionInput {
+  /** The parsed flags. */
+  readonly flags: Readonly<Record<string, unknown>>;
+  /** The NAME argument of a `cluster` command. */
+  readonly argument?: string;
+  readonly isExplicit: (flag: string) => boolean;
+  /** Whether the command works on any ZooKeeper, and not only on the ensembles that zkd manages. */
+  readonly acceptsAddresses: boolean;
+  /** Whether the command logs in. If it does not, it only checks the servers, and needs no credentials. */
+  readonly logsIn: boolean;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export interface Selection extends Pick<SelectionInput, 'argument' | 'acceptsAddresses' | 'logsIn'> {
+  readonly side: Side;
+  /** Returns whether a flag of this side, named without its prefix, is on the command line. */
+  readonly isExplicit: (flag: string) => boolean;
+  /** The value of `--cluster` or its variable. */
+  readonly cluster: string | undefined;
+  /** The connection string that applies, which may be that of the remote. */
+  readonly connect: ConnectTarget | undefined;
+  readonly remote: Remote | undefined;
+  readonly access: AccessSettings;
+  readonly credentials: CredentialSource;
+  readonly tls: TlsSource | undefined;
+}
+
+/** The parsed flags of one side, without their prefix. */
+interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 'connect' | 'access'> {
+  readonly isPlain: boolean;
+}
+
+/** Returns the selection of one side. For the second side, pass the selection of the `first`. */
+export function readSelection(side: Side, input: SelectionInput, first?: Selection): Selection {
+  const { argument, acceptsAddresses, logsIn, env } = input;
+  const flags = readSideFlags(side, input);
+  const { isExplicit, cluster } = flags;
+  const common = { side, argument, acceptsAddresses, logsIn, isExplicit, cluster };
+  const remote = acceptsAddresses ? findSelectedRemote(flags, input) : undefined;
+  if (remote) {
+    const access = overrideSettings(remote, flags);
+    const credentials = logsIn ? { file: access['auth-file'] } : {};
+    const tls = hasTls(access) ? { side, files: access } : undefined;
+    return { ...common, remote, connect: parseConnectString(remote.connect), access, credentials, tls };
+  }
+  // A name on the command line overrides ZKD_CONNECT. If both come from variables, the connection string wins, because
+  // it also works without an engine.
+  const isNameExplicit = argument !== undefined || isExplicit('cluster');
+  const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
+  const access = connect && !logsIn ? withTlsVariables(flags.access, env) : flags.access;
+  const credentials = { file: access['auth-file'], variable: logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined };
+  const ownTls = hasTls(access)
+    ? { side, files: access, passphraseVariable: variableOf(side, 'tls-passphrase') }
+    : undefined;
+  // Addresses on the second side share the TLS files of the first. The keys of a remote go to no other servers.
+  const sharesTls = connect !== undefined && !flags.isPlain && !first?.remote;
+  const tls = ownTls ?? (sharesTls ? first?.tls : undefined);
+  return { ...common, remote: undefined, connect, access, credentials, tls };
+}
+
+function readSideFlags(side: Side, { flags, isExplicit }: SelectionInput): SideFlags {
+  return {
+    side,
+    isExplicit: (flag) => isExplicit(`${side}${flag}`),
+    cluster: flags[`${side}cluster`] as string | undefined,
+    connect: flags[`${side}connect`] as ConnectTarget | undefined,
+    access: Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, flags[`${side}${setting}`]])),
+    isPlain: flags[`${side}plain`] === true,
+  };
+}
+
+/** Returns the remote that a side selects, or undefined if it selects an ensemble or addresses. */
+function findSelectedRemote(
+  { side, cluster, isExplicit }: SideFlags,
+  { argument, env }: SelectionInput,
+): Remote | undefined {
+  const name = argument ?? cluster;
+  if (name === undefined || isExplicit('connect')) return undefined;
+  // An argument and a flag that differ are rejected later.
+  if (isExplicit('cluster') && cluster !== name) return undefined;
+  const remote = findRemote(name, env);
+  const isFromVariable = argument === undefined && !isExplicit('cluster');
+  if (remote && isFromVariable) rejectConnectVariable(remote, side, env);
+  return remote;
+}
+
+/** Rejects the variable with a connection string, which would otherwise win over the variable with the name. */
+function rejectConnectVariable({ name }: Remote, side: Side, env: NodeJS.ProcessEnv): void {
+  const connectVariable = variableOf(side, 'connect');
+  const clusterVariable = variableOf(side, 'cluster');
+  if (!env[connectVariable]) return;
+  throw new ZkdError('usage', `${clusterVariable} is the remote "${name}", but ${connectVariable} is set, too`, {
+    suggestions: [
+      `To work on "${name}", run: unset ${connectVariable}`,
+      `To work on the servers in ${connectVariable}, run: unset ${clusterVariable}`,
+    ],
+    details: { remote: name },
+  });
+}
+
+/** Returns the remote's settings. Flags on the command line override them, and variables are ignored. */
+function overrideSettings(remote: Remote, { access, isExplicit }: SideFlags): AccessSettings {
+  const hasOwnTunnel = isExplicit('via') || isExplicit('via-command');
+  const valueOf = (setting: keyof AccessSettings): string | undefined => {
+    if (isExplicit(setting)) return access[setting];
+    return hasOwnTunnel && setting.startsWith('via') ? undefined : remote.access[setting];
+  };
+  return Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, valueOf(setting)]));
+}
+
+/**
+ * Fills in the TLS variables for a command that only checks servers. Its flags read no variables, because those would
+ * also apply to a managed ensemble.
+ */
+function withTlsVariables(access: AccessSettings, env: NodeJS.ProcessEnv): AccessSettings {
+  const valueOf = (setting: keyof AccessSettings): string | undefined => {
+    const fromVariable = setting.startsWith('tls') ? env[variableOf(FIRST_SIDE, setting)] : undefined;
+    return access[setting] ?? (fromVariable || undefined);
+  };
+  return Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, valueOf(setting)]));
+}

@@ -1,0 +1,57 @@
+/**
+ * The ZooKeeper that a command works on, with everything that is needed to connect to it. A target names files and
+ * ensembles instead of holding their content, because keys and members can change while a command runs.
+ */
+import type { Route } from '../../connection/index.js';
+import type { Remote } from '../../remotes/index.js';
+import type { ConnectTarget } from '../../zookeeper/index.js';
+import type { CredentialSource, TlsSource } from './credentials.js';
+import type { Side } from './side.js';
+
+interface CommonTarget {
+  /** The name in prompts and summaries, such as `ensemble "zk"`. */
+  readonly name: string;
+  readonly side: Side;
+  readonly credentials: CredentialSource;
+  /** The user's TLS files. Without them, a secure ensemble that zkd manages is accessed with its own keys. */
+  readonly tls: TlsSource | undefined;
+  /** The tunnel. Undefined if the servers are reached directly. */
+  readonly route: Route | undefined;
+  /** Whether every change requires a confirmation. */
+  readonly isProtected: boolean;
+}
+
+/** An ensemble on the engine, selected by its name or because it is the only one. */
+export interface EnsembleTarget extends CommonTarget {
+  readonly kind: 'ensemble';
+  readonly cluster: string;
+}
+
+export interface RemoteTarget extends CommonTarget {
+  readonly kind: 'remote';
+  readonly remote: Remote;
+  readonly connect: ConnectTarget;
+}
+
+/** The servers of a connection string. They may still belong to an ensemble on the engine. */
+export interface AddressTarget extends CommonTarget {
+  readonly kind: 'addresses';
+  readonly connect: ConnectTarget;
+  /** The ensemble in ZKD_CLUSTER, which `cluster env` sets with the addresses. It may also be an unrelated one. */
+  readonly namedCluster: string | undefined;
+}
+
+export type Target = EnsembleTarget | RemoteTarget | AddressTarget;
+
+/** Returns the connection string of a target, or undefined for an ensemble, whose addresses the engine knows. */
+export const connectStringOf = (target: Target): ConnectTarget | undefined =>
+  target.kind === 'ensemble' ? undefined : target.connect;
+
+/** Returns whether the target's addresses are those that containers on the engine would have on this machine. */
+export const mayBeOnEngine = ({ kind, route }: Target): boolean => kind !== 'remote' && route === undefined;
+
+/** Returns the same target as a managed ensemble, which keeps the user's credentials and TLS files. */
+export function asEnsemble({ side, credentials, tls }: Omit<CommonTarget, 'name'>, cluster: string): EnsembleTarget {
+  const name = `ensemble "${cluster}"`;
+  return { kind: 'ensemble', cluster, name, side, credentials, tls, route: undefined, isProtected: false };
+}

@@ -1,0 +1,196 @@
+/**
+ * The targets of one command. Each side is resolved at its first use and only once, so that the user is not prompted or
+ * warned again when a session is reopened. A resolved target is named in the command's summaries and suggestions.
+ */
+import { Connection, type Access } from '../../connection/index.js';
+import { ZkdError } from '../../errors.js';
+import { Lazy } from '../../runtime/async/lazy.js';
+import type { CommandContext } from '../command-context.js';
+import { explainRemoteCredentials, listRemoteNames, suggestSimilarRemote } from '../hints/remotes.js';
+import type { Invocation } from '../input/invocation.js';
+import type { Output } from '../output/output.js';
+import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
+import { chooseEnsemble, rejectRemote, resolveTarget, type TargetContext } from './resolve-target.js';
+import { parseRoute } from './route.js';
+import { readSelection, type Selection } from './selection.js';
+import { FIRST_SIDE, SECOND_SIDE } from './side.js';
+import type { Target } from './target.js';
+import { Tunnels } from './tunnels.js';
+
+export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engine' | 'findOwners'> {
+  readonly context: CommandContext;
+  readonly invocation: Invocation;
+  readonly output: Output;
+  /** The parsed flags and arguments. */
+  readonly flags: Readonly<Record<string, unknown>>;
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly interruption: () => AbortSignal;
+}
+
+export type ConnectionOptions = AccessOptions & Pick<Access, 'timeoutMs' | 'sessionTimeoutMs' | 'mayBeReadOnly'>;
+
+async function promptForEnsemble(names: readonly string[]): Promise<string> {
+  const { promptChoice } = await import('../terminal/prompt.js');
+  return promptChoice('Which ensemble?', names);
+}
+
+export class Targets {
+  /** What the functions that examine a target need. */
+  readonly context: AccessContext;
+  readonly #options: TargetsOptions;
+  readonly #tunnels = new Tunnels();
+  readonly #first = new Lazy<Target>();
+  readonly #second = new Lazy<Target>();
+  #firstSelection: Selection;
+  readonly #secondSelection: Selection | undefined;
+  /** The latest name that was checked not to be a remote. */
+  #ensembleName: string | undefined;
+
+  constructor(options: TargetsOptions) {
+    const { context, invocation, output, flags, args } = options;
+    const { env, shell } = context;
+    this.#options = options;
+    this.context = {
+      env,
+      isChanging: options.isChanging,
+      engine: options.engine,
+      findOwners: options.findOwners,
+      warn: (text) => output.printWarning(text),
+      prompt: output.terminal.interactive ? promptForEnsemble : undefined,
+      openTunnel: (route, servers) => this.#tunnels.open(route, servers, context, options.interruption()),
+    };
+    const acceptsAddresses = shell !== undefined || (invocation.accepts('connect') && invocation.accepts('cluster'));
+    const logsIn = shell !== undefined || invocation.accepts('auth-file');
+    const input = { flags, isExplicit: invocation.isExplicit, acceptsAddresses, logsIn, env };
+    const argument =
+      acceptsAddresses && invocation.topic === 'cluster' ? (args['name'] as string | undefined) : undefined;
+    this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
+    const hasSecondSide = (flags['to-connect'] ?? flags['to-cluster']) !== undefined;
+    this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
+    if (!shell) this.#checkFirstSide();
+    for (const selection of shell ? [this.#secondSelection] : [this.#firstSelection, this.#secondSelection])
+      if (selection?.remote) output.suggestions.useRemote(selection.side, selection.remote);
+  }
+
+  /** What the flags and variables select for the first side, which is known without the engine. */
+  get selection(): Selection {
+    return this.#firstSelection;
+  }
+
+  /** The side that a changing command changes. Between two ZooKeepers, that is the second. */
+  get changedSelection(): Selection {
+    return this.#secondSelection ?? this.#firstSelection;
+  }
+
+  get hasSecondSide(): boolean {
+    return this.#secondSelection !== undefined;
+  }
+
+  #checkFirstSide(): void {
+    const { flags, invocation, context } = this.#options;
+    const { remote, connect, isExplicit, argument } = this.#firstSelection;
+    if (remote && flags['super-user'] === true)
+      throw new ZkdError('usage', `--super-user requires an ensemble managed by zkd, but "${remote.name}" is a remote`);
+    // `--context REMOTE` is a habit from kubectl. If a variable selects the servers, the command would work on those
+    // without a word.
+    const isFromVariable = connect && argument === undefined && !isExplicit('connect') && !isExplicit('cluster');
+    const name = invocation.explicitValueOf('context');
+    if (name === undefined || !isFromVariable || !listRemoteNames(context.env).includes(name)) return;
+    throw new ZkdError('usage', `--context selects a Docker context, not the remote "${name}"`, {
+      suggestions: [
+        `To work on the remote, use --cluster ${name} instead`,
+        'If you mean a Docker context, also pass --connect or --cluster',
+      ],
+      details: { remote: name },
+    });
+  }
+
+  /** Returns the command's target, or the first one if it has two. */
+  async first(): Promise<Target> {
+    return this.#options.context.shell?.target.resolved ?? this.#first.get(() => this.#resolve(this.#firstSelection));
+  }
+
+  /** Returns the target that `--to-connect` or `--to-cluster` selects, or undefined if neither is set. */
+  async second(): Promise<Target | undefined> {
+    const selection = this.#secondSelection;
+    if (selection) return this.#second.get(() => this.#resolve(selection));
+    const { flags, invocation } = this.#options;
+    const strayFlag =
+      flags['to-auth-file'] === undefined ? OTHER_SIDE_FLAGS.find(invocation.isExplicit) : 'to-auth-file';
+    if (strayFlag === undefined) return undefined;
+    throw new ZkdError('usage', `--${strayFlag} requires --to-connect or --to-cluster`);
+  }
+
+  async #resolve(selection: Selection): Promise<Target> {
+    const { output } = this.#options;
+    const target = await resolveTarget(selection, this.context);
+    if (target.kind === 'ensemble') {
+      this.checkEnsembleName(target.cluster);
+      output.suggestions.imply(`${target.side}cluster`, target.cluster);
+    }
+    // A line of the shell cannot name the second side.
+    if (target.side === SECOND_SIDE) output.suggestions.isForShell = false;
+    output.targetName = target.name;
+    return target;
+  }
+
+  /** Returns the target of a command that manages an ensemble. `argument` is its NAME argument. */
+  async ensemble(argument: string | undefined, requiresExplicitName: boolean): Promise<string> {
+    const name = await chooseEnsemble({ ...this.#firstSelection, argument }, this.context, requiresExplicitName);
+    this.useEnsemble(name);
+    return name;
+  }
+
+  /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
+  useEnsemble(name: string): void {
+    this.checkEnsembleName(name);
+    this.#options.output.targetName = `ensemble "${name}"`;
+  }
+
+  /** Throws `usage` if this name, which has to be that of an ensemble on the engine, belongs to a remote. */
+  checkEnsembleName(name: string): void {
+    rejectRemote(name, this.context.env);
+    this.#ensembleName = name;
+  }
+
+  /**
+   * Adapts the selection to a command whose container connects to ZooKeeper by itself. Without a `network`, ZKD_CLUSTER
+   * then overrides ZKD_CONNECT, because only the name identifies the ensemble's network. Call this before `first`.
+   */
+  async selectForContainer(network: string | undefined): Promise<void> {
+    const selection = this.#firstSelection;
+    const { side, access, remote, cluster, connect, isExplicit } = selection;
+    if (parseRoute(access, side)) {
+      const reason = 'its container connects to ZooKeeper by itself';
+      throw new ZkdError('usage', `"zkd ${this.#options.invocation.command}" cannot use a tunnel, because ${reason}`);
+    }
+    if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
+    this.#firstSelection = { ...selection, connect: undefined };
+    const owners = await this.context.findOwners(connect.servers);
+    const otherOwner = owners.find(({ name }) => name !== cluster);
+    if (!otherOwner) return;
+    this.context.warn(
+      `This command uses ZKD_CLUSTER, which is "${cluster}", but most other commands use ZKD_CONNECT, which points to "${otherOwner.name}"`,
+    );
+  }
+
+  /** Creates a connection. The servers are looked up each time, because the members or ports may have changed. */
+  async connect(target: Target, options: ConnectionOptions = {}): Promise<Connection> {
+    const { timeoutMs, sessionTimeoutMs, mayBeReadOnly } = options;
+    const access = await readTargetAccess(target, options, this.context);
+    return new Connection({ ...access, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, this.#options.context);
+  }
+
+  /** Returns the error with what is known about the remotes. */
+  explain(error: ZkdError): ZkdError {
+    const sides = { first: this.#firstSelection.remote, second: this.#secondSelection?.remote };
+    const explained = explainRemoteCredentials(error, { ...sides, hasSecondSide: this.hasSecondSide });
+    if (this.#ensembleName === undefined) return explained;
+    return suggestSimilarRemote(explained, this.#ensembleName, this.context.env);
+  }
+
+  close(): Promise<void> {
+    return this.#tunnels.close();
+  }
+}
