@@ -368,6 +368,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
       name: this.invocation.command,
       flags: Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }),
       argv: this.argv,
+      variables: this.invocation.variables,
       peekEngine: () => this.#engine.peek(),
     });
   }

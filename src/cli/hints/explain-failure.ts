@@ -3,11 +3,13 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { toFailure, type Failure } from '../failure.js';
+import type { UsedVariable } from '../input/invocation.js';
 import type { FailedCommand } from './table.js';
 
 interface FailedCall extends FailedCommand {
   /** The words on the command line, which may not have been parsed. */
   readonly argv: readonly string[];
+  readonly variables: readonly UsedVariable[];
   /** Returns the engine if the command has opened it. */
   readonly peekEngine: () => Promise<Engine | undefined>;
 }
@@ -19,7 +21,8 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
   const explained = await explainMissingEnsemble(error, call);
   if (failure.code === 'not-found') return toFailure(explained, name, flags);
   const { findHints } = await import('./usage-error.js');
-  return toFailure(explained, name, flags, findHints(error, call, argv));
+  const { withVariableSources } = await import('./variable-source.js');
+  return withVariableSources(toFailure(explained, name, flags, findHints(error, call, argv)), error, call.variables);
 }
 
 async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {

@@ -48,6 +48,9 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
       return topic === 'znode' ? !/^(0x)?[0-9a-f]+$/i.test(value) : /^0x/i.test(value);
     case 'ZKD_IMAGE':
       return (topic === 'lb' ? /zookeeper/ : /haproxy/).test(value);
+    case 'ZKD_VERSION':
+      // CI jobs pin the release of a tool this way. The version of a znode has no dots.
+      return value.includes('.');
     default:
       return false;
   }
@@ -75,10 +78,12 @@ export function withTopicVariables<Flags extends Readonly<Record<string, Flag>>>
 ): Flags {
   const variableOf = (flag: Flag): string | undefined => {
     const shortName = flag.env;
-    if (shortName === undefined || !SHARED_VARIABLES.includes(shortName)) return shortName;
+    if (shortName === undefined) return undefined;
     // A balancer reads the same registry as the `containers` commands.
     const topics = topic === 'lb' && shortName === 'ZKD_ROOT' ? [topic, 'containers'] : [topic];
-    const topicVariable = topics.map((name) => topicVariableOf(shortName, name)).find((name) => env[name]);
+    const topicVariable = topics
+      .map((name) => topicVariableOf(shortName, name))
+      .find((name) => name !== shortName && env[name]);
     if (topicVariable !== undefined) return topicVariable;
     return isForOtherCommand(flag, topic, env[shortName] ?? '') ? undefined : shortName;
   };

@@ -23,9 +23,11 @@ export interface TlsSource {
 
 const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
 
-/** Returns whether the settings ask for TLS. A passphrase alone does not. */
-export const hasTls = (settings: AccessSettings): boolean =>
-  (['tls-ca', 'tls-cert', 'tls-key', 'tls-server-name'] as const).some((name) => settings[name] !== undefined);
+/** Returns the first setting that asks for TLS. A passphrase alone does not. */
+const findTlsSetting = (settings: AccessSettings): string | undefined =>
+  (['tls-ca', 'tls-cert', 'tls-key', 'tls-server-name'] as const).find((name) => settings[name] !== undefined);
+
+export const hasTls = (settings: AccessSettings): boolean => findTlsSetting(settings) !== undefined;
 
 export async function loadCredentials(
   { file, variable }: CredentialSource,
@@ -42,7 +44,8 @@ export async function loadTls(
   const prefix = `${side}tls` as const;
   const { 'tls-ca': ca, 'tls-cert': cert, 'tls-key': key, 'tls-passphrase-file': passphraseFile } = files;
   if (ca === undefined) {
-    throw new ZkdError('usage', `TLS requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
+    const flag = `--${side}${findTlsSetting(files)}`;
+    throw new ZkdError('usage', `${flag} requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
       suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for the CAs that this system trusts`],
     });
   }

@@ -1,0 +1,83 @@
+/** A value that comes from a variable is not on the command line, so an error about it has to name the variable. */
+import { describe, expect, it } from 'vitest';
+import { ZkdError } from '../../src/errors.js';
+import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
+import { flagsOf, loadCommands, type CommandClass } from '../support/commands.js';
+import { runCommand } from '../support/run-command.js';
+import { createChangeWorld } from '../support/worlds/change-world.js';
+
+useFakeHostPorts();
+
+// The web UI would keep running without servers. It has only the variables that the other commands have, too.
+const commands = [...(await loadCommands())].filter(([id]) => id !== 'ui');
+const UNAVAILABLE = new ZkdError('failure', 'Nothing can be reached in this test');
+/** As paths, these are in folders that do not exist, so no command can write there. */
+const INVALID_VALUES = ['!/!', '/!=,-1:?/ '];
+const ARGUMENTS: Record<string, string> = { word: 'srvr', key: 'app/key', service: 'web', image: 'web:1', name: 'zk' };
+
+/** Returns the shortest command line that the parser accepts. */
+function requiredWordsOf({ args, flags, takesChild }: CommandClass): string[] {
+  const definitions = Object.entries(args) as [string, { required?: boolean; options?: string[] }][];
+  const words = definitions
+    .filter(([, { required }]) => required)
+    .map(([name, { options }]) => options?.[0] ?? ARGUMENTS[name] ?? '/a');
+  const requiredFlags = Object.entries(flags ?? {}).filter(([, { required }]) => required);
+  return [...words, ...requiredFlags.map(([name]) => `--${name}=80`), ...(takesChild ? ['--', 'true'] : [])];
+}
+
+it.each(commands)('%s names each variable whose value it rejects', async (id, command) => {
+  const run = (env: Record<string, string>) =>
+    runCommand(id, requiredWordsOf(command), UNAVAILABLE, { env, openError: UNAVAILABLE });
+  const errorOf = (stderr: string) => /^Error: .*/m.exec(stderr)?.[0];
+  const base: Record<string, string> = 'connect' in flagsOf(command) ? { ZKD_CONNECT: '127.0.0.1:1' } : {};
+  const variables = Object.values(flagsOf(command)).flatMap(({ env }) => env ?? []);
+  const usualError = errorOf((await run(base)).stderr);
+  const unnamed = [];
+  for (const variable of variables)
+    for (const value of INVALID_VALUES) {
+      const { exitCode, stderr } = await run({ ...base, [variable]: value });
+      const error = errorOf(stderr);
+      if (exitCode === 2 && error !== usualError && !error?.includes(variable)) unnamed.push(`${variable}: ${error}`);
+    }
+  expect(unnamed).toEqual([]);
+});
+
+describe('an error', () => {
+  it.each([
+    ['znode:set', '/app x', { ZKD_VERSION: 'latest' }, /^Error: .*"latest".* \(--version is set by ZKD_VERSION\)$/m],
+    ['znode:rm', '/app --version 0', { ZKD_RECURSIVE: '1' }, /^Error: .* \(--recursive is set by ZKD_RECURSIVE\)$/m],
+    ['znode:ls', '/', { ZKD_CLUSTER: 'Zk!' }, /^Error: .*"Zk!".* \(--cluster is set by ZKD_CLUSTER\)$/m],
+  ])('of %s %s names the variable in %j', async (id, line, env, message) => {
+    const { run } = await createChangeWorld();
+    expect(await run(id, line, { env })).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) });
+  });
+
+  it('names no variable that a flag has overridden', async () => {
+    const { run } = await createChangeWorld();
+    const { stderr } = await run('znode:set', '/app x --version latest', { env: { ZKD_VERSION: 'latest' } });
+    expect(stderr).toMatch(/^Error: Version/);
+    expect(stderr).not.toContain('ZKD_');
+  });
+});
+
+describe('ZKD_VERSION', () => {
+  it.each([
+    ['znode:set', '/app/config green'],
+    ['znode:rm', '/app/config'],
+    ['znode:rm', '/app --recursive --yes'],
+    ['znode:acl:set', '/app world:anyone:r --yes'],
+    ['config:set', 'shop/url new'],
+    ['config:rm', 'shop/url'],
+  ])('is ignored by %s %s if it is the release of a tool', async (id, line) => {
+    const { run } = await createChangeWorld();
+    const { exitCode, stderr, mutations } = await run(id, line, { env: { ZKD_VERSION: '0.3.0' } });
+    expect(exitCode, stderr).toBe(0);
+    expect(mutations).not.toEqual([]);
+    expect(stderr).not.toContain('ZKD_VERSION');
+  });
+
+  it('still protects a znode if it is a number', async () => {
+    const { run } = await createChangeWorld();
+    expect(await run('znode:set', '/app/config green', { env: { ZKD_VERSION: '7' } })).toMatchObject({ exitCode: 4 });
+  });
+});
