@@ -1,6 +1,6 @@
 /** Reads the changes of a znode or a tree from transaction logs. */
 import { readDeclaration, type DeclaredOwner } from '../sessions/index.js';
-import { COUNTER_CHILD_NAME, isWithin } from '../znodes/index.js';
+import { absolutePath, COUNTER_CHILD_NAME, isWithin, relativePath } from '../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../zookeeper/index.js';
 import { DeletionTracker, type Deletion } from './deletions.js';
 import { changesOf, snapshotZxids, type LoggedChange, type Transaction } from '../zookeeper/files/index.js';
@@ -11,7 +11,9 @@ import { readLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
 export interface HistoryRequest {
+  /** The requested path. Like the paths of the entries, it is relative to the chroot. */
   readonly path: string;
+  readonly chroot?: string;
   readonly recursive: boolean;
   readonly since?: LogPoint | undefined;
   readonly until?: LogPoint | undefined;
@@ -54,8 +56,14 @@ export class History {
   readonly #ephemerals = new Map<bigint, Set<string>>();
   readonly #owners = new Map<string, bigint>();
   #tracker: DeletionTracker | undefined;
+  readonly #chroot: string;
+  /** The requested path as the logs have it. */
+  readonly #root: string;
 
-  constructor(private readonly request: HistoryRequest) {}
+  constructor(private readonly request: HistoryRequest) {
+    this.#chroot = request.chroot ?? '/';
+    this.#root = absolutePath(this.#chroot, request.path);
+  }
 
   /** The deletions that overlap the requested period, once the logs are read. Empty unless the request is recursive. */
   get deletions(): Deletion[] {
@@ -71,8 +79,8 @@ export class History {
 
   /** Yields the changes in order, in batches. It reports a fault in the logs to `onFault`, and continues. */
   async *read(source: DataSource, onFault: (fault: LogFault) => void): AsyncGenerator<HistoryEntry[], void, undefined> {
-    const { path, recursive } = this.request;
-    this.#tracker = recursive ? new DeletionTracker(path, snapshotZxids(source.files.data)) : undefined;
+    const { recursive } = this.request;
+    this.#tracker = recursive ? new DeletionTracker(this.#root, snapshotZxids(source.files.data)) : undefined;
     for await (const { fault, transactions } of readLogs(source)) {
       const [next] = transactions;
       if (next && (!this.first || fault?.kind === 'loss')) this.#tracker?.resumeAt(next);
@@ -101,7 +109,8 @@ export class History {
 
   #collectEntries(transaction: Transaction, entries: HistoryEntry[]): void {
     const { session, type } = transaction;
-    const { path, recursive, separatesTrees } = this.request;
+    const { recursive, separatesTrees } = this.request;
+    const path = this.#root;
     const changes = changesOf(transaction);
     this.#tracker?.recordSession(transaction);
     if (type === OP.close && changes.length === 0)
@@ -145,7 +154,7 @@ export class History {
       zxid: formatHex(zxid),
       session: formatHex(session),
       type: change.type,
-      path: change.path,
+      path: relativePath(this.#chroot, change.path),
       cause: CAUSES.get(type) ?? null,
       kind: 'kind' in change ? change.kind : null,
       data: 'data' in change ? change.data : null,

@@ -61,7 +61,7 @@ export function ensembleOrigin(cluster: string | undefined): DataOrigin {
   if (cluster !== undefined) return { cluster };
   throw new ZkdError(
     'usage',
-    "This command requires a server's data files, which cannot be read through a connection string",
+    "This command requires a server's data files, but these servers are not those of an ensemble on this engine",
     {
       suggestions: ['--cluster NAME', '--backup FILE', '--from-dir DIR', '--from-container NAME'],
     },

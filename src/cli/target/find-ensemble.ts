@@ -28,9 +28,19 @@ export async function findServingEnsemble(
  */
 export async function findNamedEnsemble(target: Target, context: TargetContext): Promise<string | undefined> {
   if (target.kind === 'ensemble') return target.cluster;
-  if (target.kind === 'remote' || !mayBeOnEngine(target)) return undefined;
+  return target.connect.chroot === null ? confirmNamedCluster(target, context) : undefined;
+}
+
+/** Returns the ensemble whose files hold the target's history. It may be stopped, if the user has named it. */
+export async function findEnsembleWithFiles(target: Target, context: TargetContext): Promise<string | undefined> {
+  return (await findServingEnsemble(target, context)) ?? confirmNamedCluster(target, context);
+}
+
+/** Returns the ensemble in ZKD_CLUSTER if the target has its addresses. */
+async function confirmNamedCluster(target: Target, context: TargetContext): Promise<string | undefined> {
+  if (target.kind !== 'addresses' || !mayBeOnEngine(target)) return undefined;
   const { namedCluster, connect } = target;
-  if (namedCluster === undefined || connect.chroot !== null) return undefined;
+  if (namedCluster === undefined) return undefined;
   const { readAccess } = await import('../../cluster/index.js');
   const access = await context
     .engine()

@@ -5,6 +5,7 @@ import {
   History,
   openData,
   withProgress,
+  type DataOrigin,
   type DataSource,
   type HistoryEntry,
   type LogFault,
@@ -19,7 +20,8 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { readOwners } from '../../sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
-import { findNamedEnsemble } from '../../cli/target/find-ensemble.js';
+import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
+import { connectStringOf } from '../../cli/target/target.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
@@ -53,9 +55,8 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeHistory);
-    const origin =
-      dataOriginOf(flags) ?? ensembleOrigin(await findNamedEnsemble(await this.targets.first(), this.targets.context));
-    const history = new History({ ...flags, path: args.path });
+    const { origin, chroot } = await this.#findLogs(dataOriginOf(flags));
+    const history = new History({ ...flags, path: args.path, chroot });
     const signal = this.interruption();
     const context = {
       signal,
@@ -78,6 +79,14 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       if (isComplete && 'cluster' in origin) this.#suggestUndo(history, args.path);
     });
     return {};
+  }
+
+  /** Files that the user names say nothing about a target, so its chroot applies only to the ensemble's own logs. */
+  async #findLogs(files: DataOrigin | undefined): Promise<{ origin: DataOrigin; chroot?: string }> {
+    if (files) return { origin: files };
+    const target = await this.targets.first();
+    const origin = ensembleOrigin(await findEnsembleWithFiles(target, this.targets.context));
+    return { origin, chroot: connectStringOf(target)?.chroot ?? undefined };
   }
 
   /** Prints the changes and a summary. Returns false if stdout was closed before the end. */

@@ -9,7 +9,7 @@ import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
-import { findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
+import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -71,7 +71,9 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
         suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
     const target = await this.targets.first();
-    const cluster = await findNamedEnsemble(target, this.targets.context);
+    // For other files, addresses alone do not make this command the super user.
+    const findEnsemble = files ? findNamedEnsemble : findEnsembleWithFiles;
+    const cluster = await findEnsemble(target, this.targets.context);
     const origin = files ?? ensembleOrigin(cluster);
     const signal = this.interruption();
     const observer = await this.output.observer();
