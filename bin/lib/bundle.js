@@ -37,8 +37,8 @@ const COMMON_FILES = {
   command: ['src/cli/base/base-command.ts'],
   session: [
     'src/cli/base/session-command.ts',
-    'src/cli/flags/znode.ts',
-    'src/cli/flags/super-user.ts',
+    'src/cli/flags/znode/znode.ts',
+    'src/cli/flags/target/super-user.ts',
     'src/runtime/async/retry-during-outage.ts',
     'src/runtime/async/retry-until.ts',
   ],

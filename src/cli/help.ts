@@ -5,7 +5,7 @@ import { HelpBase } from '@oclif/core/help';
 import type { Command } from '@oclif/core/command';
 import { formatJson } from '../runtime/text/encode-text.js';
 import { contextOf } from './command-context.js';
-import { hasJsonFlag } from './flags/output.js';
+import { hasJsonFlag } from './flags/common/output.js';
 import { createCatalogue, type Catalogue } from './help/catalogue.js';
 import { commandPage } from './help/command-page.js';
 import { renderPage, type Page } from './help/page.js';

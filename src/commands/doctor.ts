@@ -1,7 +1,7 @@
 import type { InferredFlags } from '@oclif/core/interfaces';
 import { boolean, option, string } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
-import { adminFlag } from '../cli/flags/session.js';
+import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
 import { renderChecks, renderSummary } from '../cli/render/doctor.js';
 import { trackNodes } from '../cli/terminal/node-progress.js';

@@ -1,10 +1,10 @@
 import { boolean, custom } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../cli/flags/confirm.js';
-import { advanced } from '../cli/flags/help-group.js';
-import { showSecretsFlag } from '../cli/flags/keys.js';
-import { registryFlag } from '../cli/flags/registry.js';
-import { withoutVariable } from '../cli/flags/without-variable.js';
+import { dryRunFlag, protectionYesFlag } from '../cli/flags/common/confirm.js';
+import { advanced } from '../cli/flags/common/help-group.js';
+import { showSecretsFlag } from '../cli/flags/config/keys.js';
+import { registryFlag } from '../cli/flags/services/registry.js';
+import { withoutVariable } from '../cli/flags/common/without-variable.js';
 import type { Target } from '../cli/target/target.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';

@@ -1,7 +1,7 @@
 /** Reports an unknown command and suggests the right one. It never prompts, and never runs a suggestion. */
 import type { Hook } from '@oclif/core/hooks';
 import { formatFailure, toFailure, type Failure } from '../cli/failure.js';
-import { hasJsonFlag } from '../cli/flags/output.js';
+import { hasJsonFlag } from '../cli/flags/common/output.js';
 import { contextOf } from '../cli/command-context.js';
 import { unknownCommand } from '../cli/hints/unknown-command.js';
 import { loadStyle } from '../cli/terminal/style.js';

@@ -1,6 +1,6 @@
 /** Supports `zkd --version --json`. For `--version`, oclif prints its own line and ignores all other arguments. */
 import type { Hook } from '@oclif/core/hooks';
-import { hasJsonFlag } from '../cli/flags/output.js';
+import { hasJsonFlag } from '../cli/flags/common/output.js';
 import { contextOf } from '../cli/command-context.js';
 
 interface Versions {

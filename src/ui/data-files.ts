@@ -1,6 +1,6 @@
 /** Gives the web UI access to the snapshots and logs of its ensemble. */
 import { openData, withProgress, type DataSource } from '../backup/index.js';
-import { ensembleOrigin } from '../cli/flags/data-origin.js';
+import { ensembleOrigin } from '../cli/flags/cluster/data-origin.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import type { UiContext } from './context.js';
 

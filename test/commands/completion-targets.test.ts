@@ -1,7 +1,7 @@
 /** The completion of znode paths and of the names of remotes. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { expectationAt } from '../../src/cli/completion/expected.js';
-import { pathArgument } from '../../src/cli/flags/znode.js';
+import { pathArgument } from '../../src/cli/flags/znode/znode.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { loadCommands } from '../support/commands.js';
 import { loadConfig, type RunOptions } from '../support/run-command.js';

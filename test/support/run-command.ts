@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { Config } from '@oclif/core/config';
-import { hasJsonFlag } from '../../src/cli/flags/output.js';
+import { hasJsonFlag } from '../../src/cli/flags/common/output.js';
 import { replaceContext, type CommandContext } from '../../src/cli/command-context.js';
 import type { EndpointOptions, Engine } from '../../src/engine/index.js';
 import type { SessionOptions, SessionState, ZooKeeperSession } from '../../src/zookeeper/index.js';

@@ -4,8 +4,8 @@ import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
-import { clusterFlag } from '../flags/cluster.js';
-import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
+import { clusterFlag } from '../flags/target/cluster.js';
+import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
 import { rejectOnWindows } from '../native-windows.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 

@@ -26,7 +26,7 @@ import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { declareSelf } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { readInput } from '../flags/znode.js';
+import { readInput } from '../flags/znode/znode.js';
 import { renderDifference, renderKey } from '../render/configuration.js';
 import { SessionCommand } from './session-command.js';
 import { formatCount } from '../../runtime/text/plural.js';

@@ -2,12 +2,12 @@
 import type { DeploymentContext } from '../../deployment/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { warnOnce } from '../../runtime/step-observer.js';
-import type { EngineFlagValues } from '../flags/engine.js';
-import { advanced } from '../flags/help-group.js';
-import { rootFlag } from '../flags/registry.js';
-import type { SessionFlagValues } from '../flags/session.js';
-import { timeoutFlag } from '../flags/wait.js';
-import { verboseFlag } from '../flags/verbose.js';
+import type { EngineFlagValues } from '../flags/target/engine.js';
+import { advanced } from '../flags/common/help-group.js';
+import { rootFlag } from '../flags/services/registry.js';
+import type { SessionFlagValues } from '../flags/target/session.js';
+import { timeoutFlag } from '../flags/common/wait.js';
+import { verboseFlag } from '../flags/common/verbose.js';
 import { findServingEnsemble } from '../target/find-ensemble.js';
 import { connectStringOf } from '../target/target.js';
 import { SessionCommand } from './session-command.js';

@@ -4,7 +4,7 @@
  */
 import type { ExecTarget } from '../../cluster/index.js';
 import type { AttachedExec } from '../../engine/index.js';
-import { childFlags } from '../flags/child.js';
+import { childFlags } from '../flags/common/child.js';
 import { chooseAttachment, runAttached, terminalSize } from '../terminal/attach.js';
 import type { ChildResult } from '../child-report.js';
 import { ClusterCommand } from './cluster-command.js';

@@ -16,9 +16,9 @@ import { findProcessTableError } from '../../runtime/process/process-table.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import { type ChildResult } from '../child-report.js';
 import type { Failure } from '../failure.js';
-import type { EngineFlagValues } from '../flags/engine.js';
-import { waitMsOf, type HoldFlagValues } from '../flags/hold.js';
-import type { SessionFlagValues } from '../flags/session.js';
+import type { EngineFlagValues } from '../flags/target/engine.js';
+import { waitMsOf, type HoldFlagValues } from '../flags/sessions/hold.js';
+import type { SessionFlagValues } from '../flags/target/session.js';
 import { rejectOnWindows } from '../native-windows.js';
 import { SessionCommand } from './session-command.js';
 

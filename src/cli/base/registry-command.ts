@@ -5,7 +5,7 @@
 import type { EngineView, Registrations, RegistryQuery } from '../../registry/index.js';
 import { listRegistrations, viewEngine } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import type { EngineFlagValues } from '../flags/engine.js';
+import type { EngineFlagValues } from '../flags/target/engine.js';
 import { SessionCommand } from './session-command.js';
 
 export abstract class RegistryCommand<Result extends object> extends SessionCommand<Result> {

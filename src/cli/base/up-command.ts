@@ -15,15 +15,15 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
-import { rebuildFlag } from '../flags/member.js';
+import { rebuildFlag } from '../flags/cluster/member.js';
 import { ClusterCommand } from './cluster-command.js';
-import { clusterArgumentWith } from '../flags/cluster.js';
-import { advanced } from '../flags/help-group.js';
-import { mergeExplicitSettings, settingFlags } from '../flags/settings.js';
-import { pullFlag } from '../flags/pull.js';
-import { timeoutFlag, waitFlag } from '../flags/wait.js';
-import { dryRunFlag, yesFlag } from '../flags/confirm.js';
-import { verboseFlag } from '../flags/verbose.js';
+import { clusterArgumentWith } from '../flags/target/cluster.js';
+import { advanced } from '../flags/common/help-group.js';
+import { mergeExplicitSettings, settingFlags } from '../flags/cluster/settings.js';
+import { pullFlag } from '../flags/common/pull.js';
+import { timeoutFlag, waitFlag } from '../flags/common/wait.js';
+import { dryRunFlag, yesFlag } from '../flags/common/confirm.js';
+import { verboseFlag } from '../flags/common/verbose.js';
 import { renderUp } from '../render/cluster.js';
 
 interface UpInput {

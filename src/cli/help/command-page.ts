@@ -1,7 +1,7 @@
 /** The help of one command. Pure. */
 import { join } from 'node:path';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { ADVANCED_GROUP } from '../flags/help-group.js';
+import { ADVANCED_GROUP } from '../flags/common/help-group.js';
 import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from './catalogue.js';
 import type { Block, Page } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';

@@ -1,4 +1,4 @@
 /** What `bin/lib/reference.js` needs to generate the reference in the manual. */
-export { ADVANCED_GROUP } from '../flags/help-group.js';
+export { ADVANCED_GROUP } from '../flags/common/help-group.js';
 export { createCatalogue } from './catalogue.js';
 export { HELP_TOPICS } from './topics.js';

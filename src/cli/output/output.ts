@@ -8,7 +8,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { OutputFormat } from '../flags/output.js';
+import type { OutputFormat } from '../flags/common/output.js';
 import type { Invocation } from '../input/invocation.js';
 import { writeAndWait } from '../terminal/write-and-wait.js';
 import type { CommandContext } from '../command-context.js';

@@ -1,7 +1,7 @@
 /** Formats a list in the requested output format. */
 import type { stringify as Stringify } from 'yaml';
 import { isOneLine } from '../../runtime/text/encode-text.js';
-import type { OutputFormat } from '../flags/output.js';
+import type { OutputFormat } from '../flags/common/output.js';
 import type { Heading } from '../terminal/fit-columns.js';
 import { tableParts, type TableLayout } from '../terminal/table.js';
 import { wrapLine } from '../terminal/wrap.js';

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { parseNodePath } from '../flags/znode.js';
+import { parseNodePath } from '../flags/znode/znode.js';
 import { resolvePath } from './paths.js';
 import type { ShellSession } from './shell-session.js';
 

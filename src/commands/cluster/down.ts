@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { explicitClusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';

@@ -1,18 +1,18 @@
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { checkReportFile, withJunitReport } from '../../cli/drill-report.js';
-import { requiredClusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { requiredClusterArgument } from '../../cli/flags/target/cluster.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderDrill } from '../../cli/render/drill.js';
 import { chooseScenarios, planDrill, type DrillProgress, type DrillResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { durationFlag } from '../../cli/flags/duration.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
 
 export default class ClusterDrill extends ClusterCommand<DrillResult> {
   static override takesChild = true;

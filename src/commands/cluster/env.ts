@@ -1,7 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { ENVIRONMENT_FORMATS, formatEnvironment, readEnvironment, type Environment } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

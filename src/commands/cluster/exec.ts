@@ -1,7 +1,7 @@
 import { boolean, string } from '@oclif/core/flags';
 import { ExecCommand, type ExecResult } from '../../cli/base/exec-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { memberFlag } from '../../cli/flags/member.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { memberFlag } from '../../cli/flags/cluster/member.js';
 import { findExecTarget } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,9 +1,9 @@
 import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderFault } from '../../cli/render/drill.js';
 import {
   expireSessions,
@@ -16,7 +16,7 @@ import {
 import { invalidValue, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { durationFlag } from '../../cli/flags/duration.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
 
 const DEFAULT_ISOLATION_MS = 300_000;
 

@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { requiredClusterArgument } from '../../cli/flags/cluster.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { requiredClusterArgument } from '../../cli/flags/target/cluster.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { heal, type HealResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 

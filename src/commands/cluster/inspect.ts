@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { inspectEnsemble, type ClusterSettings } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 

@@ -1,11 +1,11 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
-import type { EngineFlagValues } from '../../cli/flags/engine.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { membersFlag } from '../../cli/flags/member.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { lineDocuments, renderLines } from '../../cli/render/logs.js';
 import {
   exportEnsemble,

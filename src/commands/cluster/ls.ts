@@ -1,6 +1,6 @@
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { engineFlags } from '../../cli/flags/engine.js';
-import { outputFlag } from '../../cli/flags/output.js';
+import { engineFlags } from '../../cli/flags/target/engine.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
 import { clusterList } from '../../cli/render/cluster.js';
 import { listClusters, suggestFirstEnsemble, type ClusterSummary } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,6 +1,6 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { outputFlag } from '../../cli/flags/output.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
 import { memberList } from '../../cli/render/cluster.js';
 import { listMembers } from '../../cluster/index.js';
 import type { Member } from '../../health/index.js';

@@ -1,9 +1,9 @@
 import { string as stringArg } from '@oclif/core/args';
 import { ProbeCommand } from '../../cli/base/probe-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { membersFlag } from '../../cli/flags/member.js';
-import { withoutVariable } from '../../cli/flags/without-variable.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { renderAnswers } from '../../cli/render/query.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

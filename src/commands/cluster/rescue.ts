@@ -1,10 +1,10 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { explicitClusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { fromMemberFlag } from '../../cli/flags/member.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderRescue } from '../../cli/render/cluster.js';
 import { rescueEnsemble, type RescueResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,7 +1,7 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
-import { clusterArgumentWith } from '../../cli/flags/cluster.js';
-import { advanced } from '../../cli/flags/help-group.js';
+import { clusterArgumentWith } from '../../cli/flags/target/cluster.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
 import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

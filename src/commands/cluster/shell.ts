@@ -1,6 +1,6 @@
 import { ExecCommand, type ExecResult } from '../../cli/base/exec-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { memberFlag } from '../../cli/flags/member.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { memberFlag } from '../../cli/flags/cluster/member.js';
 import { findExecTarget, findServingTarget } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 

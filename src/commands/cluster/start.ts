@@ -1,10 +1,10 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { membersFlag } from '../../cli/flags/member.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
-import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
+import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,8 +1,8 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalServerFlags } from '../../cli/flags/external-servers.js';
-import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/wait.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
+import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { renderStatus } from '../../cli/render/cluster.js';
 import {
   createAppendedScreen,
@@ -10,7 +10,7 @@ import {
   createLiveScreen,
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
-import type { EngineFlagValues } from '../../cli/flags/engine.js';
+import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import type { Target } from '../../cli/target/target.js';
 import {
   checkStatus,

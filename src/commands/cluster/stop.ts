@@ -1,11 +1,11 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { explicitClusterArgument } from '../../cli/flags/cluster.js';
-import { ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { membersFlag } from '../../cli/flags/member.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
+import { ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { stopMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,9 +1,9 @@
 import { custom } from '@oclif/core/flags';
 import { ProbeCommand } from '../../cli/base/probe-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { adminFlag } from '../../cli/flags/session.js';
-import { intervalFlag } from '../../cli/flags/wait.js';
-import { withoutVariable } from '../../cli/flags/without-variable.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { adminFlag } from '../../cli/flags/target/session.js';
+import { intervalFlag } from '../../cli/flags/common/wait.js';
+import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { renderLoad } from '../../cli/render/top.js';
 import { createLiveView, type LiveView } from '../../cli/terminal/live-view.js';
 import type { ExitCodeName } from '../../exit-codes.js';

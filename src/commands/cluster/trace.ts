@@ -1,7 +1,7 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderTraceEvent, TRACE_HEADER } from '../../cli/render/drill.js';
 import { traceEnsemble, traceFolder } from '../../cluster/index.js';
 import { traceSavedLogs, type TraceEvent } from '../../server-log/index.js';

@@ -1,8 +1,8 @@
 import { boolean } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { fromMemberFlag } from '../../cli/flags/member.js';
-import { upSettingFlags } from '../../cli/flags/settings.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { fromMemberFlag } from '../../cli/flags/cluster/member.js';
+import { upSettingFlags } from '../../cli/flags/cluster/settings.js';
 import {
   adoptAndBringUp,
   bringUp,

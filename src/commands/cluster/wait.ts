@@ -1,9 +1,9 @@
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalServerFlags } from '../../cli/flags/external-servers.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { WAIT_STATES, waitForEnsemble, type WaitResult } from '../../cluster/index.js';
 import { waitForServers } from '../../health/index.js';
 import { ZkdError } from '../../errors.js';

@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/keys.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/config/keys.js';
 import { formatKeyCount } from '../../cli/render/configuration.js';
 import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,11 +1,11 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom } from '@oclif/core/flags';
 import { type ChildResult } from '../../cli/child-report.js';
-import { childFlags } from '../../cli/flags/child.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { parseSignal } from '../../cli/flags/hold.js';
-import { settleFlag } from '../../cli/flags/settle.js';
+import { childFlags } from '../../cli/flags/common/child.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { parseSignal } from '../../cli/flags/sessions/hold.js';
+import { settleFlag } from '../../cli/flags/common/settle.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import {
   followConfiguration,
@@ -21,7 +21,7 @@ import { rejectOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
-import { durationFlag } from '../../cli/flags/duration.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
 
 /** The JSON document that `--result` writes. */
 interface ExecResult extends ChildResult {

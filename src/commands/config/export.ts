@@ -1,6 +1,6 @@
 import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { prefixArgument, showSecretsFlag } from '../../cli/flags/keys.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { prefixArgument, showSecretsFlag } from '../../cli/flags/config/keys.js';
 import { dataDocument } from '../../cli/render/znode.js';
 import { findSecrets, formatYaml } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,5 +1,5 @@
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { keyArgument } from '../../cli/flags/keys.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { keyArgument } from '../../cli/flags/config/keys.js';
 import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { getKey } from '../../configuration/index.js';

@@ -1,7 +1,7 @@
 import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { prefixArgument } from '../../cli/flags/keys.js';
-import { outputFlag } from '../../cli/flags/output.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { prefixArgument } from '../../cli/flags/config/keys.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
 import { keyList } from '../../cli/render/configuration.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -1,12 +1,12 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { outFileFlags, filePlacementOf } from '../../cli/flags/out-file.js';
-import { registryFlag } from '../../cli/flags/registry.js';
-import { settleFlag } from '../../cli/flags/settle.js';
-import { readInput } from '../../cli/flags/znode.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import { outFileFlags, filePlacementOf } from '../../cli/flags/config/out-file.js';
+import { registryFlag } from '../../cli/flags/services/registry.js';
+import { settleFlag } from '../../cli/flags/common/settle.js';
+import { readInput } from '../../cli/flags/znode/znode.js';
 import { dataDocument, type DataDocument } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import {

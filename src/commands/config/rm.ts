@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { keyArgument } from '../../cli/flags/keys.js';
-import { versionFlag } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { keyArgument } from '../../cli/flags/config/keys.js';
+import { versionFlag } from '../../cli/flags/znode/znode.js';
 import { formatKeyCount, renderChangedKey } from '../../cli/render/configuration.js';
 import { getKey, readConfiguration, type ConfigurationKey, type KeyChange } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';

@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { keyArgument, valueArgument } from '../../cli/flags/keys.js';
-import { dataFlag, readData, versionFlag } from '../../cli/flags/znode.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { keyArgument, valueArgument } from '../../cli/flags/config/keys.js';
+import { dataFlag, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { renderChangedKey } from '../../cli/render/configuration.js';
 import { findSecrets } from '../../configuration/index.js';

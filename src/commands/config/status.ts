@@ -1,8 +1,8 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { targetFlag } from '../../cli/flags/delivery.js';
-import { outputFlag } from '../../cli/flags/output.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { targetFlag } from '../../cli/flags/config/delivery.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import {
   findGoneTargets,

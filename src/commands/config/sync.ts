@@ -1,12 +1,12 @@
 import { boolean } from '@oclif/core/flags';
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/delivery.js';
-import { prefixArgument } from '../../cli/flags/keys.js';
-import { registryFlag } from '../../cli/flags/registry.js';
-import { settleFlag } from '../../cli/flags/settle.js';
-import { readInput } from '../../cli/flags/znode.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/config/delivery.js';
+import { prefixArgument } from '../../cli/flags/config/keys.js';
+import { registryFlag } from '../../cli/flags/services/registry.js';
+import { settleFlag } from '../../cli/flags/common/settle.js';
+import { readInput } from '../../cli/flags/znode/znode.js';
 import { renderDelivery, renderPlannedDelivery } from '../../cli/render/delivery.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import {

@@ -1,5 +1,5 @@
-import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { prefixArgument } from '../../cli/flags/keys.js';
+import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
+import { prefixArgument } from '../../cli/flags/config/keys.js';
 import { renderKeyEvent } from '../../cli/render/configuration.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../configuration/index.js';

@@ -1,12 +1,12 @@
 import { boolean, option } from '@oclif/core/flags';
 import { findRegistryBalancers, runAgentWithBalancers } from '../../balancer/index.js';
-import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/registry.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
+import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -18,7 +18,7 @@ import {
   type AgentRules,
   type RegisterOnceResult,
 } from '../../registry/index.js';
-import { durationFlag } from '../../cli/flags/duration.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
 import { findServingEnsemble } from '../../cli/target/find-ensemble.js';
 
 interface PassResult extends RegisterOnceResult {

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { rootFlag } from '../../cli/flags/registry.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { rootFlag } from '../../cli/flags/services/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

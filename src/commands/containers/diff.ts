@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/registry.js';
+import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/services/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import type { ExitCodeName } from '../../exit-codes.js';

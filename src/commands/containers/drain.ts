@@ -1,6 +1,6 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { instanceArgument } from '../../cli/flags/registry.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { instanceArgument } from '../../cli/flags/services/registry.js';
 import { planDrain, type DrainResult } from '../../deployment/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
-import { outputFlag } from '../../cli/flags/output.js';
-import { rootFlag } from '../../cli/flags/registry.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
+import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Registration } from '../../registry/index.js';

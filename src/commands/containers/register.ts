@@ -8,10 +8,10 @@ import {
   recordFlags,
   rootFlag,
   serviceFlags,
-} from '../../cli/flags/registry.js';
-import { advanced } from '../../cli/flags/help-group.js';
+} from '../../cli/flags/services/registry.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {

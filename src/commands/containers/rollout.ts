@@ -1,12 +1,12 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
-import { changeFlags, settingChanges } from '../../cli/flags/app.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { pullFlag } from '../../cli/flags/pull.js';
-import { replaceFlags } from '../../cli/flags/replace.js';
-import { withoutVariable } from '../../cli/flags/without-variable.js';
+import { changeFlags, settingChanges } from '../../cli/flags/services/app.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { pullFlag } from '../../cli/flags/common/pull.js';
+import { replaceFlags } from '../../cli/flags/services/replace.js';
+import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { SETTINGS } from '../../cluster/index.js';
 import { planRollout, type RolloutResult } from '../../deployment/index.js';
 import { ZkdError } from '../../errors.js';

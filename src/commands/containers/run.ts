@@ -1,17 +1,23 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import { readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
-import { appSettings, connectEnvFlag, instanceFlags, replicasFlag, type AppFlagValues } from '../../cli/flags/app.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { containerFlags } from '../../cli/flags/container.js';
-import type { EngineFlagValues } from '../../cli/flags/engine.js';
-import { rootFlag, serviceFlags } from '../../cli/flags/registry.js';
-import type { SessionFlagValues } from '../../cli/flags/session.js';
-import { pullFlag } from '../../cli/flags/pull.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import {
+  appSettings,
+  connectEnvFlag,
+  instanceFlags,
+  replicasFlag,
+  type AppFlagValues,
+} from '../../cli/flags/services/app.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { containerFlags } from '../../cli/flags/services/container.js';
+import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { rootFlag, serviceFlags } from '../../cli/flags/services/registry.js';
+import type { SessionFlagValues } from '../../cli/flags/target/session.js';
+import { pullFlag } from '../../cli/flags/common/pull.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,5 +1,5 @@
 import { string as stringArg } from '@oclif/core/args';
-import { rootFlag } from '../../cli/flags/registry.js';
+import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { renderRegistrationEvent } from '../../cli/render/registration.js';
 import type { ExitCodeName } from '../../exit-codes.js';

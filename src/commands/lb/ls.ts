@@ -1,7 +1,7 @@
 import { listBalancers, type BalancerSummary } from '../../balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { engineFlags } from '../../cli/flags/engine.js';
-import { outputFlag } from '../../cli/flags/output.js';
+import { engineFlags } from '../../cli/flags/target/engine.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
 import { balancerList } from '../../cli/render/balancer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

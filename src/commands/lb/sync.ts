@@ -10,7 +10,7 @@ import {
 } from '../../balancer/index.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { findRegistryId, identifyRegistry } from '../../registry/index.js';

@@ -11,13 +11,13 @@ import {
   type UpPreview,
   type UpResult,
 } from '../../balancer/index.js';
-import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { rootFlag } from '../../cli/flags/registry.js';
-import { pullFlag } from '../../cli/flags/pull.js';
-import { timeoutFlag } from '../../cli/flags/wait.js';
-import { verboseFlag } from '../../cli/flags/verbose.js';
+import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/services/balancer.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { rootFlag } from '../../cli/flags/services/registry.js';
+import { pullFlag } from '../../cli/flags/common/pull.js';
+import { timeoutFlag } from '../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderApplied, renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,6 +1,6 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { adminFlag } from '../../cli/flags/session.js';
-import { optionalPathArgument } from '../../cli/flags/znode.js';
+import { adminFlag } from '../../cli/flags/target/session.js';
+import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
 import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type ElectionState } from '../../recipes/index.js';

@@ -1,7 +1,7 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import { electionPathArgument } from '../../cli/flags/znode.js';
+import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -9,7 +9,7 @@ import { loadInspection, REVOKE_REQUEST, type Contender } from '../../recipes/in
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { durationFlag } from '../../cli/flags/duration.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
 
 const DEFAULT_WAIT = '30s';
 

@@ -1,14 +1,14 @@
 import { boolean, string } from '@oclif/core/flags';
-import { childFlags } from '../../cli/flags/child.js';
-import { engineChoice } from '../../cli/flags/engine.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { graceFlags, holdFlags, waitMsOf } from '../../cli/flags/hold.js';
-import { electionPathArgument } from '../../cli/flags/znode.js';
+import { childFlags } from '../../cli/flags/common/child.js';
+import { engineChoice } from '../../cli/flags/target/engine.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { graceFlags, holdFlags, waitMsOf } from '../../cli/flags/sessions/hold.js';
+import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runAsLeader } from '../../recipes/index.js';
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { lockPathArgument } from '../../cli/flags/znode.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type Contender, type MinimumHold } from '../../recipes/index.js';

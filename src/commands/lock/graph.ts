@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { rootArgument } from '../../cli/flags/znode.js';
+import { rootArgument } from '../../cli/flags/znode/znode.js';
 import { renderWaitGraph, sessionLabels } from '../../cli/render/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type GraphResult } from '../../recipes/index.js';

@@ -1,6 +1,6 @@
 import { custom } from '@oclif/core/flags';
-import { contenderOf, graceFlags, holdFlags, lockFlags } from '../../cli/flags/hold.js';
-import { lockPathArgument } from '../../cli/flags/znode.js';
+import { contenderOf, graceFlags, holdFlags, lockFlags } from '../../cli/flags/sessions/hold.js';
+import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -9,7 +9,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';
 import type { Streamed } from '../../cli/output/output.js';
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
 export default class LockHold extends HoldCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = [

@@ -1,7 +1,7 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { outputFlag } from '../../cli/flags/output.js';
-import { adminFlag } from '../../cli/flags/session.js';
-import { rootArgument } from '../../cli/flags/znode.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
+import { adminFlag } from '../../cli/flags/target/session.js';
+import { rootArgument } from '../../cli/flags/znode/znode.js';
 import { NO_LOCKS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadInspection, type LockState } from '../../recipes/index.js';

@@ -1,12 +1,12 @@
-import { childFlags } from '../../cli/flags/child.js';
-import { graceFlags, contenderOf, holdFlags, lockFlags } from '../../cli/flags/hold.js';
-import { lockPathArgument } from '../../cli/flags/znode.js';
+import { childFlags } from '../../cli/flags/common/child.js';
+import { graceFlags, contenderOf, holdFlags, lockFlags } from '../../cli/flags/sessions/hold.js';
+import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { createCommandWork, runWithLock } from '../../recipes/index.js';
-import { durationFlag } from '../../cli/flags/duration.js';
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
   static override takesChild = true;

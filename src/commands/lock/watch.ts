@@ -1,4 +1,4 @@
-import { lockPathArgument } from '../../cli/flags/znode.js';
+import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { WatchHolderCommand } from '../../cli/base/watch-holder-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 

@@ -4,10 +4,10 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { queryOptionalEngine } from '../../cli/target/ensemble-variables.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
-import { externalServerFlags } from '../../cli/flags/external-servers.js';
-import { tlsFlags } from '../../cli/flags/tls.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
+import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
+import { tlsFlags } from '../../cli/flags/target/tls.js';
 import { hasTls, loadTls } from '../../cli/target/credentials.js';
 import { parseRoute } from '../../cli/target/route.js';
 import { FIRST_SIDE } from '../../cli/target/side.js';
@@ -28,8 +28,8 @@ import {
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
-import { advanced, asOwnFlag } from '../../cli/flags/help-group.js';
-import { withoutVariables } from '../../cli/flags/without-variable.js';
+import { advanced, asOwnFlag } from '../../cli/flags/common/help-group.js';
+import { withoutVariables } from '../../cli/flags/common/without-variable.js';
 
 interface AddResult {
   readonly remote: RemoteDocument;

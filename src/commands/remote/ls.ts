@@ -1,6 +1,6 @@
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { outputFlag } from '../../cli/flags/output.js';
-import { withoutVariable } from '../../cli/flags/without-variable.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
+import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { listRemotes, remotesFile } from '../../remotes/index.js';

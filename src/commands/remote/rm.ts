@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadRemoteChanges, remotesFile } from '../../remotes/index.js';
 

@@ -1,8 +1,8 @@
 import { custom as customArg } from '@oclif/core/args';
 import { SessionListCommand } from '../../cli/base/session-list-command.js';
-import { sessionIdCandidates } from '../../cli/flags/session-id.js';
-import { adminFlag } from '../../cli/flags/session.js';
-import { watchesFlag } from '../../cli/flags/watches.js';
+import { sessionIdCandidates } from '../../cli/flags/sessions/session-id.js';
+import { adminFlag } from '../../cli/flags/target/session.js';
+import { watchesFlag } from '../../cli/flags/sessions/watches.js';
 import { describeOwner } from '../../cli/render/owner.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,7 +1,7 @@
 import { SessionListCommand } from '../../cli/base/session-list-command.js';
-import { outputFlag } from '../../cli/flags/output.js';
-import { adminFlag } from '../../cli/flags/session.js';
-import { watchesFlag } from '../../cli/flags/watches.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
+import { adminFlag } from '../../cli/flags/target/session.js';
+import { watchesFlag } from '../../cli/flags/sessions/watches.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { SessionEntry } from '../../sessions/index.js';
 

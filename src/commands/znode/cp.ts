@@ -1,8 +1,8 @@
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
-import { otherSideFlags } from '../../cli/flags/session.js';
-import { znodePath } from '../../cli/flags/znode.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tree.js';
+import { otherSideFlags } from '../../cli/flags/target/session.js';
+import { znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

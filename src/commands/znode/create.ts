@@ -1,16 +1,16 @@
 import { boolean } from '@oclif/core/flags';
-import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { repeatedValues } from '../../cli/flags/repeated.js';
+import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode/znode.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
 import { holdNode, createNode } from '../../znodes/index.js';
-import { durationFlag } from '../../cli/flags/duration.js';
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
+import { durationFlag } from '../../cli/flags/common/duration.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
 interface CreateResult {
   /** The path of the created node, including the number of a sequential one. */

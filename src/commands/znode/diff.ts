@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { string as stringArg } from '@oclif/core/args';
-import { otherSideFlags } from '../../cli/flags/session.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { ephemeralsFlag, parseNodePath } from '../../cli/flags/znode.js';
+import { otherSideFlags } from '../../cli/flags/target/session.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { ephemeralsFlag, parseNodePath } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { renderDifference } from '../../cli/render/znode.js';
 import { hasReason, ZkdError } from '../../errors.js';

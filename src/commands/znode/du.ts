@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
-import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { outputFlag } from '../../cli/flags/output.js';
+import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { outputFlag } from '../../cli/flags/common/output.js';
 import { usageList } from '../../cli/render/znode-list.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';

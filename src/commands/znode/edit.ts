@@ -1,6 +1,6 @@
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { renderTextChange } from '../../cli/render/znode.js';

@@ -1,8 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';

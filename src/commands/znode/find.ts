@@ -1,11 +1,11 @@
 import { boolean } from '@oclif/core/flags';
 import type { Streamed } from '../../cli/output/output.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/find.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { checkDeletionInput, queryFlags, queryOf } from '../../cli/flags/znode/find.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { SearchHints } from '../../cli/hints/search.js';
 import { describeKeptMatches, renderMatch, renderPlannedTree, type FindDisplay } from '../../cli/render/find.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
-import { pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
+import { pathArgument, readOnlyFlag } from '../../cli/flags/znode/znode.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import {
   dataDocument,
   renderHex,

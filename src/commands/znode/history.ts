@@ -11,9 +11,9 @@ import {
   type LogFault,
 } from '../../backup/index.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
-import { logPointFlag } from '../../cli/flags/log-point.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
+import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
+import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,8 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
-import { protectionYesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
-import { znodePath } from '../../cli/flags/znode.js';
+import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tree.js';
+import { znodePath } from '../../cli/flags/znode/znode.js';
 import type { Flags } from '../../cli/base/session-command.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { listPaths } from '../../cli/render/znode.js';

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
-import { outputFlag, type OutputFormat } from '../../cli/flags/output.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { decodeFlag, readOnlyFlag, recursiveFlag, rootArgument } from '../../cli/flags/znode.js';
+import { outputFlag, type OutputFormat } from '../../cli/flags/common/output.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { decodeFlag, readOnlyFlag, recursiveFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
 import type { NodeRow } from '../../cli/render/znode-list.js';

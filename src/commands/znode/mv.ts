@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { counterFlags } from '../../cli/flags/write-tree.js';
-import { znodePath } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { counterFlags } from '../../cli/flags/znode/write-tree.js';
+import { znodePath } from '../../cli/flags/znode/znode.js';
 import { counterWarnings } from '../../cli/render/counters.js';
 import { describeAtomicity, describeMoveSteps, MOVE_LIMITS, moveWarnings } from '../../cli/render/move.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';

@@ -1,12 +1,12 @@
 import { boolean } from '@oclif/core/flags';
 import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
-import { advanced } from '../../cli/flags/help-group.js';
-import { logPointFlag } from '../../cli/flags/log-point.js';
-import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/write-tree.js';
-import { pathArgument } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
+import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/znode/write-tree.js';
+import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';

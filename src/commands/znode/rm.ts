@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { pathArgument, versionFlag } from '../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { pathArgument, versionFlag } from '../../cli/flags/znode/znode.js';
 import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, protectionYesFlag } from '../../cli/flags/confirm.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode.js';
+import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -2,9 +2,9 @@ import { boolean } from '@oclif/core/flags';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
-import { engineChoice } from '../../cli/flags/engine.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { readOnlyFlag } from '../../cli/flags/znode.js';
+import { engineChoice } from '../../cli/flags/target/engine.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { readOnlyFlag } from '../../cli/flags/znode/znode.js';
 import { Catalog } from '../../cli/shell/catalog.js';
 import { Interpreter } from '../../cli/shell/interpreter.js';
 import { runScript } from '../../cli/shell/run-script.js';
@@ -15,7 +15,7 @@ import { asLine } from '../../cli/terminal/style.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
 import { formatServer } from '../../zookeeper/index.js';
-import { withoutVariables } from '../../cli/flags/without-variable.js';
+import { withoutVariables } from '../../cli/flags/common/without-variable.js';
 
 /** How long the shell waits for the running command after a signal, before it closes the session. */
 const COMMAND_STOP_TIMEOUT_MS = 3000;

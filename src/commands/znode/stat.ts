@@ -1,5 +1,5 @@
-import { pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
+import { pathArgument, readOnlyFlag } from '../../cli/flags/znode/znode.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { renderStat } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';

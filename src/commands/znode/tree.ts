@@ -1,5 +1,5 @@
-import { decodeFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
+import { decodeFlag, limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { renderTree } from '../../cli/render/tree.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,6 +1,6 @@
-import { childFlags } from '../../cli/flags/child.js';
-import { superUserFlag } from '../../cli/flags/super-user.js';
-import { pathArgument, recursiveFlag } from '../../cli/flags/znode.js';
+import { childFlags } from '../../cli/flags/common/child.js';
+import { superUserFlag } from '../../cli/flags/target/super-user.js';
+import { pathArgument, recursiveFlag } from '../../cli/flags/znode/znode.js';
 import { eventDocument, renderEvent, stateBytes } from '../../cli/render/znode-event.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { chooseAttachment } from '../../../src/cli/terminal/attach.js';
-import { ownExitBase } from '../../../src/cli/flags/child.js';
+import { ownExitBase } from '../../../src/cli/flags/common/child.js';
 import { fakePorts } from '../../support/run-command.js';
 
 describe('the base of zkd’s own exit codes', () => {

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import type { OutputFormat } from '../../../src/cli/flags/output.js';
+import type { OutputFormat } from '../../../src/cli/flags/common/output.js';
 import type { ClusterSummary } from '../../../src/cluster/index.js';
 import type { Cluster, Member } from '../../../src/health/status-document.js';
 import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster.js';

@@ -1,5 +1,5 @@
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
-import { outputFlag } from '../../../cli/flags/output.js';
+import { outputFlag } from '../../../cli/flags/common/output.js';
 import { userList } from '../../../cli/render/users.js';
 import { isInRecord, isRemoval, listUsers, suggestRenewal, type User, type UserState } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';

@@ -1,10 +1,10 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
-import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
-import { advanced } from '../../../cli/flags/help-group.js';
-import { timeoutFlag } from '../../../cli/flags/wait.js';
-import { verboseFlag } from '../../../cli/flags/verbose.js';
+import { dryRunFlag, yesFlag } from '../../../cli/flags/common/confirm.js';
+import { advanced } from '../../../cli/flags/common/help-group.js';
+import { timeoutFlag } from '../../../cli/flags/common/wait.js';
+import { verboseFlag } from '../../../cli/flags/common/verbose.js';
 import { parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { ExitCodeName } from '../../../exit-codes.js';

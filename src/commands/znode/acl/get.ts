@@ -1,5 +1,5 @@
-import { pathArgument, readOnlyFlag } from '../../../cli/flags/znode.js';
-import { superUserFlag } from '../../../cli/flags/super-user.js';
+import { pathArgument, readOnlyFlag } from '../../../cli/flags/znode/znode.js';
+import { superUserFlag } from '../../../cli/flags/target/super-user.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { formatAclEntry, type AclEntry, type Stat } from '../../../zookeeper/index.js';

@@ -1,8 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
-import { superUserFlag } from '../../../cli/flags/super-user.js';
-import { pathArgument, versionFlag } from '../../../cli/flags/znode.js';
+import { dryRunFlag, yesFlag } from '../../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../../cli/flags/target/super-user.js';
+import { pathArgument, versionFlag } from '../../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
 import { describeLockOut, renderTreeAclPlan } from '../../../cli/render/acl.js';
 import { listPaths } from '../../../cli/render/znode.js';

@@ -1,8 +1,8 @@
 import { boolean } from '@oclif/core/flags';
 import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/confirm.js';
-import { superUserFlag } from '../../../cli/flags/super-user.js';
-import { pathArgument } from '../../../cli/flags/znode.js';
+import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../../cli/flags/target/super-user.js';
+import { pathArgument } from '../../../cli/flags/znode/znode.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { LIMIT_NAMES, planQuotaRemoval } from '../../../znodes/index.js';
 

@@ -1,8 +1,8 @@
 import { custom } from '@oclif/core/flags';
 import { QuotaCommand, type QuotaCommandResult } from '../../../cli/base/quota-command.js';
-import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/confirm.js';
-import { superUserFlag } from '../../../cli/flags/super-user.js';
-import { pathArgument } from '../../../cli/flags/znode.js';
+import { dryRunFlag, protectionYesFlag } from '../../../cli/flags/common/confirm.js';
+import { superUserFlag } from '../../../cli/flags/target/super-user.js';
+import { pathArgument } from '../../../cli/flags/znode/znode.js';
 import { ENFORCEMENT_NOTE, exceededLimitWarnings } from '../../../cli/render/quota.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';

@@ -1,13 +1,13 @@
 /** Flags of commands that wait for a lock or for leadership, and hold it. */
 import { constants } from 'node:os';
 import { boolean, custom, option } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
-import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import type { ContenderKind } from '../../recipes/index.js';
-import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import { sessionTimeoutFlag } from './session.js';
-import { durationFlag } from './duration.js';
-import { advanced } from './help-group.js';
+import { ZkdError } from '../../../errors.js';
+import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import type { ContenderKind } from '../../../recipes/index.js';
+import { parseBoolean } from '../../../runtime/text/parse-boolean.js';
+import { sessionTimeoutFlag } from '../target/session.js';
+import { durationFlag } from '../common/duration.js';
+import { advanced } from '../common/help-group.js';
 
 /** Parses `--wait`. It also accepts yes and no, because ZKD_WAIT is a boolean for other commands. */
 function parseWait(input: string): number {

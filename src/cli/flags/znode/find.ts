@@ -1,14 +1,14 @@
 /** The conditions of `znode find`. */
 import { custom, option, string } from '@oclif/core/flags';
-import { invalidValue, messageOf, ZkdError } from '../../errors.js';
-import { parseBytes, parsePointInTime, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
-import type { FindQuery } from '../../znodes/index.js';
-import type { NodeKind } from '../../zookeeper/index.js';
-import type { Explainable } from './explained.js';
-import { advanced } from './help-group.js';
-import { sessionIdCandidates } from './session-id.js';
-import { withTopicVariables } from '../input/topic-variables.js';
+import { invalidValue, messageOf, ZkdError } from '../../../errors.js';
+import { parseBytes, parsePointInTime, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import type { FindQuery } from '../../../znodes/index.js';
+import type { NodeKind } from '../../../zookeeper/index.js';
+import type { Explainable } from '../common/explained.js';
+import { advanced } from '../common/help-group.js';
+import { sessionIdCandidates } from '../sessions/session-id.js';
+import { withTopicVariables } from '../../input/topic-variables.js';
 import { limitFlag } from './znode.js';
 
 const KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const;

@@ -1,6 +1,6 @@
 /** Flags for TLS connections to ZooKeeper servers. */
 import { boolean, string } from '@oclif/core/flags';
-import { FIRST_SIDE, SECOND_SIDE, variableOf, type Side } from '../target/side.js';
+import { FIRST_SIDE, SECOND_SIDE, variableOf, type Side } from '../../target/side.js';
 
 const SUMMARIES = {
   ca: 'Connect with TLS, and trust the CAs in this file (PEM, DER or PKCS12).',

@@ -2,7 +2,7 @@
 import { sessionFlags } from './session.js';
 import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
-import { withoutVariables } from './without-variable.js';
+import { withoutVariables } from '../common/without-variable.js';
 
 /**
  * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets

@@ -1,7 +1,7 @@
 /** Defines flags that take a duration, such as `30s`. Their value is in milliseconds. */
 import { custom } from '@oclif/core/flags';
 import type { OptionFlag } from '@oclif/core/interfaces';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { parseDurationMs } from '../../../runtime/text/quantities.js';
 
 interface DurationOptions {
   readonly summary: string;

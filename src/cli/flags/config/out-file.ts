@@ -6,10 +6,10 @@ import {
   runReloadCommand,
   sendReloadSignal,
   type OutputFile,
-} from '../../configuration/index.js';
-import { invalidValue, ZkdError } from '../../errors.js';
-import { advanced } from './help-group.js';
-import { parseSignal } from './hold.js';
+} from '../../../configuration/index.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
+import { advanced } from '../common/help-group.js';
+import { parseSignal } from '../sessions/hold.js';
 
 export const outFileFlags = {
   out: string({ env: 'ZKD_OUT', helpValue: 'FILE', summary: 'File to write. [default: stdout]' }),

@@ -1,6 +1,6 @@
 /** Flags for reaching ZooKeeper servers through a tunnel. */
 import { string } from '@oclif/core/flags';
-import { parseCommandRoute, parseSshRoute } from '../../connection/index.js';
+import { parseCommandRoute, parseSshRoute } from '../../../connection/index.js';
 
 const GROUP = 'ZOOKEEPER';
 

@@ -1,12 +1,12 @@
 /** Arguments and flags of commands for znodes: paths, data, versions, ACLs. */
 import { custom as customArg, string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
-import { parseWholeNumber } from '../../runtime/text/quantities.js';
-import { openInput } from '../../runtime/streams/open-input.js';
-import { readAtMost, readFileAtMost, type InputLimit } from '../../runtime/streams/read-at-most.js';
-import { checkPath, parseAcl, type AclEntry } from '../../zookeeper/index.js';
-import type { CommandContext } from '../command-context.js';
+import { ZkdError } from '../../../errors.js';
+import { parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { openInput } from '../../../runtime/streams/open-input.js';
+import { readAtMost, readFileAtMost, type InputLimit } from '../../../runtime/streams/read-at-most.js';
+import { checkPath, parseAcl, type AclEntry } from '../../../zookeeper/index.js';
+import type { CommandContext } from '../../command-context.js';
 
 /**
  * Parses a path from the command line. An invalid path is reported before any server is contacted. One trailing slash,

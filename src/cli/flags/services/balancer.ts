@@ -10,13 +10,13 @@ import {
   parseCustomLines,
   type Certificate,
   type LiveSettings,
-} from '../../balancer/index.js';
-import { ZkdError } from '../../errors.js';
-import { asUtf8 } from '../../runtime/text/decode-text.js';
-import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { durationFlag } from './duration.js';
-import { advanced } from './help-group.js';
+} from '../../../balancer/index.js';
+import { ZkdError } from '../../../errors.js';
+import { asUtf8 } from '../../../runtime/text/decode-text.js';
+import { readFileAtMost } from '../../../runtime/streams/read-at-most.js';
+import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { durationFlag } from '../common/duration.js';
+import { advanced } from '../common/help-group.js';
 
 const readTextFile = async (label: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();

@@ -1,9 +1,9 @@
 /** Flags for the location of ZooKeeper's data files. */
 import { string } from '@oclif/core/flags';
-import type { DataOrigin, NamedLocation } from '../../backup/index.js';
-import { ZkdError } from '../../errors.js';
-import { advanced } from './help-group.js';
-import { repeatedValues } from './repeated.js';
+import type { DataOrigin, NamedLocation } from '../../../backup/index.js';
+import { ZkdError } from '../../../errors.js';
+import { advanced } from '../common/help-group.js';
+import { repeatedValues } from '../common/repeated.js';
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 

@@ -1,16 +1,16 @@
 /** Flags for the settings of a container, with the syntax of `docker run`. */
 import { isIPv4 } from 'node:net';
 import { custom, option, string } from '@oclif/core/flags';
-import type { ContainerSpec, HealthCheck, PortBinding, VolumeMount } from '../../engine/index.js';
-import { invalidValue, ZkdError } from '../../errors.js';
-import type { ContainerSettings } from '../../registry/index.js';
-import { parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { decodeLines, splitLines } from '../../runtime/text/decode-text.js';
-import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { repeatedValues } from './repeated.js';
-import { GIB, MIB } from '../../runtime/bytes.js';
-import { durationFlag } from './duration.js';
-import { advanced } from './help-group.js';
+import type { ContainerSpec, HealthCheck, PortBinding, VolumeMount } from '../../../engine/index.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
+import type { ContainerSettings } from '../../../registry/index.js';
+import { parseBytes, parseDecimal, parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { decodeLines, splitLines } from '../../../runtime/text/decode-text.js';
+import { readFileAtMost } from '../../../runtime/streams/read-at-most.js';
+import { repeatedValues } from '../common/repeated.js';
+import { GIB, MIB } from '../../../runtime/bytes.js';
+import { durationFlag } from '../common/duration.js';
+import { advanced } from '../common/help-group.js';
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 /** The smallest memory limit that engines accept. */

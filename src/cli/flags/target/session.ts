@@ -1,10 +1,10 @@
 /** Flags that select the ZooKeeper ensemble, the timeouts and the credentials of a session. */
 import { custom, string } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
-import { parseConnectString } from '../../zookeeper/index.js';
-import { repeatedValues } from './repeated.js';
+import { ZkdError } from '../../../errors.js';
+import { parseConnectString } from '../../../zookeeper/index.js';
+import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
-import { durationFlag } from './duration.js';
+import { durationFlag } from '../common/duration.js';
 import { otherSideViaFlags, viaFlags } from './via.js';
 
 const GROUP = 'ZOOKEEPER';

@@ -1,6 +1,6 @@
 /** Flags for the settings of a service's containers, which `containers run` and `containers rollout` share. */
 import { custom, option, string } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
+import { ZkdError } from '../../../errors.js';
 import {
   CONNECT_VARIABLE,
   hasItems,
@@ -10,10 +10,10 @@ import {
   type Removal,
   type SettingChanges,
   type DesiredApp,
-} from '../../registry/index.js';
-import { parseWholeNumber } from '../../runtime/text/quantities.js';
+} from '../../../registry/index.js';
+import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { containerFlags, containerSettings, type ContainerFlagValues } from './container.js';
-import { advanced } from './help-group.js';
+import { advanced } from '../common/help-group.js';
 import {
   instanceDetailFlags,
   instanceDetailsOf,
@@ -21,7 +21,7 @@ import {
   serviceFlags,
   type InstanceDetailFlagValues,
 } from './registry.js';
-import { repeatedValues } from './repeated.js';
+import { repeatedValues } from '../common/repeated.js';
 
 const MAX_REPLICAS = 100;
 

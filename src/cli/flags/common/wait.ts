@@ -1,8 +1,8 @@
 /** Flags for timeouts and intervals. */
 import { boolean } from '@oclif/core/flags';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { parseDurationMs } from '../../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
-import { invalidValue } from '../../errors.js';
+import { invalidValue } from '../../../errors.js';
 
 /** Defines `--timeout`, whose value is in milliseconds. The default differs by command. */
 export const timeoutFlag = (options: { readonly default: string }) => ({

@@ -10,13 +10,13 @@ import {
   type MaxUnavailable,
   type NamedTarget,
   type TargetSelector,
-} from '../../configuration/index.js';
-import { invalidValue, ZkdError } from '../../errors.js';
-import { parseSignal } from './hold.js';
+} from '../../../configuration/index.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
+import { parseSignal } from '../sessions/hold.js';
 import { parseMode } from './out-file.js';
-import { repeatedValues } from './repeated.js';
-import { durationFlag } from './duration.js';
-import { advanced } from './help-group.js';
+import { repeatedValues } from '../common/repeated.js';
+import { durationFlag } from '../common/duration.js';
+import { advanced } from '../common/help-group.js';
 
 /** The flag that names a file in a container to which the configuration is written. */
 export const targetFlag = custom<NamedTarget>({

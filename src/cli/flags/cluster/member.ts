@@ -1,8 +1,8 @@
 /** Flags that select members of an ensemble. */
 import { custom } from '@oclif/core/flags';
-import { parseContainerName } from '../../cluster/index.js';
-import { parseWholeNumber } from '../../runtime/text/quantities.js';
-import { invalidValue } from '../../errors.js';
+import { parseContainerName } from '../../../cluster/index.js';
+import { parseWholeNumber } from '../../../runtime/text/quantities.js';
+import { invalidValue } from '../../../errors.js';
 
 /** Parses the id of a member. If the input is the name of a member's container, the error suggests that member's id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {

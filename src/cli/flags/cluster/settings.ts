@@ -11,9 +11,9 @@ import {
   type ExplicitSettings,
   type HelpTier,
   type Settings,
-} from '../../cluster/index.js';
-import { ADVANCED_GROUP } from './help-group.js';
-import { repeatedValues } from './repeated.js';
+} from '../../../cluster/index.js';
+import { ADVANCED_GROUP } from '../common/help-group.js';
+import { repeatedValues } from '../common/repeated.js';
 
 /** Returns the flag of a setting. It is advanced unless the setting has one of the `describedTiers`. */
 function flagOf(key: keyof Settings, describedTiers: readonly HelpTier[]): object {

@@ -1,10 +1,10 @@
 /** Flags for the path of the registry in ZooKeeper, and for the data that is registered for a container. */
 import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
-import { invalidValue, ZkdError } from '../../errors.js';
-import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
-import { parseNodePath } from './znode.js';
-import { repeatedValues } from './repeated.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
+import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../../registry/index.js';
+import { parseNodePath } from '../znode/znode.js';
+import { repeatedValues } from '../common/repeated.js';
 
 export const rootFlag = {
   root: custom({

@@ -3,7 +3,7 @@
  * distinguishable from the child's. The other writes the result to a file, because the child uses stdout.
  */
 import { custom, string } from '@oclif/core/flags';
-import { parseWholeNumber } from '../../runtime/text/quantities.js';
+import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { advanced } from './help-group.js';
 
 /** The highest offset for exit codes. zkd's own highest exit code is 143, and the sum must not exceed 255. */

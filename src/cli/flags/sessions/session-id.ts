@@ -1,5 +1,5 @@
 /** Parses session ids in hex, or in decimal, as Solr and the AdminServer show them. Pure. */
-import { formatHex } from '../../zookeeper/index.js';
+import { formatHex } from '../../../zookeeper/index.js';
 
 /**
  * Returns the session ids that the input can mean, or an empty list if it is invalid. Digits alone can be hex or

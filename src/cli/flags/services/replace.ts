@@ -1,6 +1,6 @@
 /** Flags for how a rollout replaces each container. */
 import { option } from '@oclif/core/flags';
-import { durationFlag } from './duration.js';
+import { durationFlag } from '../common/duration.js';
 
 export const replaceFlags = {
   order: option({

@@ -3,8 +3,8 @@
  * context, and then the local socket.
  */
 import { string } from '@oclif/core/flags';
-import type { EndpointOptions } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import type { EndpointOptions } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
 
 export const engineFlags = {
   'docker-host': string({

@@ -1,9 +1,9 @@
 /** Flags for writing a tree over existing znodes. */
 import { boolean, integer, option } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
-import { DEFAULT_COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../znodes/index.js';
-import { dryRunFlag } from './confirm.js';
-import { advanced } from './help-group.js';
+import { ZkdError } from '../../../errors.js';
+import { DEFAULT_COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../../znodes/index.js';
+import { dryRunFlag } from '../common/confirm.js';
+import { advanced } from '../common/help-group.js';
 import { ephemeralsFlag } from './znode.js';
 
 const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly WriteTreeMode[];
