@@ -31,7 +31,7 @@ export interface BackupRequest {
   /** Whether the writer can start over. If it can, and one member's files are unusable, the next member is copied. */
   readonly isRepeatable?: boolean;
   /** If set, the backup also includes the older snapshots and logs back to this zxid. */
-  readonly since?: bigint | undefined;
+  readonly since?: bigint;
   /** The members that can be copied, if the caller has found them already. */
   readonly members?: readonly [BackupMember, ...BackupMember[]];
 }

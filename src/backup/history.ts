@@ -15,8 +15,8 @@ export interface HistoryRequest {
   readonly path: string;
   readonly chroot?: string;
   readonly recursive: boolean;
-  readonly since?: LogPoint | undefined;
-  readonly until?: LogPoint | undefined;
+  readonly since?: LogPoint;
+  readonly until?: LogPoint;
   /** Whether a deletion ends when the root is created again, even if its session soon deletes more. */
   readonly separatesTrees?: boolean;
 }

@@ -32,7 +32,7 @@ export interface DataVisitor {
 }
 
 export interface LoadRequest {
-  readonly before?: LogPoint | undefined;
+  readonly before?: LogPoint;
   /** Whether to load damaged data up to the first loss, instead of rejecting it. */
   readonly acceptDataLoss: boolean;
 }

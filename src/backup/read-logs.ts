@@ -8,7 +8,7 @@ import { readLogFiles, type LogEvent } from './sources/log-files.js';
 /** Consecutive transactions. Reading them in batches is several times faster than one by one. */
 export interface LogBatch {
   /** The fault between the previous batch and this one, if any. */
-  readonly fault?: LogFault | undefined;
+  readonly fault?: LogFault;
   readonly transactions: readonly Transaction[];
   /** The server whose files contain the transactions. */
   readonly server: DataSource;

@@ -8,7 +8,7 @@ import type { DataOrigin } from './sources/open-data.js';
 export interface RestoreRequest {
   readonly from: DataOrigin;
   /** If set, the state just before this point is restored. */
-  readonly before?: LogPoint | undefined;
+  readonly before?: LogPoint;
   readonly dryRun: boolean;
   /** Confirms all questions in advance. */
   readonly yes: boolean;

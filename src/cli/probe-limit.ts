@@ -21,7 +21,7 @@ const PENALTY_FACTOR = 3;
 
 interface Limit {
   readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /** One probe that can be sent several times. */

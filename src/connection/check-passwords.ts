@@ -8,7 +8,7 @@ import { logIgnoredError } from '../runtime/ignore-error.js';
 /** The znode whose ACL has denied a request, and the permission that was missing, if it is known. */
 export interface Denial {
   readonly path: string;
-  readonly permission?: Permission | undefined;
+  readonly permission?: Permission;
 }
 
 /** What the ACL of `path` shows about the password of `user`. */

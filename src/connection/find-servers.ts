@@ -28,7 +28,7 @@ export interface DistinctServer {
 export interface ServerSearch {
   readonly probe: FourLetterProbe;
   readonly resolveHost: (host: string) => Promise<string[]>;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /** One IP address of an entry of the connection string. */
@@ -162,7 +162,7 @@ function hasWaitedEnough(samples: readonly StatusSample[]): boolean {
 async function takeSample(address: Address, timeoutMs: number, { probe, signal }: ServerSearch): Promise<StatusSample> {
   const startedAt = performance.now();
   try {
-    const status = parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal && { signal }) }));
+    const status = parseServerStatus(await probe(address, 'srvr', { timeoutMs, signal }));
     return { status, failure: null, startedAt, endedAt: performance.now() };
   } catch (error) {
     signal?.throwIfAborted();

@@ -20,7 +20,7 @@ export interface TlsFiles {
   /** The prefix of the flags that named these files, for messages. */
   readonly prefix: 'tls' | 'to-tls';
   /** The variable that can provide a passphrase, for messages. Undefined if there is none, as for a remote. */
-  readonly passphraseVariable?: string | undefined;
+  readonly passphraseVariable?: string;
 }
 
 interface Content {

@@ -62,7 +62,7 @@ const isServerResponse = (error: unknown): boolean => hasReason(error, 'not-serv
 async function speaksOtherProtocol(address: Address, probe: FourLetterProbe, signal?: AbortSignal): Promise<boolean> {
   const other = { ...address, tls: address.tls ? undefined : {} };
   try {
-    await probe(other, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, ...(signal && { signal }) });
+    await probe(other, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal });
     return true;
   } catch (error) {
     // Only a server that speaks TLS can have a problem with a certificate.

@@ -56,9 +56,9 @@ export interface Facts {
   readonly nowMs: number;
   readonly servers: readonly ServerFacts[];
   /** Which servers belong together. Undefined if zkd manages the ensemble, because its members are then known. */
-  readonly identity?: IdentityFacts | undefined;
+  readonly identity?: IdentityFacts;
   /** The chroot of the connection. Paths in the facts include it, and paths in suggested commands do not. */
-  readonly chroot?: string | undefined;
+  readonly chroot?: string;
   /** The number of voting members, including those that are not in the connection string. */
   readonly voters: number;
   /** The fixes that `cluster status` suggests. Empty unless zkd manages the ensemble. */

@@ -24,7 +24,7 @@ export interface OwnSession {
 export interface BusyClient {
   readonly session: string;
   readonly address: string;
-  readonly container?: string | undefined;
+  readonly container?: string;
   readonly requestsPerSecond: number;
 }
 
@@ -39,7 +39,7 @@ export interface Activity {
   readonly busiestClient: BusyClient | undefined;
   readonly ownSession: OwnSession | undefined;
   /** Why the server has rejected the user's credentials. */
-  readonly loginError?: string | undefined;
+  readonly loginError?: string;
 }
 
 export interface ServerFacts extends Activity {
@@ -49,7 +49,7 @@ export interface ServerFacts extends Activity {
   readonly status: ServerStatus | undefined;
   /** Why the server is not healthy, as `cluster status` reports it. */
   readonly cause: string | undefined;
-  readonly causeKind?: CauseKind | undefined;
+  readonly causeKind?: CauseKind;
   readonly isVoter: boolean;
   /** Whether the server is running, but is not part of a quorum. */
   readonly isLooking: boolean;

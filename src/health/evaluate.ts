@@ -42,7 +42,7 @@ export interface ReadinessCriteria {
    */
   readonly level?: 'in-sync' | 'same-data' | 'stable';
   /** The members that count for `ready` and `causes`. The default is all members. */
-  readonly only?: readonly number[] | undefined;
+  readonly only?: readonly number[];
 }
 
 export function evaluateServers<View extends ServerView>(

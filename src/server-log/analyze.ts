@@ -48,9 +48,9 @@ export interface LogAnalysis {
 
 export interface AnalysisOptions {
   /** The current time by the clock of the log. The default is the time of the last line. */
-  readonly nowMs?: number | undefined;
+  readonly nowMs?: number;
   /** The state of the server. By default it is read from the log. */
-  readonly state?: ServerState | undefined;
+  readonly state?: ServerState;
 }
 
 /** How long an incident is reported after it was logged. */

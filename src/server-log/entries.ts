@@ -4,7 +4,7 @@ import { SCRIPT_START_LINE, SERVER_START_LINE } from './startup.js';
 export interface LogInput {
   readonly line: string;
   /** The time of the line, in ISO 8601 format. */
-  readonly time?: string | undefined;
+  readonly time?: string;
 }
 
 export interface LogEntry {

@@ -130,7 +130,7 @@ export interface ResolvedAddress {
   readonly host: string;
   readonly port: number;
   readonly name: string;
-  readonly tunnel?: Tunnel | undefined;
+  readonly tunnel?: Tunnel;
 }
 
 export interface OpenClientOptions extends Pick<
@@ -138,7 +138,7 @@ export interface OpenClientOptions extends Pick<
   'chroot' | 'isProbe' | 'mayBeReadOnly' | 'sessionTimeoutMs' | 'tls'
 > {
   /** The session to resume. */
-  readonly resumeToken?: ResumeToken | undefined;
+  readonly resumeToken?: ResumeToken;
 }
 
 /**

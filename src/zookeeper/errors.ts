@@ -117,7 +117,7 @@ export function sessionError(
   reason: SessionReason,
   operation: ZnodeOperation,
   options: {
-    readonly outcome?: Outcome | undefined;
+    readonly outcome?: Outcome;
     readonly explanation?: string;
     readonly suggestion?: Suggestion;
   } = {},
@@ -185,7 +185,7 @@ export function codeError(code: number, operation: ZnodeOperation, outcome?: Out
 export function timeoutError(operation: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
   return sessionError('timeout', operation, {
     explanation: `no response within ${timeoutMs} ms`,
-    ...(outcome !== undefined && { outcome }),
+    outcome,
   });
 }
 

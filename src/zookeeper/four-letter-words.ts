@@ -21,8 +21,8 @@ export interface Address {
   readonly port: number;
   /** The host name that the user specified, if `host` is one of its IP addresses. TLS verifies this name. */
   readonly name?: string;
-  readonly tls?: TlsOptions | undefined;
-  readonly tunnel?: Tunnel | undefined;
+  readonly tls?: TlsOptions;
+  readonly tunnel?: Tunnel;
 }
 
 /** Sends a four-letter word to a server; see {@link sendFourLetterWord}. */
@@ -115,7 +115,7 @@ export interface ServerStatus {
   readonly connections: number | null;
   readonly outstanding: number | null;
   /** The number of packets received since the server started to serve requests. */
-  readonly received?: number | undefined;
+  readonly received?: number;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
 }
 

@@ -8,7 +8,7 @@ export interface SessionSource {
   readonly open: () => Promise<ZooKeeperSession>;
   readonly signal: AbortSignal;
   /** Called each time the connection is lost or restored. */
-  readonly onConnection?: ((isConnected: boolean) => void) | undefined;
+  readonly onConnection?: (isConnected: boolean) => void;
 }
 
 /**

@@ -72,7 +72,7 @@ export interface CreateOptions {
    * The ACL of the node. It protects the data from the start, so other clients can never read it without permission.
    * Default: everybody has all permissions.
    */
-  readonly acl?: readonly AclEntry[] | undefined;
+  readonly acl?: readonly AclEntry[];
 }
 
 /**
@@ -201,12 +201,12 @@ export interface ServerAddress {
 /** Options for servers that require TLS. Certificates and keys are in PEM format. */
 export interface TlsOptions {
   /** The CA that signed the servers' certificates. Default: the system's CAs. */
-  readonly ca?: Buffer | undefined;
+  readonly ca?: Buffer;
   /** The client's certificate, for servers that require one. */
-  readonly cert?: Buffer | undefined;
-  readonly key?: Buffer | undefined;
+  readonly cert?: Buffer;
+  readonly key?: Buffer;
   /** The name in the servers' certificates, if it differs from their host name. */
-  readonly serverName?: string | undefined;
+  readonly serverName?: string;
 }
 
 /** Opens connections from another machine, which also resolves the servers' names. */
@@ -233,13 +233,13 @@ export interface SessionOptions {
   /** Default: with `--connect`. */
   readonly origin?: SessionOrigin;
   /** Default: the servers are reached directly. */
-  readonly tunnel?: Tunnel | undefined;
+  readonly tunnel?: Tunnel;
   /** Default: no TLS. */
-  readonly tls?: TlsOptions | undefined;
+  readonly tls?: TlsOptions;
   /** The prefix of all paths, which starts with `/`. Default: none. */
   readonly chroot?: string;
   /** Accept a read-only server if no server has a quorum. */
-  readonly mayBeReadOnly?: boolean | undefined;
+  readonly mayBeReadOnly?: boolean;
   /** The requested session timeout; the server may grant another one. Default 10 000. */
   readonly sessionTimeoutMs?: number;
   /** Timeout for connecting, and for each operation. Default 10 000. */

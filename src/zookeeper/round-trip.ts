@@ -25,9 +25,9 @@ export type RoundTrip =
   | {
       readonly outcome: 'done';
       readonly session: SessionKey;
-      readonly zxids?: Zxids | undefined;
+      readonly zxids?: Zxids;
       /** How long the first transaction took. Undefined if none was sent. */
-      readonly writeMs?: number | undefined;
+      readonly writeMs?: number;
     }
   | { readonly outcome: 'closed' | 'silent'; readonly session?: undefined };
 
@@ -39,12 +39,12 @@ interface Zxids {
 export interface RoundTripOptions {
   /** The timeout for each reply. */
   readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
   /**
    * The closed session of an earlier round trip. If set, the round trip only tries to resume that session. This writes
    * nothing, but still tests the leader: a follower has to contact it before replying that the session has ended.
    */
-  readonly after?: SessionKey | undefined;
+  readonly after?: SessionKey;
   /** How many empty transactions are sent; one by default. */
   readonly writes?: number;
   /** Whether to send all transactions without waiting for replies. Use this to generate load, not to probe. */

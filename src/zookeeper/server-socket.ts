@@ -14,7 +14,7 @@ export interface SocketAddress {
   readonly port: number;
   /** The server's name as the user specified it, which its certificate must contain. Default: `host`. */
   readonly name?: string;
-  readonly tunnel?: Tunnel | undefined;
+  readonly tunnel?: Tunnel;
 }
 
 /** A connection to a server. One through a tunnel has no `unref`, because it ends with its tunnel. */

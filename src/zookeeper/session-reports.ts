@@ -16,10 +16,10 @@ export interface ClientConnection {
   /** The last operation, by its name in the server: `PING`, `GETD`, ... */
   readonly lastOperation: string | null;
   /** The number of requests that the client has sent on this connection, including pings. */
-  readonly received?: number | undefined;
+  readonly received?: number;
   /** The number of requests that are waiting for a reply. Keeper does not report it. */
-  readonly queued?: number | undefined;
-  readonly lastLatencyMs?: number | undefined;
+  readonly queued?: number;
+  readonly lastLatencyMs?: number;
 }
 
 /**

@@ -115,10 +115,10 @@ function useEnvironment(env: Readonly<Record<string, string>>): () => void {
 
 /** The options of a fake output stream, which collects what is written to it. */
 interface SinkOptions {
-  readonly columns?: number | undefined;
+  readonly columns?: number;
   readonly notify?: () => void;
-  readonly leavesAfter?: number | undefined;
-  readonly onWrite?: (() => Promise<boolean> | boolean) | undefined;
+  readonly leavesAfter?: number;
+  readonly onWrite?: () => Promise<boolean> | boolean;
 }
 
 function sink(

@@ -65,8 +65,8 @@ export function followZkd(
 }
 
 interface Ended {
-  readonly exitCode?: number | undefined;
-  readonly signal?: NodeJS.Signals | undefined;
+  readonly exitCode?: number;
+  readonly signal?: NodeJS.Signals;
   readonly stdout: unknown;
   readonly stderr: unknown;
 }

@@ -23,20 +23,20 @@ export interface BackupManifest {
   /** Name of the ensemble. */
   readonly cluster: string;
   /** The id of the ensemble, which changes if it is created again. Unknown in backups of earlier versions. */
-  readonly ensembleId?: string | undefined;
+  readonly ensembleId?: string;
   /** Set if the ensemble had lost writes, so that an older backup may have data that is missing from this one. */
-  readonly unacceptedLoss?: UnacceptedLoss | undefined;
+  readonly unacceptedLoss?: UnacceptedLoss;
   /** The version of ZooKeeper that wrote the data; null if unknown. */
   readonly zookeeper: string | null;
   /** The ensemble's settings, which contain no secrets. */
   readonly settings: Settings;
   /** The lowest client port of the ensemble. Unknown in backups of earlier versions and for data of other servers. */
-  readonly firstPort?: number | undefined;
+  readonly firstPort?: number;
   /**
    * Set if the logs may contain digests from a leader with different data. Such digests cannot be used to verify the
    * tree.
    */
-  readonly hasDisputedDigests?: true | undefined;
+  readonly hasDisputedDigests?: true;
   /** The zxid of the last change in the backup. */
   readonly zxid: string;
   readonly lastChangeAt: string | null;

@@ -14,11 +14,11 @@ export interface DataSource {
   /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
   /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
-  readonly endsAt?: bigint | undefined;
+  readonly endsAt?: bigint;
   /** The highest zxid in the files of all servers that these files were compared with. */
   readonly knownZxid?: bigint;
   /** A warning about the state in these files that loading them would not reveal. */
-  readonly warning?: string | undefined;
+  readonly warning?: string;
   /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
   readonly ensemble?: EnsembleLogs;
 }
@@ -28,7 +28,7 @@ export interface EnsembleLogs {
   readonly members: readonly DataSource[];
   readonly committed: CommittedRange;
   /** Names the members whose files cannot be read. It is added to the message about a gap. */
-  readonly unread?: string | undefined;
+  readonly unread?: string;
 }
 
 export interface LocatedFolder {

@@ -11,7 +11,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** The parsed input of a command whose argument is the name of the ensemble. */
 interface ClusterInput {
-  readonly args: { readonly name?: string | undefined };
+  readonly args: { readonly name?: string };
 }
 
 export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {

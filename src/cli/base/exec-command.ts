@@ -42,7 +42,7 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
       const exec = await target.start({
         command,
         hasInput: attachment.hasInput,
-        ...(user !== undefined && { user }),
+        user,
         ...(attachment.isTerminal && {
           terminal: terminalSize(this.context),
           ...(term !== undefined && { env: { TERM: term } }),

@@ -33,7 +33,7 @@ export interface HoldResult extends ChildResult {
   readonly reason: 'ended' | 'revoked';
 }
 
-type Flags = SessionFlagValues & EngineFlagValues & HoldFlagValues & { readonly grace?: number | undefined };
+type Flags = SessionFlagValues & EngineFlagValues & HoldFlagValues & { readonly grace?: number };
 
 export abstract class HoldCommand<Result extends object> extends SessionCommand<Result> {
   readonly #watchdogs: Watchdog[] = [];

@@ -30,7 +30,7 @@ interface UpInput {
   readonly args: InferredArgs<typeof UpCommand.args>;
   readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags> & {
     readonly 'allow-downgrade'?: boolean;
-    readonly 'from-member'?: number | undefined;
+    readonly 'from-member'?: number;
   };
 }
 

@@ -2,8 +2,8 @@
 
 /** The part of a flag's definition used here. */
 interface Flag {
-  readonly env?: string | undefined;
-  readonly exclusive?: readonly unknown[] | undefined;
+  readonly env?: string;
+  readonly exclusive?: readonly unknown[];
 }
 
 /**

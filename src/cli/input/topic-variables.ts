@@ -8,8 +8,8 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 /** The part of a flag's definition used here. */
 interface Flag {
   readonly type?: string;
-  readonly env?: string | undefined;
-  readonly options?: readonly string[] | undefined;
+  readonly env?: string;
+  readonly options?: readonly string[];
 }
 
 export const SHARED_VARIABLES: readonly string[] = [

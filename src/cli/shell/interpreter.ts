@@ -31,7 +31,7 @@ export interface Line {
   readonly text: string;
   /** Its number in a script. */
   readonly number?: number;
-  readonly earlyRead?: EarlyRead | undefined;
+  readonly earlyRead?: EarlyRead;
   readonly history?: readonly string[];
   readonly interruption: Interruption;
   /** Aborts if the shell stops waiting for a command that does not react to the interruption. */

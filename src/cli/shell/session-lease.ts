@@ -13,7 +13,7 @@ export interface Lender {
   /** Called at the end of the lease if writes have been sent, but have no reply. */
   readonly onUnknownOutcome: (paths: readonly string[]) => void;
   /** The reply for the command's first request, if that is the same request. */
-  readonly earlyRead?: EarlyRead | undefined;
+  readonly earlyRead?: EarlyRead;
 }
 
 type Request = (...args: unknown[]) => Promise<unknown>;

@@ -6,7 +6,7 @@ import { literalText, type Word } from './words.js';
 export interface Translation {
   readonly words: readonly string[];
   /** Data that starts with a dash. It is not among the words, where it would be a flag. */
-  readonly data?: string | undefined;
+  readonly data?: string;
   /** Whether zkd would ask a question that zkCli.sh does not ask. */
   readonly isUnaskedInZkCli?: boolean;
 }

@@ -17,7 +17,7 @@ export interface DeniedCommand extends ConnectedSession {
   /** Whether the command uses two ensembles. If so, zkd cannot tell which of them denied the request. */
   readonly hasTwoSides: boolean;
   /** The credentials of the session if the command runs in `znode shell`. */
-  readonly shellCredentials?: Credentials | undefined;
+  readonly shellCredentials?: Credentials;
 }
 
 export const USE_SUPER_USER = 'Run the same command with --super-user, which ignores all ACLs';

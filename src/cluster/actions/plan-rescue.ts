@@ -25,7 +25,7 @@ export interface RescueRequest {
   readonly yes: boolean;
   readonly dryRun: boolean;
   /** The member to continue with, instead of the best one. */
-  readonly fromMember?: number | undefined;
+  readonly fromMember?: number;
 }
 
 export interface RescuePlan {

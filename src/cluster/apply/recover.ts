@@ -189,7 +189,7 @@ async function copyFiles(
   const to = planSetAside(observed, ids.to);
   if (!from || !to) throw concurrentChangeError(record.cluster);
   await step(context, `copy the ${only ?? 'data'} of member ${from.id} to member ${to.id}`, () =>
-    copyBetweenMembers(context.engine, record, { from, to, ...(only && { only }) }),
+    copyBetweenMembers(context.engine, record, { from, to, only }),
   );
 }
 

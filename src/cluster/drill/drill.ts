@@ -26,7 +26,7 @@ interface DrillRequest extends Pick<DrillSetup, 'timeoutMs' | 'maxOutageMs' | 't
   readonly name: string;
   readonly scenarios: readonly Scenario[];
   readonly faultDurationMs: number | undefined;
-  readonly onProgress?: DrillProgress | undefined;
+  readonly onProgress?: DrillProgress;
 }
 
 type DrillContext = UpContext & { readonly openSession: OpenSession };

@@ -28,7 +28,7 @@ import { parseExpiredSession } from '../../server-log/index.js';
 interface ExpireRequest {
   readonly name: string;
   /** If set, only the sessions of this container expire. */
-  readonly container?: string | undefined;
+  readonly container?: string;
 }
 
 export async function expireSessions({ name, container }: ExpireRequest, context: FaultContext): Promise<FaultResult> {

@@ -14,7 +14,7 @@ export interface FaultContext extends ActionContext {
   /** The sessions of a drill's own writers, which do not count as clients. */
   readonly ownSessions?: ReadonlySet<string>;
   /** Called after the targets are chosen, right before the fault. */
-  readonly beforeFault?: (() => Promise<void>) | undefined;
+  readonly beforeFault?: () => Promise<void>;
 }
 
 export async function chooseTargets(

@@ -21,16 +21,16 @@ export interface MemberData {
 
 export interface UpContext extends ActionContext {
   /** Asks the user for confirmation; undefined if that is not possible. */
-  readonly confirm?: ((message: string) => Promise<boolean>) | undefined;
+  readonly confirm?: (message: string) => Promise<boolean>;
   /** Shows the plan before the first question. */
-  readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
+  readonly showPlan?: (steps: readonly string[]) => void;
   /** The consequences that the user has confirmed. It is set once `up` has started to make changes. */
-  readonly confirmed?: readonly Consequence[] | undefined;
+  readonly confirmed?: readonly Consequence[];
   /**
    * The image that an earlier plan of the same command chose. It is reused, so that it is not pulled twice and cannot
    * change.
    */
-  readonly plannedImage?: ImageChoice | undefined;
+  readonly plannedImage?: ImageChoice;
   /**
    * Called while `up` plans a change to an older release. Rejects if that release cannot read the data. A command
    * without it cannot finish an interrupted downgrade.
@@ -44,7 +44,7 @@ export interface UpContext extends ActionContext {
    */
   readonly writesUserFiles?: boolean;
   /** The data of a restore. The restore has already created the volume that marks it as unfinished. */
-  readonly data?: MemberData | undefined;
+  readonly data?: MemberData;
   /** The ports that the engine rejected in earlier attempts. */
   readonly refusedPorts?: RefusedPorts;
 }

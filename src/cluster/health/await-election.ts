@@ -30,7 +30,7 @@ export async function viewAfterElection(
     return !isElecting(last.members);
   };
   const { signal } = probe;
-  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, ...(signal && { signal }) };
+  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal };
   await step({ observer, signal }, STEP_NAME, () => waitUntil(isElectionOver, pollOptions), {
     isSuccess: (isOver) => isOver,
   });

@@ -29,8 +29,8 @@ export interface ExportRequest {
   readonly directory: string;
   /** The members to export. An empty list means all members. */
   readonly members: readonly number[];
-  readonly tail?: number | undefined;
-  readonly since?: string | undefined;
+  readonly tail?: number;
+  readonly since?: string;
   readonly dryRun?: boolean;
 }
 
@@ -168,8 +168,8 @@ class Exporter {
     const { tail, since } = this.#request;
     const lines = engine.logs(container.id, {
       signal,
-      ...(tail !== undefined && { tail }),
-      ...(since !== undefined && { since }),
+      tail,
+      since,
     });
     const pieces = async function* () {
       for await (const batch of inBatches(lines, BATCH_CHARS)) {

@@ -160,7 +160,7 @@ export class LogFollower {
       for await (const line of engine.logs(id, {
         follow,
         signal: this.#stop.signal,
-        ...(since !== undefined && { since }),
+        since,
       })) {
         if (position.isNew(line)) await queue.put({ ...line, member });
       }

@@ -19,9 +19,9 @@ export interface LogsRequest {
   readonly members: readonly number[];
   readonly follow: boolean;
   /** The number of lines to read from the end of each log. The default is all lines. */
-  readonly tail?: number | undefined;
+  readonly tail?: number;
   /** The time of the earliest lines to read, in ISO 8601 format and UTC. */
-  readonly since?: string | undefined;
+  readonly since?: string;
 }
 
 /** If `signal` aborts, reading stops and the generator rejects with the signal's reason. */
@@ -99,7 +99,7 @@ async function* readExistingLog(
   // With `tail` 0, the last line is read but not shown, because following continues from its time.
   const options = {
     signal,
-    ...(since !== undefined && { since }),
+    since,
     ...(tail !== undefined && { tail: Math.max(1, tail) }),
   };
   try {

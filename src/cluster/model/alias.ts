@@ -18,5 +18,5 @@ export const hasAlias = ({ alias }: Pick<Settings, 'alias'>): boolean => alias.l
  */
 export const omitsClientParts = (record: {
   readonly settings: Pick<Settings, 'alias'>;
-  readonly security?: Security | undefined;
+  readonly security?: Security;
 }): boolean => isTlsOnly(record) || hasAlias(record.settings);

@@ -133,7 +133,7 @@ export const isStandalone = ({
 /** The members' ports and, on a swarm, their hosts. */
 export interface MemberLocations {
   readonly ports: Ports;
-  readonly hosts?: Hosts | undefined;
+  readonly hosts?: Hosts;
 }
 
 /** Returns the name by which the other members know a member. */

@@ -36,7 +36,7 @@ interface RecoveryMark {
   /** The highest epoch that was known at its start. */
   readonly epoch: number;
   /** The member that the user has chosen, if any. */
-  readonly source?: number | undefined;
+  readonly source?: number;
 }
 
 export interface Progress {
@@ -48,18 +48,18 @@ export interface Progress {
   readonly recordedAt: string;
   readonly members: Readonly<Record<number, MemberProgress>>;
   /** A data loss, which stays in the record until the user accepts it. */
-  readonly loss?: Loss | undefined;
-  readonly recovery?: RecoveryMark | undefined;
+  readonly loss?: Loss;
+  readonly recovery?: RecoveryMark;
   /**
    * The last zxid at which all voters had the same data, in hex. A member that has received a snapshot from a leader
    * since then does not count toward a majority when the members' data is compared.
    */
-  readonly agreedZxid?: string | undefined;
+  readonly agreedZxid?: string;
   /**
    * The members whose data differed from that of a majority. The list is cleared when all voters have the same data
    * again.
    */
-  readonly suspects?: readonly number[] | undefined;
+  readonly suspects?: readonly number[];
 }
 
 export const emptyProgress = (ensemble: string, revision: number): Progress => ({

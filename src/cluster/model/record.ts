@@ -37,7 +37,7 @@ export interface EnsembleRecord {
   /** The TLS state and the users. Set only for a secure ensemble. */
   readonly security?: Security;
   /** The process of `cluster run` that owns the ensemble. See {@link LABEL.run}. */
-  readonly owner?: string | undefined;
+  readonly owner?: string;
 }
 
 /** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
@@ -164,15 +164,15 @@ export interface RestoreMark {
    */
   readonly saved?: string | null;
   /** A backup of the data that is being restored. Set only if that data came from the ensemble itself. */
-  readonly source?: string | undefined;
+  readonly source?: string;
   /** The zxid or time at which the restored data ends. Transactions from this point on are not restored. */
-  readonly before?: string | undefined;
+  readonly before?: string;
   /** The identity of the restored state and of the requested settings. The files behind `backup` may have grown. */
-  readonly outcome?: string | undefined;
+  readonly outcome?: string;
   /** The arguments of `cluster restore` that repeat this restore, without secrets. */
-  readonly args?: readonly string[] | undefined;
+  readonly args?: readonly string[];
   /** See `RestoreTarget.kept`. */
-  readonly kept?: ExplicitSettings | undefined;
+  readonly kept?: ExplicitSettings;
   /** Set while the old members still have their data, and their last writes may be missing from `saved`. */
   readonly stopped?: StoppedMembers;
 }

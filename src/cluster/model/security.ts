@@ -59,7 +59,7 @@ export interface Security {
   readonly removed?: readonly User[];
 }
 
-type RecordWithSecurity = { readonly security?: Security | undefined } | undefined;
+type RecordWithSecurity = { readonly security?: Security } | undefined;
 
 export const isTlsOnly = (record: RecordWithSecurity): boolean => record?.security?.step === 'only';
 

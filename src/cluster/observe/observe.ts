@@ -104,7 +104,7 @@ export const byAge = (a: { createdAt: string; id: string }, b: { createdAt: stri
 export interface ObserveOptions {
   /** Whether to inspect every container. */
   readonly details?: boolean;
-  readonly networkName?: string | undefined;
+  readonly networkName?: string;
   /**
    * Whether to read the record from the volumes through a temporary container if the ensemble has no containers left.
    * Do not use this for polling, because the temporary container would keep another zkd process from removing the
@@ -253,7 +253,7 @@ async function observeMember(engine: Engine, container: ContainerSummary, detail
     id: Number(container.labels[LABEL.member]),
     role: container.labels[LABEL.role] === 'observer' ? 'observer' : 'participant',
     container: inspected ?? container,
-    ...(inspected ? { details: inspected } : {}),
+    details: inspected,
   };
 }
 

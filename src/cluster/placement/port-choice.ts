@@ -151,7 +151,7 @@ export async function choosePorts(
   {
     refused = NO_REFUSED_PORTS,
     preferred = 2181,
-  }: { readonly refused?: RefusedPorts | undefined; readonly preferred?: number | undefined } = {},
+  }: { readonly refused?: RefusedPorts; readonly preferred?: number } = {},
 ): Promise<PortChoice> {
   const ids = memberIds({ settings });
   const count = ids.length;

@@ -56,7 +56,7 @@ export async function explainPortTaken(
   engine: Engine,
   address: string,
   port: number,
-  { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord | undefined } = {},
+  { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord } = {},
 ): Promise<ZkdError> {
   const { name, container, isStaleProxy } = await findPortOwner(engine, address, port);
   const suggestions = existing ? suggestPortConflictFixes(existing, container) : [CHOOSE_FREE_PORTS];

@@ -78,7 +78,7 @@ export function changedRecord(
     security,
   }: Pick<EnsembleRecord, 'image' | 'ports'> & {
     readonly explicitSettings: ExplicitSettings;
-    readonly security?: Security | undefined;
+    readonly security?: Security;
   },
 ): EnsembleRecord {
   if (differences.length === 0 && isDeepStrictEqual(security, current.security)) return { ...current, image };
@@ -133,7 +133,7 @@ export function outdatedMembers(
   record: EnsembleRecord,
   members: readonly DesiredMember[],
   observed: ObservedEnsemble,
-  { isGrowing = false, tls }: { readonly isGrowing?: boolean; readonly tls?: SecurityPlan | undefined } = {},
+  { isGrowing = false, tls }: { readonly isGrowing?: boolean; readonly tls?: SecurityPlan } = {},
 ): OutdatedMember[] {
   const isOld = ({ id }: { readonly id: number }): boolean => {
     const details = observed.members.get(id)?.details;

@@ -23,7 +23,7 @@ export interface OperationRequest {
   readonly outdated: readonly OutdatedMember[];
   readonly health: ClusterHealth;
   readonly acceptDataLoss: boolean;
-  readonly userUpdates?: ReadonlyMap<number, UserUpdate> | undefined;
+  readonly userUpdates?: ReadonlyMap<number, UserUpdate>;
 }
 
 /** The state of the members, as all phases need it. */

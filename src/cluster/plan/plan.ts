@@ -37,7 +37,7 @@ export interface PlanRequest {
   readonly isGrowing?: boolean;
   /** Identity, ports and image of a new ensemble. For an existing one, its ports and image after the change. */
   readonly creation: MemberLocations & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner'>;
-  readonly tls?: SecurityPlan | undefined;
+  readonly tls?: SecurityPlan;
   /** Health of the members; needed only if members are replaced. */
   readonly health?: ClusterHealth;
   /** The consequences that the user has to confirm if the image changes. */

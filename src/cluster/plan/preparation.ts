@@ -19,13 +19,13 @@ import type { UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The network partition to end. */
-  readonly partition?: Partition | undefined;
-  readonly rebuild?: Rebuild | undefined;
+  readonly partition?: Partition;
+  readonly rebuild?: Rebuild;
   readonly removals: readonly SetAsidePlan[];
   /** The members that write the data in their memory to disk first. This requires a quorum. */
   readonly unsaved?: readonly UnsavedMember[];
   /** The recovery, which applies the `removals` itself. */
-  readonly recovery?: PreparedRecovery | undefined;
+  readonly recovery?: PreparedRecovery;
   /** Whether a recovery has to follow, after the members have received data that is only in one server's memory. */
   readonly postponesRecovery?: boolean;
   /** How far the data of the running members has advanced. This value differs on every read. */

@@ -18,9 +18,9 @@ export interface SourceChoice {
   /** The command that continues with a member if `--from-member` is added. */
   readonly command: 'up' | 'rescue';
   /** The member that the user has named. */
-  readonly fromMember?: number | undefined;
+  readonly fromMember?: number;
   /** The members whose data the user does not want. */
-  readonly rebuild?: readonly number[] | undefined;
+  readonly rebuild?: readonly number[];
 }
 
 /** The changes that leave a member with only the chosen state. */

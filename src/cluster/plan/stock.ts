@@ -19,7 +19,7 @@ export interface MemberFiles {
   readonly inventory: Inventory;
   /** The highest epoch that the member knows. */
   readonly epoch: number;
-  readonly progressCopy?: Buffer | undefined;
+  readonly progressCopy?: Buffer;
   /** Set if the member first has to save the data in its memory or, on a swarm, needs a container. */
   readonly isUnread?: true;
   /** Why a server on a swarm cannot load the files. */

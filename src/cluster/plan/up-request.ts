@@ -11,7 +11,7 @@ export interface UpRequest {
   /**
    * The port at which a new ensemble's ports start, if the user specifies none and they are free. The default is 2181.
    */
-  readonly preferredPort?: number | undefined;
+  readonly preferredPort?: number;
   readonly pull: PullPolicy;
   readonly wait: boolean;
   readonly timeoutMs: number;
@@ -24,21 +24,21 @@ export interface UpRequest {
   /** The process that owns a new ensemble. The ensemble is removed after that process has exited. */
   readonly owner?: string;
   /** The members whose data is set aside, so that they copy the data of the others. */
-  readonly rebuild?: readonly number[] | undefined;
+  readonly rebuild?: readonly number[];
   /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */
-  readonly fromMember?: number | undefined;
+  readonly fromMember?: number;
   /** Whether an earlier stage has gone back to less data, so that a recovery has to follow. */
   readonly isRecoveryDue?: boolean;
   /** Whether a secure ensemble keeps accepting plain clients. */
-  readonly allowPlain?: boolean | undefined;
+  readonly allowPlain?: boolean;
   /** Whether the image may have an older minor release than the one that wrote the data. */
-  readonly allowDowngrade?: boolean | undefined;
+  readonly allowDowngrade?: boolean;
   /** Replaces the CA and the super user's password of a secure ensemble. */
-  readonly rotateKeys?: boolean | undefined;
+  readonly rotateKeys?: boolean;
   /** Changes the users of a secure ensemble. It is called again if another zkd process has changed them since. */
   readonly users?: (present: readonly UserCertificate[]) => readonly UserCertificate[];
   /** The swarm host whose member is replaced, and the host for the new member. */
-  readonly replaceHost?: { readonly from: string; readonly to: string } | undefined;
+  readonly replaceHost?: { readonly from: string; readonly to: string };
 }
 
 /**

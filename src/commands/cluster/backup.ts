@@ -88,7 +88,7 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
   #checkArguments(
     file: string | undefined,
-    { verify, dir, keep }: { verify: boolean; dir?: string | undefined; keep?: number | undefined },
+    { verify, dir, keep }: { verify: boolean; dir?: string; keep?: number },
   ): void {
     if (file !== undefined && dir !== undefined)
       throw new ZkdError('usage', 'FILE cannot be used with --dir, which generates the file name');

@@ -149,8 +149,8 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
    * FILE, so the first argument is the name.
    */
   #chooseOrigin(
-    { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
-    flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
+    { file, name }: { readonly file?: string; readonly name?: string },
+    flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
     // If any `--from-*` location flag is on the command line, ignore the environment variables of all location flags.
     const explicit = Object.entries(flags).filter(

@@ -79,7 +79,7 @@ Defaults apply only to a new ensemble. In an existing one, a setting that you om
   protected override async applyRequest(request: UpRequest, context: UpContext): Promise<ClusterUpResult> {
     const folder = process.cwd();
     const backup = new Lazy<string | undefined>();
-    const downgrade: { minor?: Downgrade | undefined; saved?: string | undefined } = {};
+    const downgrade: { minor?: Downgrade; saved?: string } = {};
     const planDowngrade = async (change: Downgrade): Promise<void> => {
       const { checkEnsembleLogs } = await loadBackupModule();
       await checkEnsembleLogs({ ...request, ...change }, change.to, context);

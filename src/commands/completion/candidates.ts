@@ -19,8 +19,8 @@ interface CandidatesResult {
 }
 
 interface CandidateFlags extends EngineFlagValues {
-  readonly cluster?: string | undefined;
-  readonly shell?: string | undefined;
+  readonly cluster?: string;
+  readonly shell?: string;
 }
 
 /**

@@ -85,7 +85,7 @@ function withoutLineBreak(value: Buffer): Buffer {
 const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(LINE_FEED) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
-function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): string[] {
+function flagsToRepeat(flags: { version?: number; trim: boolean }): string[] {
   return [
     ...(flags.version === undefined ? [] : ['--version', String(flags.version)]),
     ...(flags.trim ? ['--trim'] : []),

@@ -150,7 +150,7 @@ Containers are updated one at a time, and each must be healthy again before the 
 
   async #readSource(
     prefix: string | undefined,
-    { template, format = 'dotenv' }: { template?: string | undefined; format?: Format },
+    { template, format = 'dotenv' }: { template?: string; format?: Format },
   ): Promise<DeliverySource> {
     if (template !== undefined && prefix !== undefined)
       throw new ZkdError('usage', 'PREFIX cannot be used with --template');

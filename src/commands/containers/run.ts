@@ -44,12 +44,11 @@ import { formatCount } from '../../runtime/text/plural.js';
 type AppFlags = AppFlagValues & {
   readonly service: string;
   readonly port: number;
-  readonly replicas?: number | undefined;
-  readonly name?: string | undefined;
+  readonly replicas?: number;
+  readonly name?: string;
 };
 
-type TargetFlags = SessionFlagValues &
-  EngineFlagValues & { readonly network?: string | undefined; readonly root: string };
+type TargetFlags = SessionFlagValues & EngineFlagValues & { readonly network?: string; readonly root: string };
 
 interface ContainersRunResult extends RunResult {
   readonly dryRun: boolean;

@@ -117,7 +117,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
       data: data ?? Buffer.alloc(0),
       parents: flags.parents,
       mode,
-      ...(flags.ttl !== undefined && { ttlMs: flags.ttl }),
+      ttlMs: flags.ttl,
       ...(acl.length > 0 && { acl }),
     };
     return this.inSession(flags, async (session) => {

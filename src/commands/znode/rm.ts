@@ -84,7 +84,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
         return { removed: 1 };
       },
       apply: async () => {
-        await session.delete(path, version === undefined ? {} : { version });
+        await session.delete(path, { version });
         this.output.summarize(`${path}: removed`);
         return { removed: 1 };
       },

@@ -156,7 +156,7 @@ With piped input, it prints only the results, and stops at the first error.`;
 }
 
 /** Returns the flags that select the target and set up the session. */
-function targetFlagDefinitions(): [name: string, { readonly char?: string | undefined }][] {
+function targetFlagDefinitions(): [name: string, { readonly char?: string }][] {
   const flags = { ...ZnodeShell.baseFlags, ...readOnlyFlag, ...superUserFlag };
   return Object.entries(flags).filter(([name]) => !(name in ZkdCommand.baseFlags));
 }

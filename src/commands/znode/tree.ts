@@ -29,7 +29,7 @@ export default class ZnodeTree extends SessionCommand<TreeResult> {
   async run(): Promise<TreeResult> {
     const { args, flags } = await this.parse(ZnodeTree);
     const { depth, width } = flags;
-    const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
+    const limits = { depth, width };
     const view = await this.inSession(flags, (session, signal) =>
       viewTree(session, args.path, { ...limits, decodesNames: flags.decode, signal }),
     );

@@ -38,7 +38,7 @@ export function parseSshRoute(text: string, flag: string): SshRoute {
   const port = portText === undefined ? undefined : Number(portText);
   const isValidPort = port === undefined || (port >= 1 && port <= MAX_PORT);
   if (!isPlainHost(host) || !isValidPort) throw invalidValue(flag, text, 'ssh://[USER@]HOST[:PORT]');
-  return { kind: 'ssh', text, host, ...(port !== undefined && { port }), ...(user !== undefined && { user }) };
+  return { kind: 'ssh', text, host, port, user };
 }
 
 /** Checks the placeholders of a command. Errors do not show the command, because it may contain a token. */

@@ -11,7 +11,7 @@ import type { ServerView } from '../server-view.js';
 export interface NonMembers {
   readonly count: number;
   /** The non-members that zkd could identify. */
-  readonly learners?: readonly Learner[] | undefined;
+  readonly learners?: readonly Learner[];
 }
 
 /**

@@ -44,7 +44,7 @@ export async function verifyServers<View extends ServerView>(
   options: Verification['options'],
 ): Promise<readonly View[]> {
   const { probe, signal, timeoutMs, after } = options;
-  const writeOptions = { probe, timeoutMs: timeoutMs * WRITE_TIMEOUT_FACTOR, ...(signal && { signal }) };
+  const writeOptions = { probe, timeoutMs: timeoutMs * WRITE_TIMEOUT_FACTOR, signal };
   const verification = { options, writeOptions, resolveAddress };
   const afterWrites = await checkWrites(members, verification);
   const afterComparison = await checkMismatches(afterWrites, verification);

@@ -41,7 +41,7 @@ interface ExternalCheck extends HealthCheck {
 }
 
 interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
-  readonly after?: (HealthCheck['view'] & { readonly survey?: Survey }) | undefined;
+  readonly after?: HealthCheck['view'] & { readonly survey?: Survey };
 }
 
 /** How often `status --watch` resolves the servers' host names again. */

@@ -11,10 +11,10 @@ import { loadServerAccess } from './load-server-access.js';
 
 /** The known facts about a server that follows the leader. */
 export interface Learner {
-  readonly id?: number | undefined;
-  readonly address?: string | undefined;
+  readonly id?: number;
+  readonly address?: string;
   /** The name of the container that has this address. */
-  readonly container?: string | undefined;
+  readonly container?: string;
 }
 
 export interface LearnerSearch {

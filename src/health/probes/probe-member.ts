@@ -31,7 +31,7 @@ export interface MemberHealth {
   /** Why the server did not report its status, or null if it did. */
   readonly probeFailure: ProbeFailure | null;
   /** Why the TLS connection failed, if that is known. The text completes "it ...". */
-  readonly tlsProblem?: string | undefined;
+  readonly tlsProblem?: string;
   readonly status: ServerStatus | null;
   readonly epoch: number | null;
   /** The members that the server lists; null if unknown. */
@@ -43,7 +43,7 @@ export interface MemberHealth {
   /** The number of followers that are in sync with the server, if it is the leader. */
   readonly syncedFollowers: number | null;
   /** The counts of the server's learners, if it is a leader or serves observers. */
-  readonly learners?: LearnerCounts | undefined;
+  readonly learners?: LearnerCounts;
   /**
    * How often the server's digest has differed from the leader's since the server started, or null if the server does
    * not report that.
@@ -147,7 +147,7 @@ export async function isServing(
 ): Promise<boolean> {
   if (!address) return false;
   try {
-    return parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
+    return parseServerStatus(await probe(address, 'srvr', { timeoutMs, signal })).mode !== null;
   } catch (error) {
     if (isProbeFailure(error)) return false;
     throw error;

@@ -10,7 +10,7 @@ export interface KnownHistory {
   /** Transactions that were committed before any data was lost. */
   readonly committed: readonly bigint[];
   /** Set if the servers are known to have restarted with less data: the zxid from which they continued. */
-  readonly restartedFrom?: bigint | undefined;
+  readonly restartedFrom?: bigint;
 }
 
 /** An epoch that has left out known transactions. */

@@ -36,7 +36,7 @@ interface TimeLimit {
   /** The time limit, not counting periods in which this process was blocked. */
   readonly timeMs: number;
   /** The time limit that applies even if this process was blocked. */
-  readonly hardLimitMs?: number | undefined;
+  readonly hardLimitMs?: number;
 }
 
 /** Runs `work` with a signal that aborts when the work is done, when its time is up, or when `parentSignal` aborts. */

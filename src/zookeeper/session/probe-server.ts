@@ -44,8 +44,8 @@ export interface ProbeOptions {
   readonly timeoutMs: number;
   /** The prefix of the TLS flags that a diagnosis names. */
   readonly flagPrefix?: string;
-  readonly tls?: TlsOptions | undefined;
-  readonly signal?: AbortSignal | undefined;
+  readonly tls?: TlsOptions;
+  readonly signal?: AbortSignal;
 }
 
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */

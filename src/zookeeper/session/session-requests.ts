@@ -30,7 +30,7 @@ export interface Request<Response> extends ZnodeOperation {
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
    * this function the request is simply sent again.
    */
-  readonly lookUp?: (() => Promise<LookupResult<Response>>) | undefined;
+  readonly lookUp?: () => Promise<LookupResult<Response>>;
 }
 
 /** The server's final reply. `wasRepeated` means that an earlier attempt got no reply, and may have been applied. */

@@ -32,9 +32,9 @@ export interface ImageRegistry {
 
 export interface ImageRegistryOptions {
   /** `user:password` that a pull has to send. */
-  readonly login?: string | undefined;
+  readonly login?: string;
   /** Whether the layers are served with content that does not match their digests. */
-  readonly isBroken?: boolean | undefined;
+  readonly isBroken?: boolean;
   /** Rejects requests for manifests as Docker Hub does at its rate limit. */
   readonly isRateLimited?: boolean;
   /** Called when half of a layer has been sent. The rest follows when it resolves. */

@@ -18,7 +18,7 @@ const MAX_PAUSED_POLLS = 1000;
 const { setImmediate: nextTurn, setTimeout: pause } = promises;
 
 /** As in `node:timers/promises`, on the global timers: vitest does not fake that module. */
-function sleep<T>(ms?: number, value?: T, { signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<T> {
+function sleep<T>(ms?: number, value?: T, { signal }: { readonly signal?: AbortSignal } = {}): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => {
       clearTimeout(timer);

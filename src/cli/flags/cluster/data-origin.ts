@@ -44,12 +44,10 @@ export const filesFlags = {
 };
 
 type LocationFlagValues = {
-  readonly [Kind in NamedLocation['kind'] as `from-${Kind}`]?: readonly string[] | undefined;
+  readonly [Kind in NamedLocation['kind'] as `from-${Kind}`]?: readonly string[];
 };
 
-export function dataOriginOf(
-  flags: LocationFlagValues & { readonly backup?: string | undefined },
-): DataOrigin | undefined {
+export function dataOriginOf(flags: LocationFlagValues & { readonly backup?: string }): DataOrigin | undefined {
   if (flags.backup !== undefined) return { file: flags.backup };
   const locations = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
     repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),

@@ -100,16 +100,16 @@ export const deliveryFlags = {
 
 /** Parsed values of {@link deliveryFlags}. */
 export interface DeliveryFlagValues {
-  readonly target?: readonly NamedTarget[] | NamedTarget | undefined;
-  readonly service?: string | undefined;
-  readonly path?: string | undefined;
-  readonly signal?: NodeJS.Signals | undefined;
-  readonly exec?: string | undefined;
+  readonly target?: readonly NamedTarget[] | NamedTarget;
+  readonly service?: string;
+  readonly path?: string;
+  readonly signal?: NodeJS.Signals;
+  readonly exec?: string;
   readonly restart: boolean;
-  readonly 'max-unavailable'?: MaxUnavailable | undefined;
+  readonly 'max-unavailable'?: MaxUnavailable;
   readonly 'health-timeout': number;
-  readonly mode?: number | undefined;
-  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+  readonly mode?: number;
+  readonly owner?: { readonly uid: number; readonly gid: number };
 }
 
 export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues): TargetSelector {

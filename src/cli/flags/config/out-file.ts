@@ -44,12 +44,12 @@ export const outFileFlags = {
 
 /** Parsed values of {@link outFileFlags}. */
 export interface OutFileFlagValues {
-  readonly mode?: number | undefined;
-  readonly owner?: string | undefined;
-  readonly check?: string | undefined;
-  readonly exec?: string | undefined;
-  readonly signal?: NodeJS.Signals | undefined;
-  readonly 'pid-file'?: string | undefined;
+  readonly mode?: number;
+  readonly owner?: string;
+  readonly check?: string;
+  readonly exec?: string;
+  readonly signal?: NodeJS.Signals;
+  readonly 'pid-file'?: string;
 }
 
 /**

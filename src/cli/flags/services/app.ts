@@ -61,11 +61,11 @@ export const connectEnvFlag = {
 };
 
 export interface AppFlagValues extends InstanceDetailFlagValues, ContainerFlagValues {
-  readonly id?: string | undefined;
-  readonly weight?: number | undefined;
+  readonly id?: string;
+  readonly weight?: number;
   readonly health?: DesiredApp['health'];
   readonly payload?: DesiredApp['payload'];
-  readonly 'connect-env'?: readonly string[] | undefined;
+  readonly 'connect-env'?: readonly string[];
 }
 
 type App = Omit<DesiredApp, 'service' | 'port' | 'replicas' | 'container'> & {
@@ -133,7 +133,7 @@ export const changeFlags = asChanges({
 
 interface ChangeFlagValues extends AppFlagValues {
   readonly port: number | undefined;
-  readonly unset?: readonly Removal[] | undefined;
+  readonly unset?: readonly Removal[];
 }
 
 /** Returns the settings to set and to unset in a rollout. For the parameters, see {@link appSettings}. */

@@ -111,16 +111,16 @@ export const balancerFlags = {
 
 /** Parsed values of {@link balancerFlags}. */
 interface BalancerFlagValues {
-  readonly mode?: LiveSettings['mode'] | undefined;
-  readonly 'check-path'?: string | null | undefined;
-  readonly 'check-host'?: string | undefined;
-  readonly 'check-status'?: string | undefined;
-  readonly 'request-timeout'?: number | undefined;
-  readonly sticky?: boolean | undefined;
-  readonly 'proxy-protocol'?: boolean | undefined;
-  readonly 'haproxy-config'?: LiveSettings['furtherLines'] | undefined;
-  readonly hold?: number | undefined;
-  readonly slots?: number | undefined;
+  readonly mode?: LiveSettings['mode'];
+  readonly 'check-path'?: string | null;
+  readonly 'check-host'?: string;
+  readonly 'check-status'?: string;
+  readonly 'request-timeout'?: number;
+  readonly sticky?: boolean;
+  readonly 'proxy-protocol'?: boolean;
+  readonly 'haproxy-config'?: LiveSettings['furtherLines'];
+  readonly hold?: number;
+  readonly slots?: number;
 }
 
 /** Returns the settings that were set explicitly, except for the certificate. */
@@ -142,8 +142,8 @@ export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<Liv
 
 /** Reads the certificate and its key. Returns null for "none", and undefined if the flag is not set. */
 export async function readCertificate(flags: {
-  readonly certificate?: string | undefined;
-  readonly 'certificate-key'?: string | undefined;
+  readonly certificate?: string;
+  readonly 'certificate-key'?: string;
 }): Promise<Certificate | null | undefined> {
   const { certificate: path, 'certificate-key': keyPath } = flags;
   if (path === undefined) return undefined;

@@ -112,20 +112,20 @@ export const containerFlags = {
 
 /** Parsed values of {@link containerFlags}. */
 export interface ContainerFlagValues {
-  readonly env?: readonly string[] | undefined;
-  readonly 'env-from'?: readonly string[] | undefined;
-  readonly publish?: readonly string[] | undefined;
-  readonly volume?: readonly string[] | undefined;
-  readonly memory?: number | undefined;
-  readonly cpus?: number | undefined;
-  readonly user?: string | undefined;
+  readonly env?: readonly string[];
+  readonly 'env-from'?: readonly string[];
+  readonly publish?: readonly string[];
+  readonly volume?: readonly string[];
+  readonly memory?: number;
+  readonly cpus?: number;
+  readonly user?: string;
   readonly restart: 'no' | 'unless-stopped' | undefined;
-  readonly label?: readonly string[] | undefined;
-  readonly 'health-cmd'?: string | undefined;
-  readonly 'health-interval'?: number | undefined;
-  readonly 'health-timeout'?: number | undefined;
-  readonly 'health-start-period'?: number | undefined;
-  readonly 'health-retries'?: number | undefined;
+  readonly label?: readonly string[];
+  readonly 'health-cmd'?: string;
+  readonly 'health-interval'?: number;
+  readonly 'health-timeout'?: number;
+  readonly 'health-start-period'?: number;
+  readonly 'health-retries'?: number;
 }
 
 /**

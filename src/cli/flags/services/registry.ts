@@ -126,8 +126,8 @@ export const instanceDetailFlags = {
 
 /** Parsed values of {@link instanceDetailFlags}. */
 export interface InstanceDetailFlagValues {
-  readonly tag?: readonly string[] | undefined;
-  readonly metadata?: readonly string[] | undefined;
+  readonly tag?: readonly string[];
+  readonly metadata?: readonly string[];
 }
 
 export function instanceDetailsOf({ tag, metadata }: InstanceDetailFlagValues): {

@@ -61,7 +61,7 @@ export const graceFlags = advanced({
 
 /** Parsed values of {@link holdFlags}. */
 export interface HoldFlagValues {
-  readonly wait?: number | undefined;
+  readonly wait?: number;
   readonly 'no-wait': boolean;
 }
 
@@ -75,8 +75,8 @@ export function contenderOf({
   mode,
   permits,
 }: {
-  readonly mode?: 'read' | 'write' | undefined;
-  readonly permits?: number | undefined;
+  readonly mode?: 'read' | 'write';
+  readonly permits?: number;
 }): ContenderKind {
   if (permits !== undefined) return { kind: 'semaphore', permits };
   return { kind: mode ?? 'mutex' };

@@ -25,10 +25,10 @@ export const engineFlags = {
 
 /** Parsed values of {@link engineFlags}. */
 export interface EngineFlagValues {
-  readonly 'docker-host'?: string | undefined;
-  readonly context?: string | undefined;
+  readonly 'docker-host'?: string;
+  readonly context?: string;
   /** The value of `--timeout`, if the command has that flag. */
-  readonly timeout?: number | undefined;
+  readonly timeout?: number;
 }
 
 /**

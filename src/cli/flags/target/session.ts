@@ -60,7 +60,7 @@ export interface SessionFlagValues {
   readonly 'session-timeout': number;
   readonly 'read-only'?: boolean;
   readonly 'super-user'?: boolean;
-  readonly 'admin-url'?: readonly string[] | undefined;
+  readonly 'admin-url'?: readonly string[];
 }
 
 /**

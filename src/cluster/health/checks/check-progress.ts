@@ -40,7 +40,7 @@ export interface ProgressCheck {
   /** The updated progress record, including any `loss`. Undefined if zkd cannot store one for this ensemble. */
   readonly progress: Progress | undefined;
   /** The record that is already stored in the containers, if they all have the same one. */
-  readonly stored?: Progress | undefined;
+  readonly stored?: Progress;
   /** The containers whose files were listed, and to which the record is written. */
   readonly containers: readonly string[];
 }

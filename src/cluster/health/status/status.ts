@@ -80,12 +80,12 @@ export interface StatusCheck extends HealthCheck {
   readonly status: StatusResult;
   readonly view: HealthCheck['view'] & {
     readonly files?: FilesCheck;
-    readonly nonMembers?: NonMembers | undefined;
+    readonly nonMembers?: NonMembers;
   };
   /** The warnings about ports, keys and users. Set only for an ensemble that zkd manages. */
   readonly security?: readonly Advice[];
   /** How to disconnect non-members, if there are any. Set only for an ensemble that zkd manages. */
-  readonly lockOut?: Suggestion | undefined;
+  readonly lockOut?: Suggestion;
 }
 
 interface FilesCheck extends ProgressCheck {

@@ -30,9 +30,9 @@ export interface NewestRecord {
    * - `keys`: the record describes a plain ensemble, but a member has keys.
    * - `no-image`: the volumes cannot be read, because the engine has no image to create a container from.
    */
-  readonly recordProblem?: 'keys' | 'no-image' | undefined;
+  readonly recordProblem?: 'keys' | 'no-image';
   /** The newest generation of the members' keys, if `recordProblem` is `keys`. */
-  readonly keyGeneration?: number | undefined;
+  readonly keyGeneration?: number;
 }
 
 /**

@@ -98,7 +98,7 @@ Keep the admin permission for yourself. Without it, only the super user can chan
         return current.stat;
       },
       apply: async () => {
-        const newStat = await session.setAcl(path, acl, version === undefined ? {} : { version });
+        const newStat = await session.setAcl(path, acl, { version });
         this.output.summarize(`${path}: ACL written, version ${newStat.aversion}`);
         return newStat;
       },
