@@ -16,12 +16,13 @@ const INVALID_VALUES = ['!/!', '/!=,-1:?/ '];
 const ARGUMENTS: Record<string, string> = { word: 'srvr', key: 'app/key', service: 'web', image: 'web:1', name: 'zk' };
 
 /** Returns the shortest command line that the parser accepts. */
-function requiredWordsOf({ args, flags, takesChild }: CommandClass): string[] {
+function requiredWordsOf(command: CommandClass): string[] {
+  const { args, takesChild } = command;
   const definitions = Object.entries(args) as [string, { required?: boolean; options?: string[] }][];
   const words = definitions
     .filter(([, { required }]) => required)
     .map(([name, { options }]) => options?.[0] ?? ARGUMENTS[name] ?? '/a');
-  const requiredFlags = Object.entries(flags ?? {}).filter(([, { required }]) => required);
+  const requiredFlags = Object.entries(flagsOf(command)).filter(([, { required }]) => required);
   return [...words, ...requiredFlags.map(([name]) => `--${name}=80`), ...(takesChild ? ['--', 'true'] : [])];
 }
 
@@ -49,7 +50,9 @@ describe('an error', () => {
     ['znode:ls', '/', { ZKD_CLUSTER: 'Zk!' }, /^Error: .*"Zk!".* \(--cluster is set by ZKD_CLUSTER\)$/m],
   ])('of %s %s names the variable in %j', async (id, line, env, message) => {
     const { run } = await createChangeWorld();
-    expect(await run(id, line, { env })).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) });
+    const { exitCode, stderr } = await run(id, line, { env });
+    expect(exitCode).toBe(2);
+    expect(stderr).toMatch(message);
   });
 
   it('names no variable that a flag has overridden', async () => {

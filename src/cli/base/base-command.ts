@@ -1,7 +1,7 @@
 /**
  * The base class of every command. It creates the values that a command works with: its invocation, output and targets.
- * It executes planned changes, and reports anything thrown as one failure with an exit code. Clients are opened at first
- * use and are always closed.
+ * It executes planned changes, and reports anything thrown as one failure with an exit code. Clients are opened at
+ * first use and are always closed.
  *
  * It also works around three problems of oclif. First, oclif takes the exit code from an error's `exitCode` with
  * `--json`, but from `oclif.exit` without it. Second, a parse error under `--json` prints the whole parser state.
@@ -16,11 +16,11 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import type { Consent } from '../../runtime/consent.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
-import { hasReason, ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { restoreAccountVariables } from '../input/account-variables.js';
 import { ChildReport } from '../child-report.js';
-import { formatFailure, unknownFlagsOf, type Failure } from '../failure.js';
+import type { Failure } from '../failure.js';
 import { explainFlags } from '../flags/common/explained.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { ownExitBase } from '../flags/common/child.js';
@@ -28,9 +28,10 @@ import { engineChoice, type EngineFlagValues } from '../flags/target/engine.js';
 import { readInvocation, type FlagDefinitions, type Invocation, type UsedVariable } from '../input/invocation.js';
 import { hasJsonFlag } from '../flags/common/output.js';
 import { findSharedVariables } from '../input/shared-variables.js';
-import { readTarget, type CommandTarget } from '../output/target-flags.js';
+import { readTarget } from '../output/target-flags.js';
 import { explainFailure } from '../hints/explain-failure.js';
 import { withRaisedLimit } from '../probe-limit.js';
+import { parseInput } from '../input/parse-input.js';
 import { checkVariables } from '../input/check-variables.js';
 import { findOwners } from '../target/ensemble-variables.js';
 import { Protection } from '../target/protection.js';
@@ -39,15 +40,11 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns } from '../input/topic-variables.js';
 import { contextOf, type CommandContext } from '../command-context.js';
 import { asMessage } from '../terminal/style.js';
-import { widthOf } from '../terminal/terminal.js';
 import { Output } from '../output/output.js';
 import { Signals } from './signals.js';
 import type { ActionContext } from '../../action-context.js';
 
 type Values = Record<string, unknown>;
-
-/** How long an interrupted command waits until its remaining output has been read. That output may include an error. */
-const UNREAD_OUTPUT_TIMEOUT_MS = 500;
 
 /** `Result` is the type of the command's JSON document: `--json` prints what `run()` returns. */
 export abstract class ZkdCommand<Result extends object> extends Command {
@@ -136,20 +133,16 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const { shell, env } = this.context;
     const { args = {}, strict, enableJsonFlag } = options;
     const input = {
-      args: shell ? shell.adaptArguments({ ...args }, invocation) : args,
+      args: shell?.adaptArguments({ ...args }, invocation) ?? args,
       flags: invocation.flags,
       strict,
       enableJsonFlag,
     };
-    const parsed = await this.#parseInput(input as unknown as Input<F, B, A>, argv);
-    if (shell) {
-      Object.assign(parsed.flags, shell.target.flags);
-      output.suggestions.target = mergeTargets(shell.target.forSuggestions, readTarget(invocation));
-      output.targetName = shell.target.resolved.name;
-    } else {
-      output.suggestions.target = readTarget(invocation);
-    }
+    const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, argv));
+    Object.assign(parsed.flags, shell?.target.flags);
     this.input = { ...parsed.args, ...parsed.flags };
+    output.suggestions.target = readTarget(invocation, shell?.target.forSuggestions);
+    output.targetName = shell?.target.resolved.name;
     // In a dry run, suggestions keep the form that has `--dry-run`.
     if (this.isDryRun) output.suggestions.isForShell = false;
     this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
@@ -191,30 +184,12 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   async #protect(args: Values): Promise<void> {
     const { remote } = this.targets.changedSelection;
     const { changesOnlyFiles } = this.ctor as typeof ZkdCommand;
-    if (!remote?.isProtected || !this.isChanging || changesOnlyFiles || this.isDryRun || this.input['yes'] === true)
-      return;
+    const changesRemote = this.isChanging && !changesOnlyFiles && !this.isDryRun;
+    if (!remote?.isProtected || !changesRemote || this.input['yes'] === true) return;
     const { invocation, output, context } = this;
     const { promptConsent } = context;
     this.#protection = new Protection(remote.name, { command: invocation.command, args, output, promptConsent });
     if (!invocation.accepts('dry-run')) await this.#protection.authorize();
-  }
-
-  /**
-   * Runs oclif's parser, and reports an unknown flag in preference to an invalid path. oclif treats the value of an
-   * unknown flag as the path argument, and rejects that before it reports the flag.
-   */
-  async #parseInput<F extends Values, B extends Values, A extends Values>(
-    input: Input<F, B, A>,
-    argv: string[],
-  ): Promise<ParserOutput<F, B, A>> {
-    try {
-      return await super.parse(input, argv);
-    } catch (error) {
-      if (!hasReason(error, 'invalid-path')) throw error;
-      const withoutArguments = { ...input, args: {}, strict: false };
-      const flagError = await super.parse(withoutArguments, argv).catch((parseError: unknown) => parseError);
-      throw unknownFlagsOf(flagError).length > 0 ? flagError : error;
-    }
   }
 
   /**
@@ -346,18 +321,13 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const exitCodeBase = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
     const exitCode = exitCodeBase + unrendered.exitCode;
     if (this.isDryRun) this.output.suggestions.keepDryRunOf(this.invocation.command);
-    const rendered: Failure = {
-      ...unrendered,
-      exitCode,
-      suggestions: this.output.suggestions.render(unrendered.suggestions),
-    };
-    const { stderr, shell } = this.context;
-    const failure = shell?.adaptFailure(rendered) ?? rendered;
+    const suggestions = this.output.suggestions.render(unrendered.suggestions);
+    const rendered: Failure = { ...unrendered, exitCode, suggestions };
+    const failure = this.context.shell?.adaptFailure(rendered) ?? rendered;
     const isNormalEnd = this.runsUntilInterrupted && error === this.signals.current?.reason;
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else if (!isNormalEnd)
-      stderr.write(`${formatFailure(failure, error, this.output.style.stderr, widthOf(stderr))}\n`);
-    if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asMessage(error.stack)}\n`);
+    else if (!isNormalEnd) this.output.printFailure(failure, error);
+    if (this.context.env['ZKD_DEBUG'] && error.stack) this.context.stderr.write(`${asMessage(error.stack)}\n`);
     process.exitCode = exitCode;
     if (this.exitsAsChild) await this.reportFailure(failure);
   }
@@ -382,29 +352,10 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     await this.#targets?.close();
     await this.childReport.close();
     this.output.closeProgress();
-    if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
+    if (this.isDryRun && !this.#hasFailed) this.output.reportDryRun();
     this.signals.release();
     const engine = await this.#engine.peek();
     await engine?.close();
-    this.#abandonUnreadOutput();
+    this.output.abandonUnread();
   }
-
-  #reportDryRun(): void {
-    const { targetName } = this.output;
-    const target = targetName === undefined ? '' : ` on ${targetName}`;
-    const cause = this.invocation.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
-    this.output.printInfo(`Dry run${target}: nothing was changed${cause}.`);
-  }
-
-  /** After a signal, exits the process soon even if the reader has not read the remaining output. */
-  #abandonUnreadOutput(): void {
-    const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
-    if (this.signals.current?.aborted && isUnread && !this.context.shell)
-      setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
-  }
-}
-
-function mergeTargets(first: CommandTarget, second: CommandTarget): CommandTarget {
-  const explicit = { ...first.explicit, ...second.explicit };
-  return { ...first, explicit, implied: { ...first.implied, ...second.implied } };
 }

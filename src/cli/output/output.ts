@@ -9,6 +9,7 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { OutputFormat } from '../flags/common/output.js';
+import { formatFailure, type Failure } from '../failure.js';
 import type { Invocation } from '../input/invocation.js';
 import { writeAndWait } from '../terminal/write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
@@ -25,7 +26,10 @@ import { SuggestionRenderer } from './suggestion-renderer.js';
 /** The result of a command that has already written its JSON documents, one per line. */
 export type Streamed = Record<string, never>;
 
-export interface OutputOptions {
+/** How long an interrupted command waits until its remaining output has been read. That output may include an error. */
+const UNREAD_OUTPUT_TIMEOUT_MS = 500;
+
+interface OutputOptions {
   readonly context: Pick<CommandContext, 'env' | 'stdin' | 'stdout' | 'stderr' | 'shell'>;
   readonly invocation: Invocation;
   /** Returns whether stdout carries JSON. That ends when a child process starts to use stdout. */
@@ -218,6 +222,12 @@ export class Output {
     this.#context.stderr.write(`${asMessage(message)}\n`);
   }
 
+  /** Writes the failure of the command to stderr, with its cause and its suggestions. */
+  printFailure(failure: Failure, error: Error): void {
+    const { stderr } = this.#context;
+    stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
+  }
+
   printWarning(warning: Suggestion): void {
     for (const text of this.#renderWarning(warning)) this.printInfo(text);
   }
@@ -253,6 +263,20 @@ export class Output {
   /** Prints the summary of a change or of its dry run, with the name of the target. */
   summarize(summary: string): void {
     this.print(this.withTarget(summary));
+  }
+
+  reportDryRun(): void {
+    const target = this.targetName === undefined ? '' : ` on ${this.targetName}`;
+    const cause = this.#options.invocation.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
+  }
+
+  /** After a signal, exits the process soon even if the reader has not read the remaining output. */
+  abandonUnread(): void {
+    const { stdout, shell } = this.#context;
+    const isUnread = (stdout.writableLength ?? 0) > 0;
+    if (this.#options.getSignal()?.aborted && isUnread && !shell)
+      setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 
   async progress(): Promise<Progress> {

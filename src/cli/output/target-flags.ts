@@ -26,7 +26,8 @@ export interface CommandTarget {
   readonly dryRunOf?: string;
 }
 
-export function readTarget(invocation: Invocation): CommandTarget {
+/** Returns the target flags of a command. A line of `znode shell` adds its own to those `ofShell`. */
+export function readTarget(invocation: Invocation, ofShell?: CommandTarget): CommandTarget {
   const { topic, variables } = invocation;
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
@@ -35,11 +36,10 @@ export function readTarget(invocation: Invocation): CommandTarget {
         .map((name) => [name, valueOf(name)?.replace(/(\/\/[^/:@]*):[^/]*@/g, '$1@')] as const)
         .filter(([, value]) => value),
     );
-  return {
-    topic,
-    explicit: collect((name) => invocation.explicitValueOf(name)),
-    implied: collect((name) => variables.find(({ flag }) => flag === name)?.value),
-  };
+  const explicit = collect((name) => invocation.explicitValueOf(name));
+  const implied = collect((name) => variables.find(({ flag }) => flag === name)?.value);
+  if (!ofShell) return { topic, explicit, implied };
+  return { ...ofShell, explicit: { ...ofShell.explicit, ...explicit }, implied: { ...ofShell.implied, ...implied } };
 }
 
 /** Returns the target with a remote on one side. The variables for that side no longer count. */
