@@ -3,7 +3,7 @@
  * configuration, so that they can run a command in their own process with fakes.
  */
 import type { EndpointOptions, Engine } from '../engine/index.js';
-import type { FourLetterProbe, OpenSession, ServerProbe } from '../zookeeper/index.js';
+import { openSession, queryServer, type OpenSession, type ServerProbe } from '../zookeeper/index.js';
 import type { Watchdog } from '../runtime/watchdog/watchdog-client.js';
 import type { ShellContext } from './shell/shell-context.js';
 import type { TerminalInputs } from './terminal/terminal.js';
@@ -47,7 +47,7 @@ export function replaceContext<T extends { readonly options: object }>(config: T
   return config;
 }
 
-/** Returns the context of a command, with any replacements from the configuration. Adapters load at first use. */
+/** Returns the context of a command, with any replacements from the configuration. The engine loads at first use. */
 export function contextOf(config: object): CommandContext {
   const replacements = (config as { options?: { [CONTEXT]?: Partial<CommandContext> } }).options?.[CONTEXT];
   return {
@@ -57,11 +57,8 @@ export function contextOf(config: object): CommandContext {
     stdout: process.stdout,
     stderr: process.stderr,
     openEngine: async (options) => (await import('../engine/index.js')).openEngine(options),
-    queryServer: Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
-      async (...request) => (await import('../zookeeper/index.js')).queryServer(...request),
-      { roundTrip: async (...request) => (await import('../zookeeper/index.js')).queryServer.roundTrip(...request) },
-    ),
-    openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
+    queryServer,
+    openSession,
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
     promptConsent: async (...prompt) => (await import('./terminal/prompt.js')).promptConsent(...prompt),
     ...replacements,

@@ -102,3 +102,9 @@ it.each(TABLE)('the target of "%s" is %s', async (line, ...expected) => {
   expect(exitCode, stderr).toBe(0);
   expect(opened.length > 0 ? opened : probed).toEqual(expected);
 });
+
+it('the chroot of an overridden ZKD_CONNECT does not decide which znodes may be removed', async () => {
+  const { contact } = await createTargetWorld();
+  const { exitCode, opened } = await contact('ZKD_CONNECT=other/app znode rm /zookeeper -R --yes --cluster zk');
+  expect({ exitCode, opened }).toEqual({ exitCode: 12, opened: [] });
+});

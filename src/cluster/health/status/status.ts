@@ -39,7 +39,10 @@ import {
 import { viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 
-/** The status of an ensemble, with the fields that only a managed one has. `Text` is `string` once the suggestions are rendered. */
+/**
+ * The status of an ensemble, with the fields that only a managed one has. `Text` is `string` once the suggestions are
+ * rendered.
+ */
 export type StatusResult<Text = Suggestion> = HealthStatus<Text> & ManagedStatus<Text>;
 
 interface ManagedStatus<Text> {
