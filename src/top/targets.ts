@@ -115,7 +115,9 @@ function noSuchMemberError(targets: readonly Target[], member: number): ZkdError
     });
   }
   const ids = targets.map(({ id }) => id).join(', ');
-  return new ZkdError('not-found', `Member ${member} does not exist: use one of ${ids}`, { details: { member } });
+  // A connection string may list only some of the members.
+  const problem = targets.some(({ found }) => found) ? 'is not in the connection string' : 'does not exist';
+  return new ZkdError('not-found', `Member ${member} ${problem}: use one of ${ids}`, { details: { member } });
 }
 
 /** Returns the name of a server for messages. */

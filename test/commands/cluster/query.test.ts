@@ -66,6 +66,11 @@ describe('cluster query', () => {
     expect(stderr).toContain(message);
   });
 
+  it('does not claim that a member is missing because the connection string omits it', async () => {
+    const { exitCode, stderr } = await query('ruok --member 2 --connect 127.0.0.1:2181');
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('Member 2 is not in the connection string')]);
+  });
+
   it('resets counters only after a prompt that names the ensemble', async () => {
     const questions: string[] = [];
     const answerWith = (isConfirmed: boolean) => (question: string) => {
