@@ -67,7 +67,8 @@ export class History {
 
   /** The deletions that overlap the requested period, once the logs are read. Empty unless the request is recursive. */
   get deletions(): Deletion[] {
-    return this.#tracker?.finish() ?? [];
+    const deletions = this.#tracker?.finish() ?? [];
+    return deletions.map((deletion) => ({ ...deletion, lastPath: relativePath(this.#chroot, deletion.lastPath) }));
   }
 
   /** Whether the requested period starts before the logs, and the logs do not reach back to the ensemble's creation. */

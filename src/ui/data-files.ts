@@ -1,6 +1,6 @@
 /** Gives the web UI access to the snapshots and logs of its ensemble. */
 import { openData, withProgress, type DataSource } from '../backup/index.js';
-import { ensembleOrigin } from '../cli/flags/cluster/data-origin.js';
+import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import type { UiContext } from './context.js';
 
@@ -11,8 +11,17 @@ interface ReadOptions {
 
 /** Returns what the module `backup` needs to read the files. Its steps are not shown, but its warnings are. */
 export function describeFiles({ managedCluster, probe, engine }: UiContext, { signal, warn }: ReadOptions) {
+  if (!managedCluster) {
+    throw new ZkdError(
+      'usage',
+      "The web UI reads the servers' data files only for an ensemble that is selected by name",
+      {
+        suggestions: ['Start the web UI with --cluster NAME'],
+      },
+    );
+  }
   const observer = { start() {}, end() {}, update() {}, warn };
-  return { origin: ensembleOrigin(managedCluster?.name), context: { probe, signal, observer, openEngine: engine } };
+  return { origin: { cluster: managedCluster.name }, context: { probe, signal, observer, openEngine: engine } };
 }
 
 export function withDataFiles<Result>(

@@ -85,7 +85,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   async #findLogs(files: DataOrigin | undefined): Promise<{ origin: DataOrigin; chroot?: string }> {
     if (files) return { origin: files };
     const target = await this.targets.first();
-    const origin = ensembleOrigin(await findEnsembleWithFiles(target, this.targets.context));
+    const origin = ensembleOrigin(target, await findEnsembleWithFiles(target, this.targets.context));
     return { origin, chroot: connectStringOf(target)?.chroot ?? undefined };
   }
 

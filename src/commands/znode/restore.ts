@@ -74,7 +74,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     // For other files, addresses alone do not make this command the super user.
     const findEnsemble = files ? findNamedEnsemble : findEnsembleWithFiles;
     const cluster = await findEnsemble(target, this.targets.context);
-    const origin = files ?? ensembleOrigin(cluster);
+    const origin = files ?? ensembleOrigin(target, cluster);
     const signal = this.interruption();
     const observer = await this.output.observer();
     const progress = await this.output.progress();

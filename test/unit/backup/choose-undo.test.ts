@@ -116,3 +116,11 @@ describe('the suggested restore', () => {
     expect([next, notes]).toEqual([undefined, expect.stringContaining('No snapshot is old enough')]);
   });
 });
+
+it('a deletion below a chroot names its last znode relative to that chroot', async () => {
+  const transactions = remove(['/app/jobs']).map((step) => ({ ...step, zxid: 1n, timeMs: START_MS }));
+  const history = new History({ path: '/jobs', chroot: '/app', recursive: true });
+  const source = sourceWith({ 'snapshot.0': snapshotOf(''), 'log.1': formatLog(transactions) });
+  for await (const entries of history.read(source, () => undefined)) expect(entries).toMatchObject([{ path: '/jobs' }]);
+  expect(history.deletions).toMatchObject([{ lastPath: '/jobs' }]);
+});

@@ -2,6 +2,7 @@
 import { string } from '@oclif/core/flags';
 import type { DataOrigin, NamedLocation } from '../../../backup/index.js';
 import { ZkdError } from '../../../errors.js';
+import { mayBeOnEngine, type Target } from '../../target/target.js';
 import { advanced } from '../common/help-group.js';
 import { repeatedValues } from '../common/repeated.js';
 
@@ -55,13 +56,22 @@ export function dataOriginOf(flags: LocationFlagValues & { readonly backup?: str
   return locations.length > 0 ? { places: locations } : undefined;
 }
 
-export function ensembleOrigin(cluster: string | undefined): DataOrigin {
+const OTHER_FILES = ['--backup FILE', '--from-dir DIR', '--from-container NAME'];
+
+/** Returns the origin for the files of `cluster`, the target's ensemble. Throws `usage` if none was found. */
+export function ensembleOrigin(target: Target, cluster: string | undefined): DataOrigin {
   if (cluster !== undefined) return { cluster };
+  const requirement = "This command requires a server's data files";
+  if (!mayBeOnEngine(target)) {
+    const message = `${requirement}, which zkd cannot read through a remote or a tunnel`;
+    throw new ZkdError('usage', message, { suggestions: OTHER_FILES });
+  }
+  const causes = 'it is not managed by zkd, or is stopped, or the container engine is unavailable';
   throw new ZkdError(
     'usage',
-    "This command requires a server's data files, but these servers are not those of an ensemble on this engine",
+    `${requirement}, but zkd cannot find the ensemble in --connect or ZKD_CONNECT: ${causes}`,
     {
-      suggestions: ['--cluster NAME', '--backup FILE', '--from-dir DIR', '--from-container NAME'],
+      suggestions: ['--cluster NAME', ...OTHER_FILES],
     },
   );
 }
