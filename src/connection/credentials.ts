@@ -28,5 +28,6 @@ export function parseCredentials(text: string, source: string): Credentials {
 /** Reads credentials from a file; rejects with `usage` if it is unreadable. */
 export async function readCredentials(path: string): Promise<Credentials> {
   const bytes = await readFileAtMost(path, { label: 'The credentials', maxKilobytes: 64 });
-  return parseCredentials(decodeLines(bytes, `File ${JSON.stringify(path)}`).join('\n'), path);
+  const source = `File ${JSON.stringify(path)}`;
+  return parseCredentials(decodeLines(bytes, source).join('\n'), source);
 }

@@ -88,6 +88,7 @@ const TABLE: [line: string, ...expected: string[]][] = [
   [`ZKD_CLUSTER=zk cluster status --connect ${STAGING}`, 'staging'],
   [`ZKD_CLUSTER=zk ZKD_TLS_CA=ca.pem cluster status staging`, 'staging'],
   ['cluster status staging --tls-ca ca.pem', REJECTED],
+  ['ZKD_TLS_CA=missing.pem cluster status --connect other', REJECTED],
   [`cluster wait staging --connect ${ZK}`, REJECTED],
   ['cluster ps prod', REJECTED],
 ];
@@ -108,3 +109,18 @@ it('the chroot of an overridden ZKD_CONNECT does not decide which znodes may be 
   const { exitCode, opened } = await contact('ZKD_CONNECT=other/app znode rm /zookeeper -R --yes --cluster zk');
   expect({ exitCode, opened }).toEqual({ exitCode: 12, opened: [] });
 });
+
+it.each([
+  ['znode ls /', ['127.0.0.1 with TLS']],
+  ['cluster status', []],
+])(
+  'after "cluster env" of a secure ensemble, "%s --connect" gets its keys for the sessions %j',
+  async (line, sessions) => {
+    const world = await createTargetWorld();
+    await world.up({ name: 'safe', explicitSettings: { size: 1, clientPort: 2381, secure: true } });
+    const { opened, openings } = await world.contact(
+      `ZKD_CLUSTER=safe ZKD_TLS_CLUSTER=safe ${line} --connect 127.0.0.1:2381`,
+    );
+    expect([opened, openings.length]).toEqual([sessions, sessions.length]);
+  },
+);

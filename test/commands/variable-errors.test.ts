@@ -48,11 +48,21 @@ describe('an error', () => {
     ['znode:set', '/app x', { ZKD_VERSION: 'latest' }, /^Error: .*"latest".* \(--version is set by ZKD_VERSION\)$/m],
     ['znode:rm', '/app --version 0', { ZKD_RECURSIVE: '1' }, /^Error: .* \(--recursive is set by ZKD_RECURSIVE\)$/m],
     ['znode:ls', '/', { ZKD_CLUSTER: 'Zk!' }, /^Error: .*"Zk!".* \(--cluster is set by ZKD_CLUSTER\)$/m],
+    ['znode:ls', '/', { ZKD_AUTH_FILE: 'template' }, /^Error: .*line 1.* \(--auth-file is set by ZKD_AUTH_FILE\)$/m],
+    ['znode:ls', '/ --super-user', { ZKD_CONNECT: 'other:2181' }, /^Error: .*--connect is set by ZKD_CONNECT\)$/m],
+    ['cluster:status', '--connect other', { ZKD_TLS_CA: 'missing' }, /^Error: .*--tls-ca is set by ZKD_TLS_CA\)$/m],
   ])('of %s %s names the variable in %j', async (id, line, env, message) => {
     const { run } = await createChangeWorld();
     const { exitCode, stderr } = await run(id, line, { env });
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(message);
+  });
+
+  it('names no variable that only has the same value as the rejected argument', async () => {
+    const { run } = await createChangeWorld();
+    const { exitCode, stderr } = await run('znode:get', 'zk', { env: { ZKD_CLUSTER: 'zk' } });
+    expect(exitCode).toBe(2);
+    expect(stderr).not.toContain('ZKD_CLUSTER');
   });
 
   it('names no variable that a flag has overridden', async () => {

@@ -22,7 +22,7 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
   if (failure.code === 'not-found') return toFailure(explained, name, flags);
   const { findHints } = await import('./usage-error.js');
   const { withVariableSources } = await import('./variable-source.js');
-  return withVariableSources(toFailure(explained, name, flags, findHints(error, call, argv)), error, call.variables);
+  return withVariableSources(toFailure(explained, name, flags, findHints(error, call, argv)), error, call);
 }
 
 async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {

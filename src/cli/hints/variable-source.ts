@@ -10,7 +10,7 @@ const REMEDY_FLAGS = ['connect', 'cluster', 'to-connect', 'to-cluster'];
 export function withVariableSources<Text>(
   failure: Failure<Text>,
   error: Error,
-  variables: readonly UsedVariable[],
+  { variables, argv }: { readonly variables: readonly UsedVariable[]; readonly argv: readonly string[] },
 ): Failure<Text> {
   const { message } = failure;
   // oclif's parser starts its message with the flag whose value was rejected.
@@ -19,6 +19,8 @@ export function withVariableSources<Text>(
   const isSource = ({ flag, value }: UsedVariable): boolean => {
     if (rejectedFlag !== undefined) return flag === rejectedFlag;
     if (mentionedFlags.includes(flag) && !REMEDY_FLAGS.includes(flag)) return true;
+    // The message is more likely about the same value on the command line.
+    if (argv.some((word) => word === value || word.endsWith(`=${value}`))) return false;
     // Node's errors put a path in single quotes.
     const quotations = [JSON.stringify(value), JSON.stringify(maskValue(value)), `'${value}'`];
     return quotations.some((text) => message.includes(text));

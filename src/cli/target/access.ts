@@ -3,7 +3,7 @@ import { withRenewedKeys, type Access, type Route } from '../../connection/index
 import { ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { formatServer, sharesServer, type ServerAddress, type Tunnel } from '../../zookeeper/index.js';
+import { formatConnectString, sharesServer, type ServerAddress, type Tunnel } from '../../zookeeper/index.js';
 import { loadCredentials, loadTls } from './credentials.js';
 import { findServingEnsemble } from './find-ensemble.js';
 import type { TargetContext } from './resolve-target.js';
@@ -73,7 +73,8 @@ async function readAsSuperUser(target: Target, context: AccessContext): Promise<
     throw new ZkdError('usage', '--super-user cannot be used with a tunnel: it needs an ensemble on this engine');
   const cluster = await findServingEnsemble(target, context);
   if (cluster === undefined) {
-    const servers = connectStringOf(target)?.servers.map(formatServer).join();
+    const connect = connectStringOf(target);
+    const servers = JSON.stringify(connect && formatConnectString(connect));
     const message = `--super-user requires an ensemble managed by zkd, but ${servers} matches none of those running on this engine, or more than one`;
     throw new ZkdError('usage', message, { suggestions: ['--cluster NAME', cmd`zkd cluster ls`] });
   }

@@ -35,7 +35,9 @@ export async function resolveTarget(selection: Selection, context: TargetContext
     const ensemble = route ? undefined : await compareVariables(selection, connect, context);
     const name =
       ensemble !== undefined && connect.chroot === null ? `ensemble "${ensemble}"` : formatConnectString(connect);
-    return { ...common, kind: 'addresses', connect, namedCluster: selection.cluster, name };
+    // A check of addresses shows what any client would see, so it does not get the keys of a named ensemble.
+    const namedCluster = selection.logsIn ? selection.cluster : undefined;
+    return { ...common, kind: 'addresses', connect, namedCluster, name };
   }
   if (route) throw missingConnectError(route, side);
   if (tls && !selection.logsIn) throw new ZkdError('usage', 'The TLS flags require --connect');
@@ -72,7 +74,7 @@ async function compareVariables(
  * stops or removes members sets `requiresExplicitName`, so that it does not guess in a script.
  */
 export async function chooseEnsemble(
-  { side, argument, cluster, isExplicit, acceptsAddresses }: Selection,
+  { side, argument, cluster, isExplicit, logsIn }: Selection,
   context: TargetContext,
   requiresExplicitName = false,
 ): Promise<string> {
@@ -83,7 +85,7 @@ export async function chooseEnsemble(
     return await selectCluster(() => context.engine(), request);
   } catch (error) {
     const isNamed = (argument ?? cluster) !== undefined;
-    if (isNamed || !acceptsAddresses || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
+    if (isNamed || !logsIn || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
     // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
     const remotes = listRemoteNames(env).map((name) => `--${side}cluster ${name}`);
     throw error.suggesting([...remotes, ...error.suggestions, `--${side}connect HOST:PORT`]);

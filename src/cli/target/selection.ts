@@ -22,7 +22,7 @@ export interface SelectionInput {
   readonly env: NodeJS.ProcessEnv;
 }
 
-export interface Selection extends Pick<SelectionInput, 'argument' | 'acceptsAddresses' | 'logsIn'> {
+export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
   readonly side: Side;
   /** Returns whether a flag of this side, named without its prefix, is on the command line. */
   readonly isExplicit: (flag: string) => boolean;
@@ -43,10 +43,10 @@ interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 
 
 /** Returns the selection of one side. For the second side, pass the selection of the `first`. */
 export function readSelection(side: Side, input: SelectionInput, first?: Selection): Selection {
-  const { argument, acceptsAddresses, logsIn, env } = input;
+  const { argument, acceptsAddresses, logsIn } = input;
   const flags = readSideFlags(side, input);
   const { isExplicit, cluster } = flags;
-  const common = { side, argument, acceptsAddresses, logsIn, isExplicit, cluster };
+  const common = { side, argument, logsIn, isExplicit, cluster };
   const remote = acceptsAddresses ? findSelectedRemote(flags, input) : undefined;
   if (remote) {
     const access = overrideSettings(remote, flags);
@@ -58,7 +58,7 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
   // it also works without an engine.
   const isNameExplicit = argument !== undefined || isExplicit('cluster');
   const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
-  const access = connect && !logsIn ? withTlsVariables(flags.access, env) : flags.access;
+  const { access } = flags;
   const credentials = { file: access['auth-file'], variable: logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined };
   const ownTls = hasTls(access)
     ? { side, files: access, passphraseVariable: variableOf(side, 'tls-passphrase') }
@@ -115,18 +115,6 @@ function overrideSettings(remote: Remote, { access, isExplicit }: SideFlags): Ac
   const valueOf = (setting: keyof AccessSettings): string | undefined => {
     if (isExplicit(setting)) return access[setting];
     return hasOwnTunnel && setting.startsWith('via') ? undefined : remote.access[setting];
-  };
-  return Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, valueOf(setting)]));
-}
-
-/**
- * Fills in the TLS variables for a command that only checks servers. Its flags read no variables, because those would
- * also apply to a managed ensemble.
- */
-function withTlsVariables(access: AccessSettings, env: NodeJS.ProcessEnv): AccessSettings {
-  const valueOf = (setting: keyof AccessSettings): string | undefined => {
-    const fromVariable = setting.startsWith('tls') ? env[variableOf(FIRST_SIDE, setting)] : undefined;
-    return access[setting] ?? (fromVariable || undefined);
   };
   return Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, valueOf(setting)]));
 }

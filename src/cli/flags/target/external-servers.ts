@@ -4,8 +4,19 @@ import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
 import { withoutVariables } from '../common/without-variable.js';
 
+const dependentTlsFlags = Object.fromEntries(
+  Object.entries(tlsFlags).map(([name, flag]) => [
+    name,
+    { ...flag, dependentVariable: { name: flag.env, requires: 'connect' } },
+  ]),
+) as unknown as typeof tlsFlags;
+
 /**
  * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets
  * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only if `--connect` is on the command line.
  */
-export const externalServerFlags = withoutVariables({ connect: sessionFlags.connect, ...tlsFlags, ...viaFlags });
+export const externalServerFlags = withoutVariables({
+  connect: sessionFlags.connect,
+  ...dependentTlsFlags,
+  ...viaFlags,
+});
