@@ -3,7 +3,7 @@ import { ChildSocket } from '../../runtime/process/child-socket.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { explainCommandExit } from './failures.js';
-import { GuardedProcess } from './guarded-process.js';
+import { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import { expandCommand, type CommandRoute } from './route.js';
 
 export class CommandCarrier implements Carrier {

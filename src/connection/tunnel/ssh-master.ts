@@ -15,7 +15,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import type { Channel } from './carrier.js';
 import { linesOf, serverError, tunnelError } from './failures.js';
-import { GuardedProcess } from './guarded-process.js';
+import { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import type { SshRoute } from './route.js';
 
 export interface MasterOptions {

@@ -1,9 +1,9 @@
-/** Runs the programs of a tunnel so that they end with zkd, even if zkd is killed. */
+/** Runs programs such as ssh and kubectl so that they end with zkd, even if zkd is killed. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Duplex } from 'node:stream';
-import { waitAtMost } from '../../runtime/async/wait-at-most.js';
-import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
-import type { Command } from '../../runtime/process/child-socket.js';
+import { waitAtMost } from '../async/wait-at-most.js';
+import { ignoreError, logIgnoredError } from '../ignore-error.js';
+import type { Command } from './child-socket.js';
 import GUARD_SCRIPT from './guard.sh';
 
 interface GuardOptions {
