@@ -9,6 +9,7 @@ const MODULES = [
   'doctor',
   'health',
   'images',
+  'kubernetes',
   'recipes',
   'registry',
   'remotes',
@@ -111,7 +112,7 @@ module.exports = {
       name: 'any-zookeeper-knows-no-cluster',
       comment: 'cluster is only for the ensembles that zkd manages',
       severity: 'error',
-      from: { path: '^src/(connection|health|server-log)/' },
+      from: { path: '^src/(connection|health|kubernetes|server-log)/' },
       to: { path: '^src/cluster/' },
     },
     {

@@ -98,4 +98,14 @@ type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason 
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';
 
-export type Reason = EngineErrorReason | SessionReason | ProbeFailure | TunnelReason | TreeReason | ModuleReason;
+/** Kubernetes denies a request, or its object does not exist, or its pod has no running container. */
+type KubernetesReason = 'kube-forbidden' | 'kube-not-found' | 'kube-not-running';
+
+export type Reason =
+  | EngineErrorReason
+  | SessionReason
+  | ProbeFailure
+  | TunnelReason
+  | KubernetesReason
+  | TreeReason
+  | ModuleReason;

@@ -73,8 +73,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
-    const queriesServers =
-      savedLogs.length === 0 || this.invocation.isExplicit('connect') || this.invocation.isExplicit('cluster');
+    const queriesServers = savedLogs.length === 0 || ['connect', 'cluster', 'kube'].some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };
     const checks = withSavedLogs(diagnosis.checks, savedLogs).map((check) => ({

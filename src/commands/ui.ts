@@ -19,7 +19,8 @@ import type { Streamed } from '../cli/output/output.js';
 
 function shortNameOf(target: Target): string {
   if (target.kind === 'ensemble') return target.cluster;
-  return target.kind === 'remote' ? target.remote.name : formatConnectString(target.connect);
+  if (target.kind === 'remote') return target.remote.name;
+  return target.route?.kind === 'kube' ? target.name : formatConnectString(target.connect);
 }
 
 export default class Ui extends SessionCommand<Streamed> {

@@ -22,12 +22,16 @@ import {
   type ZooKeeperSession,
   type Address,
 } from '../zookeeper/index.js';
+import type { Platform } from '../server-access/index.js';
 import type { DistinctServer } from './find-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 import type { IdentifiedServer, IdentityQuery } from './identify-servers.js';
 
-export type Access = Omit<SessionOptions, 'signal' | 'onOutage'>;
+export interface Access extends Omit<SessionOptions, 'signal' | 'onOutage'> {
+  /** The system that runs the servers. Without it, zkd searches the engine for their containers. */
+  readonly platform?: Platform;
+}
 
 interface Network {
   readonly openSession: OpenSession;
@@ -67,6 +71,10 @@ export class Connection {
 
   get tunnel(): Access['tunnel'] {
     return this.#access.tunnel;
+  }
+
+  get platform(): Platform | undefined {
+    return this.#access.platform;
   }
 
   get chroot(): string | undefined {

@@ -6,7 +6,16 @@ export { checkPasswords, passwordsIn, type Denial } from './check-passwords.js';
 export { withRenewedKeys } from './renew-keys.js';
 export { OpenSessions, type ConnectedSession } from './open-sessions.js';
 export { parseCredentials, readCredentials, type Credentials } from './credentials.js';
-export { checkHost, isPlainHost, parseCommandRoute, parseSshRoute, type Route } from './tunnel/route.js';
+export {
+  checkHost,
+  checkPlaceholders,
+  expandCommand,
+  isPlainHost,
+  parseCommandRoute,
+  parseSshRoute,
+  type KubeRoute,
+  type Route,
+} from './tunnel/route.js';
 
 /** Loads the reader of TLS files, which only commands with TLS flags need. */
 export const loadTlsFiles = () => import('./tls-files.js');

@@ -92,6 +92,8 @@ export class ServerInspector {
   /** Returns the access to a server's log, files, shell and runtime state. This selects the implementation. */
   accessTo(server: ServerAddress, { containerId }: ServerLocation = {}): Promise<ServerAccess> {
     return memoize(this.#accesses, server, async () => {
+      const { platform } = this.connection;
+      if (platform) return platform.accessTo(server);
       const access = await this.options.queryEngine((engine) =>
         findContainerAccess(engine, server, containerId ?? undefined),
       );

@@ -3,15 +3,25 @@
 /** The settings that are absolute paths of files. A remote stores these paths, and never what the files contain. */
 export const FILE_SETTINGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls-passphrase-file'] as const;
 
+/** The settings that select a ZooKeeper on Kubernetes, instead of a connection string. */
+export const KUBE_SETTINGS = ['kube', 'kube-context', 'kube-container', 'kube-port', 'chroot'] as const;
+
 /** The settings that say how to reach the servers, and as whom. */
-export const ACCESS_SETTINGS = [...FILE_SETTINGS, 'tls-server-name', 'via', 'via-command'] as const;
+export const ACCESS_SETTINGS = [
+  ...FILE_SETTINGS,
+  'tls-server-name',
+  'via',
+  'via-command',
+  'exec-via',
+  ...KUBE_SETTINGS,
+] as const;
 
 export type AccessSettings = { readonly [Name in (typeof ACCESS_SETTINGS)[number]]?: string };
 
 export interface Remote {
   readonly name: string;
-  /** The connection string. */
-  readonly connect: string;
+  /** The connection string, or undefined if `access` selects a ZooKeeper on Kubernetes. */
+  readonly connect: string | undefined;
   readonly access: AccessSettings;
   /** Whether every change requires a confirmation. */
   readonly isProtected: boolean;

@@ -10,7 +10,7 @@ import { Unavailable } from './unavailable.js';
 const ANONYMOUS_VOLUME_NAME = /^[0-9a-f]{64}$/;
 
 /** Returns the reason for a part that needs a container which this engine does not provide. */
-export const withoutContainer = (cause?: unknown): Unavailable =>
+const withoutContainer = (cause?: unknown): Unavailable =>
   new Unavailable("requires access to the server's container", {
     fix: "If it runs in a container that has bash, set --docker-host to that container's engine",
     cause,

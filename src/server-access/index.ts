@@ -4,11 +4,15 @@
  */
 export { ContainerAccess } from './container-access.js';
 export { findContainerAccess } from './find-container.js';
-export { BEHIND_TUNNEL, NO_CONTAINER } from './no-access.js';
+export { HostAccess } from './host-access.js';
+export { BEHIND_TUNNEL, NO_CONTAINER, withoutAccess } from './no-access.js';
+export type { ClientPod, Platform } from './platform.js';
+export { openProgramShell } from './program-shell.js';
 export { readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
 export { runScript } from './run-script.js';
-export type { DataLocation, Listing, ServerAccess, ServerRuntime } from './server-access.js';
-export type { Scope } from './shell.js';
+export type { DataLocation, Listing, LogOptions, ServerAccess, ServerLog, ServerRuntime } from './server-access.js';
+export { openFilesThroughShell } from './shell-files.js';
+export type { Scope, Shell } from './shell.js';
 export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';
 
 /** Loads the access that copies a container's files, which only commands with --from-container need. */

@@ -1,27 +1,33 @@
 /** The access to servers of which zkd can reach only the client port. */
-import { withoutContainer } from './container-access.js';
 import type { ServerAccess } from './server-access.js';
 import { Unavailable } from './unavailable.js';
 
 const LOG_REQUIRED = "requires the server's log";
+const OTHER_PLATFORMS =
+  "use --kube NAMESPACE/NAME for Kubernetes, or add --exec-via 'ssh %h sudo -n -u zookeeper' for VMs";
 
-function denyAccess(withoutLog: Unavailable, withoutOtherParts: Unavailable): ServerAccess {
+/** Returns an access whose parts are all unavailable. */
+export function withoutAccess(reason: Unavailable, withoutLog: Unavailable = reason): ServerAccess {
   return {
-    readRuntime: async () => withoutOtherParts,
+    readRuntime: async () => reason,
     readLog: async () => withoutLog,
-    openShell: async () => withoutOtherParts,
-    openFiles: async () => withoutOtherParts,
+    openShell: async () => reason,
+    openFiles: async () => reason,
   };
 }
 
+function withoutPlatform(reason: string, fix: string): ServerAccess {
+  return withoutAccess(new Unavailable(reason, { fix }), new Unavailable(LOG_REQUIRED, { fix }));
+}
+
 /** For a server whose container was not found. */
-export const NO_CONTAINER: ServerAccess = denyAccess(
-  new Unavailable(LOG_REQUIRED, { fix: 'Set --docker-host to the engine that runs its container' }),
-  withoutContainer(),
+export const NO_CONTAINER: ServerAccess = withoutPlatform(
+  "requires access to the server's container or host",
+  `To let zkd reach the server, ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
 );
 
 /** For a server behind a tunnel, whose address says nothing about the containers of the engine. */
-export const BEHIND_TUNNEL: ServerAccess = denyAccess(
-  new Unavailable(LOG_REQUIRED),
-  new Unavailable("requires access to the server's container, which a tunnel does not provide"),
+export const BEHIND_TUNNEL: ServerAccess = withoutPlatform(
+  "requires access to the server's container or host, which a tunnel does not provide",
+  `To let zkd reach the server, ${OTHER_PLATFORMS}`,
 );

@@ -1,4 +1,5 @@
 /** Reads the settings, disks and sockets of a server's process through its shell. */
+import { posix } from 'node:path';
 import { KIB } from '../runtime/bytes.js';
 import { parsePairs } from '../zookeeper/index.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
@@ -9,6 +10,8 @@ import { Unavailable } from './unavailable.js';
 export interface ProcessFacts {
   /** The settings from zoo.cfg and Java's options that `read-inside.sh` selects. */
   readonly settings: ReadonlyMap<string, string>;
+  /** The absolute paths of `dataDir`, and of `dataLogDir` if that is another folder. */
+  readonly dataFolders: readonly string[];
   /** The disks of the data folders, or undefined unless `df` has reported each of them. */
   readonly disks: readonly Disk[] | undefined;
   /** The ports that listen on the loopback address. */
@@ -24,17 +27,24 @@ export interface Disk {
 }
 
 export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
-  const output = await runScript(server, READ_FACTS_SCRIPT);
+  const output = await runScript(server, READ_FACTS_SCRIPT, [String(server.clientPort ?? 0)]);
   if (output instanceof Unavailable) return output;
-  if (output === '') return new Unavailable('requires bash, and exactly one ZooKeeper process with a readable zoo.cfg');
   const pairs = parsePairs(output);
+  if (!pairs.has('dataDir'))
+    return new Unavailable('requires bash, and exactly one ZooKeeper process with a readable zoo.cfg');
   const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
   const hasAllDisks = disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0);
   return {
     settings: pairs,
+    dataFolders: findDataFolders(pairs),
     disks: hasAllDisks ? disks : undefined,
     loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
   };
+}
+
+function findDataFolders(pairs: ReadonlyMap<string, string>): string[] {
+  const folders = ['dataDir', 'dataLogDir'].flatMap((key) => pairs.get(key) ?? []);
+  return [...new Set(folders.map((folder) => posix.resolve(pairs.get('cwd') ?? '/', folder)))];
 }
 
 /** Returns the pairs whose key starts with `prefix`, without that prefix. */

@@ -1,15 +1,28 @@
 #!/bin/bash
-# Prints facts of the ZooKeeper server in this container as KEY=VALUE, and nothing if there is not exactly one. It picks
-# the keys, because zoo.cfg and Java's options may have passwords.
-found=()
+# Prints facts of a ZooKeeper server as KEY=VALUE, and nothing if it cannot be identified. $0 is its client port, which
+# selects one of several servers. The script picks the keys, because zoo.cfg and Java's options may have passwords.
+servers=()
 for process in /proc/[0-9]*; do
   mapfile -d '' words 2>/dev/null <"$process/cmdline" || continue
-  [[ ${words[0]} == *java && " ${words[*]} " == *' org.apache.zookeeper.server.'*'Main '* ]] || continue
-  ((${#found[@]} == 0)) || exit 0
-  found=("${words[@]}")
-  cd "$process/cwd" 2>/dev/null
+  [[ ${words[0]} == *java ]] || continue
+  [[ " ${words[*]} " =~ \ org\.apache\.(zookeeper\.server\.[A-Za-z.]*Main|pulsar\.zookeeper\.[A-Za-z]*Starter)\  ]] || continue
+  servers+=("$process")
 done
-((${#found[@]} > 0)) && [[ -r ${found[-1]} ]] || exit 0
+if ((${#servers[@]} > 1)); then
+  # Listening sockets have the state 0A. The tenth column is the inode.
+  sockets=$(sed -nE "s/^ *[0-9]+: \S+:$(printf %04X "$0") \S+ 0A( +\S+){5} +([0-9]+) .*/socket:[\2]/p" /proc/net/tcp{,6} 2>/dev/null)
+  listening=()
+  for process in "${servers[@]}"; do
+    if [[ $sockets ]] && ls -l "$process/fd" 2>/dev/null | grep -qF "$sockets"; then listening+=("$process"); fi
+  done
+  servers=("${listening[@]}")
+fi
+((${#servers[@]} == 1)) || exit 0
+process=${servers[0]}
+mapfile -d '' found <"$process/cmdline"
+cd -P "$process/cwd" 2>/dev/null && echo "cwd=$PWD"
+[[ -r ${found[-1]} ]] || exit 0
+echo "pid=${process#/proc/}"
 keys='data(Log)?Dir|tickTime|(init|sync)Limit|autopurge\.purgeInterval|admin\.(enableServer|serverPort)'
 settings=$(sed -nE "s/^\s*($keys)\s*[=:]\s*(\S+).*/\1=\5/p" "${found[-1]}")
 printf '%s\n' "${found[@]}" | sed -nE "s/^-Xmx/heap=/p; s/^-D(zookeeper\.)?((jute\.maxbuffer|4lw\.commands\.whitelist|$keys)=)/\2/p"

@@ -2,10 +2,12 @@
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { inShellQuotes } from '../runtime/text/encode-text.js';
+import { SHELL_START_TIMEOUT_MS } from './program-shell.js';
 import type { ServerAccess } from './server-access.js';
 import { Unavailable } from './unavailable.js';
 
 const TIMEOUT_SECONDS = 5;
+const NO_RESPONSE = new Unavailable(`its shell did not respond within ${TIMEOUT_SECONDS}s`);
 
 /**
  * Runs a bash script and returns its stdout, which is empty if the server has no bash. The arguments start at `$0`. A
@@ -21,8 +23,8 @@ export async function runScript(
   const command = `timeout ${TIMEOUT_SECONDS} bash -c ${words} </dev/null`;
   const finished = new AbortController();
   try {
-    const output = await waitAtMost(1000 * TIMEOUT_SECONDS, runCommand(server, command, finished.signal));
-    return output ?? new Unavailable(`its shell did not respond within ${TIMEOUT_SECONDS}s`);
+    const work = runCommand(server, command, finished.signal);
+    return (await waitAtMost(SHELL_START_TIMEOUT_MS + 1000 * TIMEOUT_SECONDS, work)) ?? NO_RESPONSE;
   } catch (error) {
     return new Unavailable('its shell does not start, or has exited', { cause: error });
   } finally {
@@ -33,6 +35,7 @@ export async function runScript(
 function runCommand(server: ServerAccess, command: string, signal: AbortSignal): Promise<string | Unavailable> {
   return withCleanUp(async (defer) => {
     const shell = await server.openShell({ signal, defer });
-    return shell instanceof Unavailable ? shell : shell.readText(command);
+    if (shell instanceof Unavailable) return shell;
+    return (await waitAtMost(1000 * TIMEOUT_SECONDS, shell.readText(command))) ?? NO_RESPONSE;
   });
 }

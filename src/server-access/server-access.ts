@@ -9,6 +9,8 @@ import type { Unavailable } from './unavailable.js';
  * does not affect the other parts. Once a shell or the files are open, a failure to read from them is an error.
  */
 export interface ServerAccess {
+  /** The server's client port, which identifies its process if the shell sees several ZooKeeper servers. */
+  readonly clientPort?: number;
   readRuntime(): Promise<ServerRuntime | Unavailable>;
   readLog(options?: LogOptions): Promise<ServerLog | Unavailable>;
   /** Starts a shell that sees the server's processes, files and network. */

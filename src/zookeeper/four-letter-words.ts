@@ -44,7 +44,24 @@ export type FourLetterProbe = (
  * `timeoutMs`), `not-serving` (running, but without a quorum), `not-whitelisted`, `certificate-expired` or
  * `tls-failed`. If a tunnel is broken, the reason is `tunnel-failed`.
  */
-export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
+export const sendFourLetterWord: FourLetterProbe = async (address, word, options) => {
+  const { text, durationMs } = await exchange(address, word, options, true);
+  const mayBeCutOff = durationMs >= (address.tunnel?.cutoffMs ?? Infinity);
+  return mayBeCutOff ? (await exchange(address, word, options, false)).text : text;
+};
+
+interface Response {
+  readonly text: string;
+  /** The time from the first byte of the response to its end. */
+  readonly durationMs: number;
+}
+
+const exchange = (
+  address: Address,
+  word: string,
+  { timeoutMs, signal, onCertificate }: Parameters<FourLetterProbe>[2],
+  endsAtResponse: boolean,
+): Promise<Response> =>
   new Promise((resolve, reject) => {
     const server = `${address.host}:${address.port}`;
     const fail = (reason: ProbeFailure, message: string, cause?: unknown, tlsProblem?: string): void => {
@@ -58,7 +75,11 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
       ready.write(word);
     });
     if (signal) addAbortSignal(signal, socket);
-    endAtResponse(socket, address);
+    if (endsAtResponse) endAtResponse(socket, address);
+    let respondedAt = 0;
+    socket.once('data', () => {
+      respondedAt = performance.now();
+    });
     const limitMs = timeoutMs + setupMsOf(address);
     const timer = setTimeout(
       () => fail('silent', `${server} did not respond to "${word}" within ${limitMs} ms`),
@@ -90,7 +111,7 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
       if (/is not executed because it is not in the whitelist/.test(text)) {
         return fail('not-whitelisted', `${server} does not allow the four-letter word "${word}"`);
       }
-      resolve(text);
+      resolve({ text, durationMs: performance.now() - respondedAt });
     });
   });
 

@@ -214,6 +214,15 @@ export interface Tunnel {
   /** How long it may take to open one connection. Time limits are extended by it. */
   readonly setupMs: number;
   /**
+   * Present if the tunnel may cut off a response that is still running this long after the end of the request. Such a
+   * tunnel also reports the end of a response without an end of the request, but later.
+   */
+  readonly cutoffMs?: number;
+  /** Whether each address is a pod, and so neither a load balancer nor a second name of another server. */
+  readonly leadsToPods?: boolean;
+  /** Returns the name in the certificate of a host, if that differs from the host. */
+  certificateNameOf?(host: string): string | undefined;
+  /**
    * Returns a stream that accepts writes at once. It fails with the reason `tunnel-failed` if the tunnel is broken, and
    * like a socket if the server cannot be reached.
    */

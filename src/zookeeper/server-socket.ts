@@ -86,7 +86,7 @@ export function openSocket(
     const socket = createConnection({ host, port, noDelay: true, ...(onData && { onread: { buffer, callback } }) });
     return socket.on('connect', () => onReady(socket));
   }
-  const { serverName = name } = tls;
+  const serverName = tls.serverName ?? tunnel?.certificateNameOf?.(host) ?? name;
   const { checkServerIdentity } = loadTls();
   const socket = connectTls(address, {
     secureContext: secureContextOf(tls),

@@ -18,7 +18,7 @@ export interface FlagDefinition {
   readonly env?: string;
   readonly exclusive?: readonly unknown[];
   /** A variable that applies only if another flag is on the command line. */
-  readonly dependentVariable?: { readonly name: string; readonly requires: string };
+  readonly dependentVariable?: { readonly name: string; readonly requiresOneOf: readonly string[] };
 }
 
 export type FlagDefinitions = Readonly<Record<string, FlagDefinition>>;
@@ -91,7 +91,7 @@ export class Invocation {
 function withDependentVariables(flags: FlagDefinitions, isExplicit: (flag: string) => boolean): FlagDefinitions {
   const adapt = (definition: FlagDefinition): FlagDefinition => {
     const variable = definition.dependentVariable;
-    return variable && isExplicit(variable.requires) ? { ...definition, env: variable.name } : definition;
+    return variable?.requiresOneOf.some(isExplicit) ? { ...definition, env: variable.name } : definition;
   };
   return Object.fromEntries(Object.entries(flags).map(([name, definition]) => [name, adapt(definition)]));
 }

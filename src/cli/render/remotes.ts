@@ -18,7 +18,7 @@ export interface RemoteDocument {
 
 export const remoteDocument = ({ name, connect, isProtected, access }: Remote): RemoteDocument => ({
   name,
-  connect,
+  connect: connect ?? '',
   protected: isProtected,
   via: access.via ?? null,
   viaCommand: access['via-command'] ?? null,

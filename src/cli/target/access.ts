@@ -6,6 +6,7 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatConnectString, sharesServer, type ServerAddress, type Tunnel } from '../../zookeeper/index.js';
 import { loadCredentials, loadTls } from './credentials.js';
 import { findServingEnsemble } from './find-ensemble.js';
+import { createPlatform } from './platform.js';
 import type { TargetContext } from './resolve-target.js';
 import { connectStringOf, type AddressTarget, type RemoteTarget, type Target } from './target.js';
 
@@ -29,6 +30,7 @@ export async function readTargetAccess(
   return {
     ...access,
     ...(credentials.length > 0 && { auth: [...credentials, ...(access.auth ?? [])] }),
+    platform: target.kind === 'ensemble' ? undefined : await createPlatform(target, context.env),
     chroot: connectStringOf(target)?.chroot ?? undefined,
     origin: { flagPrefix: target.side, addressFixes: suggestAddressFixes(target) },
   };
@@ -69,8 +71,10 @@ async function readEnsembleAccess({ tls }: Target, cluster: string, context: Acc
 
 /** A connection string only selects the ensemble and the chroot. The addresses always come from the engine. */
 async function readAsSuperUser(target: Target, context: AccessContext): Promise<Access> {
-  if (target.route)
-    throw new ZkdError('usage', '--super-user cannot be used with a tunnel: it needs an ensemble on this engine');
+  if (target.route) {
+    const way = target.route.kind === 'kube' ? '--kube' : 'a tunnel';
+    throw new ZkdError('usage', `--super-user cannot be used with ${way}: it needs an ensemble on this engine`);
+  }
   const cluster = await findServingEnsemble(target, context);
   if (cluster === undefined) {
     const connect = connectStringOf(target);
@@ -84,6 +88,7 @@ async function readAsSuperUser(target: Target, context: AccessContext): Promise<
 
 /** Returns what to check if no server responds. Undefined means the flag or variable with the connection string. */
 function suggestAddressFixes(target: Target): Suggestion[] | undefined {
+  if (target.route?.kind === 'kube') return [cmd`zkd doctor`];
   if (target.kind === 'addresses') return undefined;
   if (target.kind === 'ensemble') return [cmd`zkd cluster status ${target.cluster}`];
   const condition = target.route ? ', which have to work at the far end of the tunnel' : '';

@@ -2,12 +2,14 @@
 import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { KubeRequest } from '../../kubernetes/index.js';
 import { findRemote } from '../../remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
 import { listRemoteNames } from '../hints/remotes.js';
 import { variableConflictError } from './ensemble-variables.js';
-import { missingConnectError, parseRoute } from './route.js';
+import { parseKubeRequest, type KubeServers } from './kube.js';
+import { checkExecVia, parseRoute, rejectWithoutConnect } from './route.js';
 import type { Selection } from './selection.js';
 import { asEnsemble, type Target } from './target.js';
 
@@ -18,6 +20,7 @@ export interface TargetContext {
   engine(): Promise<Engine>;
   /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
   findOwners(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
+  findKubeServers(request: KubeRequest, chroot: string | null): Promise<KubeServers>;
   warn(text: string): void;
   /** Prompts the user to choose an ensemble. Undefined without a terminal. */
   readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
@@ -26,9 +29,17 @@ export interface TargetContext {
 /** Returns the target of one side. Rejects with `usage` if the selection contradicts itself or is ambiguous. */
 export async function resolveTarget(selection: Selection, context: TargetContext): Promise<Target> {
   rejectConflictingFlags(selection);
-  const { side, remote, connect, credentials, tls } = selection;
-  const route = parseRoute(selection.access, side);
-  const common = { side, credentials, tls, route, isProtected: remote?.isProtected ?? false };
+  const { side, remote, connect, access, credentials, tls } = selection;
+  const kubeRequest = parseKubeRequest(access, side, tls !== undefined);
+  const route = parseRoute(access, side);
+  const execVia = access['exec-via'];
+  const common = { side, credentials, tls, route, execVia, isProtected: remote?.isProtected ?? false };
+  if (kubeRequest) {
+    const pods = await context.findKubeServers(kubeRequest, selection.chroot);
+    if (!remote) return { ...common, ...pods, kind: 'addresses', namedCluster: undefined };
+    return { ...common, ...pods, kind: 'remote', remote, name: `remote "${remote.name}" (${pods.name})` };
+  }
+  if (connect) checkExecVia(access, connect);
   if (remote && connect) return { ...common, kind: 'remote', remote, connect, name: `remote "${remote.name}"` };
   if (connect) {
     // Behind a tunnel, the same addresses belong to other servers than on this machine.
@@ -39,15 +50,16 @@ export async function resolveTarget(selection: Selection, context: TargetContext
     const namedCluster = selection.logsIn ? selection.cluster : undefined;
     return { ...common, kind: 'addresses', connect, namedCluster, name };
   }
-  if (route) throw missingConnectError(route, side);
+  rejectWithoutConnect(access, side);
   if (tls && !selection.logsIn) throw new ZkdError('usage', 'The TLS flags require --connect');
   return asEnsemble(common, await chooseEnsemble(selection, context));
 }
 
 function rejectConflictingFlags({ side, argument, isExplicit }: Selection): void {
-  if (!isExplicit('connect')) return;
-  if (argument !== undefined) throw new ZkdError('usage', '--connect cannot be used with an ensemble name');
-  if (isExplicit('cluster')) throw new ZkdError('usage', `--${side}connect cannot be used with --${side}cluster`);
+  const [flag, otherFlag] = ['kube', 'connect', 'cluster'].filter(isExplicit);
+  if (flag === undefined || flag === 'cluster') return;
+  if (argument !== undefined) throw new ZkdError('usage', `--${flag} cannot be used with an ensemble name`);
+  if (otherFlag) throw new ZkdError('usage', `--${side}${flag} cannot be used with --${side}${otherFlag}`);
 }
 
 /**

@@ -1,7 +1,8 @@
-/** Reads the tunnel of one side from its settings. */
-import { parseCommandRoute, parseSshRoute, type Route } from '../../connection/index.js';
+/** Reads and checks the settings of one side for its tunnel and for `--exec-via`. */
+import { checkPlaceholders, parseCommandRoute, parseSshRoute, type Route } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import type { AccessSettings } from '../../remotes/index.js';
+import type { ConnectTarget } from '../../zookeeper/index.js';
 import type { Side } from './side.js';
 
 /** Returns the route that the settings describe, or undefined if the servers are reached directly. */
@@ -12,9 +13,19 @@ export function parseRoute({ via: url, 'via-command': command }: AccessSettings,
   return command === undefined ? undefined : parseCommandRoute(command, `--${side}via-command`);
 }
 
-/** Returns the error for a tunnel without a connection string. */
-export function missingConnectError({ kind }: Route, side: Side): ZkdError {
-  const flag = kind === 'ssh' ? 'via' : 'via-command';
+/** Throws `usage` if a setting needs a connection string. */
+export function rejectWithoutConnect(access: AccessSettings, side: Side): void {
+  const flag = (['via', 'via-command'] as const).find((setting) => access[setting] !== undefined);
   const addresses = "the servers' addresses at the far end of the tunnel";
-  return new ZkdError('usage', `--${side}${flag} requires --${side}connect, with ${addresses}`);
+  if (flag) throw new ZkdError('usage', `--${side}${flag} requires --${side}connect, with ${addresses}`);
+  if (access['exec-via'] !== undefined) throw new ZkdError('usage', '--exec-via requires --connect');
+}
+
+/** Throws `usage` if the command of `--exec-via` would reach the same host for servers on different hosts. */
+export function checkExecVia({ 'exec-via': command }: AccessSettings, { servers }: ConnectTarget): void {
+  if (command === undefined || checkPlaceholders(command, '--exec-via').includes('%h')) return;
+  if (new Set(servers.map(({ host }) => host)).size === 1) return;
+  throw new ZkdError('usage', "--exec-via must contain %h for the server's host", {
+    suggestions: ["--exec-via 'ssh %h sudo -n -u zookeeper'"],
+  });
 }

@@ -30,6 +30,8 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
   readonly cluster: string | undefined;
   /** The connection string that applies, which may be that of the remote. */
   readonly connect: ConnectTarget | undefined;
+  /** The chroot of the connection string, or of the ZooKeeper on Kubernetes. */
+  readonly chroot: string | null;
   readonly remote: Remote | undefined;
   readonly access: AccessSettings;
   readonly credentials: CredentialSource;
@@ -52,11 +54,12 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     const access = overrideSettings(remote, flags);
     const credentials = logsIn ? { file: access['auth-file'] } : {};
     const tls = hasTls(access) ? { side, files: access } : undefined;
-    return { ...common, remote, connect: parseConnectString(remote.connect), access, credentials, tls };
+    const connect = remote.connect === undefined ? undefined : parseConnectString(remote.connect);
+    return { ...common, remote, connect, chroot: chrootOf(connect, access), access, credentials, tls };
   }
-  // A name on the command line overrides ZKD_CONNECT. If both come from variables, the connection string wins, because
-  // it also works without an engine.
-  const isNameExplicit = argument !== undefined || isExplicit('cluster');
+  // A name or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection string wins,
+  // because it also works without an engine.
+  const isNameExplicit = argument !== undefined || isExplicit('cluster') || isExplicit('kube');
   const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
   const { access } = flags;
   const credentials = { file: access['auth-file'], variable: logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined };
@@ -64,9 +67,14 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     ? { side, files: access, passphraseVariable: variableOf(side, 'tls-passphrase') }
     : undefined;
   // Addresses on the second side share the TLS files of the first. The keys of a remote go to no other servers.
-  const sharesTls = connect !== undefined && !flags.isPlain && !first?.remote;
+  const sharesTls = (connect ?? access.kube) !== undefined && !flags.isPlain && !first?.remote;
   const tls = ownTls ?? (sharesTls ? first?.tls : undefined);
-  return { ...common, remote: undefined, connect, access, credentials, tls };
+  return { ...common, remote: undefined, connect, chroot: chrootOf(connect, access), access, credentials, tls };
+}
+
+function chrootOf(connect: ConnectTarget | undefined, { chroot = '/' }: AccessSettings): string | null {
+  if (connect) return connect.chroot;
+  return chroot === '/' ? null : chroot;
 }
 
 function readSideFlags(side: Side, { flags, isExplicit }: SelectionInput): SideFlags {
@@ -86,7 +94,7 @@ function findSelectedRemote(
   { argument, env }: SelectionInput,
 ): Remote | undefined {
   const name = argument ?? cluster;
-  if (name === undefined || isExplicit('connect')) return undefined;
+  if (name === undefined || isExplicit('connect') || isExplicit('kube')) return undefined;
   // An argument and a flag that differ are rejected later.
   if (isExplicit('cluster') && cluster !== name) return undefined;
   const remote = findRemote(name, env);

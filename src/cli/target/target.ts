@@ -17,6 +17,8 @@ interface CommonTarget {
   readonly tls: TlsSource | undefined;
   /** The tunnel. Undefined if the servers are reached directly. */
   readonly route: Route | undefined;
+  /** The command that runs a shell on each server, with its placeholders. */
+  readonly execVia: string | undefined;
   /** Whether every change requires a confirmation. */
   readonly isProtected: boolean;
 }
@@ -33,7 +35,7 @@ export interface RemoteTarget extends CommonTarget {
   readonly connect: ConnectTarget;
 }
 
-/** The servers of a connection string. They may still belong to an ensemble on the engine. */
+/** The servers of a connection string, or the pods that `--kube` selects. The former may still belong to an ensemble on the engine. */
 export interface AddressTarget extends CommonTarget {
   readonly kind: 'addresses';
   readonly connect: ConnectTarget;
@@ -48,10 +50,21 @@ export const connectStringOf = (target: Target): ConnectTarget | undefined =>
   target.kind === 'ensemble' ? undefined : target.connect;
 
 /** Returns whether the target's addresses are those that containers on the engine would have on this machine. */
-export const mayBeOnEngine = ({ kind, route }: Target): boolean => kind !== 'remote' && route === undefined;
+export const mayBeOnEngine = ({ kind, route, execVia }: Target): boolean =>
+  kind !== 'remote' && route === undefined && execVia === undefined;
 
 /** Returns the same target as a managed ensemble, which keeps the user's credentials and TLS files. */
 export function asEnsemble({ side, credentials, tls }: Omit<CommonTarget, 'name'>, cluster: string): EnsembleTarget {
   const name = `ensemble "${cluster}"`;
-  return { kind: 'ensemble', cluster, name, side, credentials, tls, route: undefined, isProtected: false };
+  return {
+    kind: 'ensemble',
+    cluster,
+    name,
+    side,
+    credentials,
+    tls,
+    route: undefined,
+    execVia: undefined,
+    isProtected: false,
+  };
 }

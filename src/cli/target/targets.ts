@@ -8,9 +8,11 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import type { CommandContext } from '../command-context.js';
 import { explainRemoteCredentials, listRemoteNames, suggestSimilarRemote } from '../hints/remotes.js';
 import type { Invocation } from '../input/invocation.js';
+import { rejectOnWindows } from '../native-windows.js';
 import type { Output } from '../output/output.js';
 import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
 import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
+import { findKubeServers } from './kube.js';
 import { chooseEnsemble, rejectRemote, resolveTarget, type TargetContext } from './resolve-target.js';
 import { parseRoute } from './route.js';
 import { readSelection, type Selection } from './selection.js';
@@ -40,6 +42,8 @@ export class Targets {
   readonly context: AccessContext;
   readonly #options: TargetsOptions;
   readonly #tunnels = new Tunnels();
+  /** Aborts at the end of the command, which stops every kubectl that is still running. */
+  readonly #end = new AbortController();
   readonly #first = new Lazy<Target>();
   readonly #second = new Lazy<Target>();
   #firstSelection: Selection;
@@ -56,6 +60,11 @@ export class Targets {
       isChanging: options.isChanging,
       engine: options.engine,
       findOwners: options.findOwners,
+      findKubeServers: (request, chroot) => {
+        rejectOnWindows(context.platform, '--kube', 'shell');
+        const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
+        return findKubeServers(request, chroot, { env, signal });
+      },
       warn: (text) => output.printWarning(text),
       prompt: output.terminal.interactive ? promptForEnsemble : undefined,
       openTunnel: (route, servers) => this.#tunnels.open(route, servers, context, options.interruption()),
@@ -66,7 +75,7 @@ export class Targets {
     const argument =
       acceptsAddresses && invocation.topic === 'cluster' ? (args['name'] as string | undefined) : undefined;
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
-    const hasSecondSide = (flags['to-connect'] ?? flags['to-cluster']) !== undefined;
+    const hasSecondSide = (flags['to-connect'] ?? flags['to-cluster'] ?? flags['to-kube']) !== undefined;
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
     if (!shell) this.#checkFirstSide();
     for (const selection of shell ? [this.#secondSelection] : [this.#firstSelection, this.#secondSelection])
@@ -111,7 +120,7 @@ export class Targets {
     return this.#options.context.shell?.target.resolved ?? this.#first.get(() => this.#resolve(this.#firstSelection));
   }
 
-  /** Returns the target that `--to-connect` or `--to-cluster` selects, or undefined if neither is set. */
+  /** Returns the target that `--to-connect`, `--to-cluster` or `--to-kube` selects, or undefined if none is set. */
   async second(): Promise<Target | undefined> {
     const selection = this.#secondSelection;
     if (selection) return this.#second.get(() => this.#resolve(selection));
@@ -119,7 +128,7 @@ export class Targets {
     const strayFlag =
       flags['to-auth-file'] === undefined ? OTHER_SIDE_FLAGS.find(invocation.isExplicit) : 'to-auth-file';
     if (strayFlag === undefined) return undefined;
-    throw new ZkdError('usage', `--${strayFlag} requires --to-connect or --to-cluster`);
+    throw new ZkdError('usage', `--${strayFlag} requires --to-connect, --to-cluster or --to-kube`);
   }
 
   async #resolve(selection: Selection): Promise<Target> {
@@ -161,12 +170,13 @@ export class Targets {
   async selectForContainer(network: string | undefined): Promise<void> {
     const selection = this.#firstSelection;
     const { side, access, remote, cluster, connect, isExplicit } = selection;
-    if (parseRoute(access, side)) {
+    if (access.kube !== undefined || parseRoute(access, side)) {
+      const way = access.kube === undefined ? 'a tunnel' : '--kube';
       const reason = 'its container connects to ZooKeeper by itself';
-      throw new ZkdError('usage', `"zkd ${this.#options.invocation.command}" cannot use a tunnel, because ${reason}`);
+      throw new ZkdError('usage', `"zkd ${this.#options.invocation.command}" cannot use ${way}, because ${reason}`);
     }
     if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
-    this.#firstSelection = { ...selection, connect: undefined };
+    this.#firstSelection = { ...selection, connect: undefined, chroot: null };
     const owners = await this.context.findOwners(connect.servers);
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (!otherOwner) return;
@@ -191,6 +201,7 @@ export class Targets {
   }
 
   close(): Promise<void> {
+    this.#end.abort(new ZkdError('interrupted', 'The command has ended'));
     return this.#tunnels.close();
   }
 }

@@ -64,7 +64,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     const { version, recursive, 'dry-run': isDryRun } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
-    checkRemovable(path, this.targets.selection.connect?.chroot ?? null);
+    checkRemovable(path, this.targets.selection.chroot);
     const result = await this.inSession(flags, (session, signal) =>
       recursive ? this.#removeTree(session, path, flags.yes, signal) : this.#removeNode(session, path, version),
     ).catch((error: unknown) => {

@@ -21,7 +21,7 @@ export class CommandCarrier implements Carrier {
   }
 
   async openChannel(server: ServerAddress): Promise<Channel> {
-    const program = new GuardedProcess(['/bin/sh', '-c', expandCommand(this.route, server)], { env: this.env });
+    const program = new GuardedProcess(['/bin/sh', '-c', expandCommand(this.route.text, server)], { env: this.env });
     this.#running.add(program);
     const stream = new ChildSocket(program.child, (exit) => explainCommandExit(this.route, exit));
     stream.once('close', () => void program.stop().then(() => this.#running.delete(program)));

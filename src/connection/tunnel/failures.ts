@@ -1,6 +1,7 @@
 /** Tells a broken tunnel from a server that the far end of the tunnel cannot reach. Pure. */
 import { ZkdError } from '../../errors.js';
 import type { ChildExit } from '../../runtime/process/child-socket.js';
+import { linesOf } from '../../runtime/text/lines.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { Route } from './route.js';
 
@@ -15,7 +16,7 @@ const EXIT_NOTICE = /^command terminated with exit code \d+$/;
 
 /** Returns the error for a tunnel that does not work. It does not show a command, which may contain a token. */
 export function tunnelError(route: Route, cause: string, suggestions: readonly Suggestion[] = []): ZkdError {
-  const name = route.kind === 'ssh' ? `The tunnel through ${route.text}` : 'The tunnel command';
+  const name = route.kind === 'command' ? 'The tunnel command' : `The tunnel through ${route.text}`;
   return new ZkdError('zookeeper-unavailable', `${name} failed: ${cause}`, {
     details: { reason: 'tunnel-failed' },
     suggestions,
@@ -28,12 +29,6 @@ export function serverError(message: string): NodeJS.ErrnoException {
   if (UNRESOLVED.test(message)) return Object.assign(new Error(message), { code: 'ENOTFOUND' });
   return new Error(message);
 }
-
-export const linesOf = (text: string): string[] =>
-  text
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '');
 
 /** Returns the error of a connection whose command has exited, or undefined if the server has closed the connection. */
 export function explainCommandExit(route: Route, { status, stderr, hasResponded }: ChildExit): Error | undefined {

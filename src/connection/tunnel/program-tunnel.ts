@@ -1,10 +1,12 @@
 /** A tunnel to servers that this machine cannot reach. It tracks its connections, so that none outlives the command. */
 import type { Duplex } from 'node:stream';
+import { findPodOfHost } from '../../kubernetes/index.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { ServerAddress, Tunnel } from '../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { CommandCarrier } from './command-carrier.js';
 import { tunnelError } from './failures.js';
+import { KubeCarrier } from './kube-carrier.js';
 import { checkHost, type Route } from './route.js';
 import { SshCarrier } from './ssh-carrier.js';
 import { TunnelSocket } from './tunnel-socket.js';
@@ -18,6 +20,11 @@ export interface TunnelOptions {
 /** How long the last requests, such as the one that closes a session, may take to get through. */
 const FLUSH_TIMEOUT_MS = 1500;
 
+function createCarrier(route: Route, { env, canPrompt }: TunnelOptions): Carrier {
+  if (route.kind === 'kube') return new KubeCarrier(route);
+  return route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt) : new CommandCarrier(route, env);
+}
+
 export class ProgramTunnel implements Tunnel {
   readonly #carrier: Carrier;
   readonly #sockets = new Set<TunnelSocket>();
@@ -25,9 +32,21 @@ export class ProgramTunnel implements Tunnel {
 
   constructor(
     private readonly route: Route,
-    { env, canPrompt }: TunnelOptions,
+    options: TunnelOptions,
   ) {
-    this.#carrier = route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt) : new CommandCarrier(route, env);
+    this.#carrier = createCarrier(route, options);
+  }
+
+  get cutoffMs(): number | undefined {
+    return this.#carrier.cutoffMs;
+  }
+
+  get leadsToPods(): boolean {
+    return this.route.kind === 'kube';
+  }
+
+  certificateNameOf(host: string): string | undefined {
+    return this.route.kind === 'kube' ? findPodOfHost(this.route.workload, host)?.dnsName : undefined;
   }
 
   get setupMs(): number {

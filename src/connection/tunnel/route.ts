@@ -1,5 +1,6 @@
-/** Describes how a tunnel reaches the servers: through ssh, or through a command of the user. Pure. */
+/** Describes how a tunnel reaches the servers: through ssh, kubectl or a command of the user. Pure. */
 import { invalidValue, ZkdError } from '../../errors.js';
+import type { Kubectl, Workload } from '../../kubernetes/index.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 
 export interface SshRoute {
@@ -17,7 +18,15 @@ export interface CommandRoute {
   readonly text: string;
 }
 
-export type Route = SshRoute | CommandRoute;
+export interface KubeRoute {
+  readonly kind: 'kube';
+  /** The namespace, name and context. */
+  readonly text: string;
+  readonly workload: Workload;
+  readonly kubectl: Kubectl;
+}
+
+export type Route = SshRoute | CommandRoute | KubeRoute;
 
 const HOST_NAME = /^\w[\w.-]*$/;
 const IPV6_ADDRESS = /^[\da-f]*:[\da-f:.]+(%\w[\w.-]*)?$/i;
@@ -41,8 +50,8 @@ export function parseSshRoute(text: string, flag: string): SshRoute {
   return { kind: 'ssh', text, host, port, user };
 }
 
-/** Checks the placeholders of a command. Errors do not show the command, because it may contain a token. */
-export function parseCommandRoute(text: string, flag: string): CommandRoute {
+/** Returns the placeholders of a command. Errors do not show the command, because it may contain a token. */
+export function checkPlaceholders(text: string, flag: string): string[] {
   const placeholders: string[] = text.match(PLACEHOLDER) ?? [];
   const unknown = placeholders.find((placeholder) => !['%h', '%p', '%%'].includes(placeholder));
   if (unknown !== undefined)
@@ -50,6 +59,11 @@ export function parseCommandRoute(text: string, flag: string): CommandRoute {
       'usage',
       `${flag} has the unknown placeholder "${unknown}": use %h, %p, or %% for a percent sign`,
     );
+  return placeholders;
+}
+
+export function parseCommandRoute(text: string, flag: string): CommandRoute {
+  const placeholders = checkPlaceholders(text, flag);
   // Otherwise different addresses would reach the same server, and zkd would report it as several.
   if (!placeholders.includes('%h') || !placeholders.includes('%p')) {
     throw new ZkdError('usage', `${flag} must contain %h for the server's host and %p for its port`, {
@@ -59,8 +73,8 @@ export function parseCommandRoute(text: string, flag: string): CommandRoute {
   return { kind: 'command', text };
 }
 
-/** Returns the shell command that connects to a server. The host must be {@link isPlainHost plain}. */
-export function expandCommand({ text }: CommandRoute, { host, port }: ServerAddress): string {
+/** Replaces the placeholders of a shell command. The host must be {@link isPlainHost plain}. */
+export function expandCommand(text: string, { host, port }: ServerAddress): string {
   const values: Readonly<Record<string, string>> = { '%h': host, '%p': String(port), '%%': '%' };
   return text.replace(PLACEHOLDER, (placeholder) => values[placeholder] ?? placeholder);
 }
@@ -68,5 +82,9 @@ export function expandCommand({ text }: CommandRoute, { host, port }: ServerAddr
 /** Throws `usage` unless a host can be passed to the program of a tunnel. */
 export function checkHost(host: string): void {
   if (isPlainHost(host)) return;
-  throw invalidValue('Host', host, 'only letters, digits, dots, dashes and underscores for a host behind a tunnel');
+  throw invalidValue(
+    'Host',
+    host,
+    'only letters, digits, dots, dashes and underscores for a host in a tunnel or in --exec-via',
+  );
 }

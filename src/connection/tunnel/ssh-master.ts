@@ -11,10 +11,11 @@ import type { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { runHelper } from '../../runtime/process/run-helper.js';
 import { sshLoginArgs, summarizeSshError } from '../../runtime/process/ssh.js';
+import { linesOf } from '../../runtime/text/lines.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import type { Channel } from './carrier.js';
-import { linesOf, serverError, tunnelError } from './failures.js';
+import { serverError, tunnelError } from './failures.js';
 import { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import type { SshRoute } from './route.js';
 

@@ -6,34 +6,48 @@ import type { Channel } from './carrier.js';
 type Callback = (error?: Error | null) => void;
 
 export class TunnelSocket extends VirtualSocket {
-  readonly #attached: Promise<void>;
+  #attached: Promise<void>;
   #stream: Duplex | undefined;
+  /** What was written before the first response, which another channel has to send again. */
+  #request: Buffer[] | undefined = [];
 
   constructor(opening: Promise<Channel>) {
     super({ allowHalfOpen: false });
-    this.#attached = opening.then(
-      (channel) => this.#attach(channel),
-      (error: unknown) => void this.destroy(error as Error),
-    );
+    this.#attached = opening.then((channel) => this.#attach(channel), this.#fail);
   }
+
+  readonly #fail = (error: unknown): void => void this.destroy(error as Error);
 
   #attach(channel: Channel): void {
     const { stream } = channel;
     this.#stream = stream;
     let hasEnded = false;
-    const finish = async (streamError?: Error): Promise<void> => {
+    const finish = (streamError?: Error): void => {
       if (hasEnded) return;
       hasEnded = true;
-      const error = await channel.explainEnd(streamError);
-      if (error) this.destroy(error);
-      else this.push(null);
+      this.#attached = this.#finish(channel, streamError).catch(this.#fail);
     };
     stream.on('data', (chunk: Buffer) => {
+      this.#request = undefined;
       if (!this.push(chunk)) stream.pause();
     });
-    stream.on('end', () => void finish());
-    stream.on('error', (error) => void finish(error));
+    stream.on('end', () => finish());
+    stream.on('error', finish);
     if (this.destroyed) stream.destroy();
+  }
+
+  async #finish(channel: Channel, streamError: Error | undefined): Promise<void> {
+    const mayReopen = this.#request !== undefined && !this.destroyed && !this.writableFinished;
+    const next = mayReopen ? await channel.reopen?.() : undefined;
+    if (next) {
+      channel.stream.destroy();
+      this.#attach(next);
+      next.stream.write(Buffer.concat(this.#request ?? []));
+      return;
+    }
+    const error = await channel.explainEnd(streamError);
+    if (error) this.destroy(error);
+    else this.push(null);
   }
 
   override _read(): void {
@@ -41,8 +55,11 @@ export class TunnelSocket extends VirtualSocket {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
-    // A failed write is not reported, because `explainEnd` knows the cause.
-    void this.#attached.then(() => this.#stream?.write(chunk, () => callback()));
+    void this.#attached.then(() => {
+      this.#request?.push(Buffer.from(chunk));
+      // A failed write is not reported, because `explainEnd` knows the cause.
+      this.#stream?.write(chunk, () => callback());
+    });
   }
 
   override _final(callback: Callback): void {

@@ -27,7 +27,7 @@ describe('an ssh URL', () => {
 describe('a tunnel command', () => {
   it('gets the host and the port, and a percent sign for %%', () => {
     const command = parseCommandRoute('relay %%h %h:%p', '--via-command');
-    expect(expandCommand(command, { host: 'fe80::1%p0', port: 2181 })).toBe('relay %h fe80::1%p0:2181');
+    expect(expandCommand(command.text, { host: 'fe80::1%p0', port: 2181 })).toBe('relay %h fe80::1%p0:2181');
   });
 
   it.each(['nc localhost %p', 'nc %h 2181', 'nc %%h %p', 'nc %h %p %r', 'nc %h %p %'])('%s is rejected', (text) => {

@@ -1,4 +1,5 @@
-/** The `--connect`, TLS and tunnel flags of commands that otherwise work on ensembles that zkd manages. */
+/** The `--connect`, `--kube`, TLS and tunnel flags of commands that otherwise work on ensembles that zkd manages. */
+import { kubeFlags } from './kube.js';
 import { sessionFlags } from './session.js';
 import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
@@ -7,16 +8,17 @@ import { withoutVariables } from '../common/without-variable.js';
 const dependentTlsFlags = Object.fromEntries(
   Object.entries(tlsFlags).map(([name, flag]) => [
     name,
-    { ...flag, dependentVariable: { name: flag.env, requires: 'connect' } },
+    { ...flag, dependentVariable: { name: flag.env, requiresOneOf: ['connect', 'kube'] } },
   ]),
 ) as unknown as typeof tlsFlags;
 
 /**
  * The flags for servers that zkd does not manage. They ignore their environment variables, because `cluster env` sets
- * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only if `--connect` is on the command line.
+ * ZKD_CONNECT for managed ensembles, too. The TLS variables are read only with `--connect` or `--kube`.
  */
 export const externalServerFlags = withoutVariables({
   connect: sessionFlags.connect,
   ...dependentTlsFlags,
   ...viaFlags,
+  ...kubeFlags,
 });

@@ -5,6 +5,7 @@ import { parseConnectString } from '../../../zookeeper/index.js';
 import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
 import { durationFlag } from '../common/duration.js';
+import { kubeFlags, otherSideKubeFlags } from './kube.js';
 import { otherSideViaFlags, viaFlags } from './via.js';
 
 const GROUP = 'ZOOKEEPER';
@@ -52,6 +53,7 @@ export const sessionFlags = {
   }),
   ...tlsFlags,
   ...viaFlags,
+  ...kubeFlags,
 };
 
 /** The parsed flags that set up a session. Those that select the servers are part of the target. */
@@ -89,6 +91,7 @@ export const otherSideFlags = {
   }),
   ...otherSideTlsFlags,
   ...otherSideViaFlags,
+  ...otherSideKubeFlags,
 };
 
 function parseAdminUrls(input: string): URL[] {

@@ -1,6 +1,7 @@
-/** Flags for reaching ZooKeeper servers through a tunnel. */
+/** Flags for reaching ZooKeeper servers through a tunnel, and their hosts through a command. */
 import { string } from '@oclif/core/flags';
-import { parseCommandRoute, parseSshRoute } from '../../../connection/index.js';
+import { checkPlaceholders, parseCommandRoute, parseSshRoute } from '../../../connection/index.js';
+import { ZkdError } from '../../../errors.js';
 
 const GROUP = 'ZOOKEEPER';
 
@@ -20,12 +21,24 @@ const commandFlag = (name: string, summary: string) =>
     helpGroup: GROUP,
   });
 
+async function parseExecVia(input: string): Promise<string> {
+  if (input.trim() === '') throw new ZkdError('usage', '--exec-via is empty');
+  checkPlaceholders(input, '--exec-via');
+  return input.trim();
+}
+
 export const viaFlags = {
   via: sshFlag('via', 'Connect through this ssh host, which also resolves the host names in --connect.'),
   'via-command': commandFlag(
     'via-command',
     'Connect through the stdin and stdout of this command. zkd replaces %h with the host and %p with the port.',
   ),
+  'exec-via': string({
+    parse: parseExecVia,
+    helpValue: 'COMMAND',
+    summary: "Run a shell on each server with this command, such as 'ssh %h', to read its files and log.",
+    helpGroup: GROUP,
+  }),
 };
 
 /** The flags for the tunnel to the second ensemble. It never uses the tunnel of the first one. */

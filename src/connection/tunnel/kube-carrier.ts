@@ -1,0 +1,46 @@
+/** Carries the connections to a ZooKeeper on Kubernetes. Each pod has its own way in, so that any pod may be down. */
+import { findPodOfHost, type ServerPod } from '../../kubernetes/index.js';
+import type { ServerAddress } from '../../zookeeper/index.js';
+import type { Carrier, Channel } from './carrier.js';
+import { PodEntrance } from './pod-entrance.js';
+import type { KubeRoute } from './route.js';
+
+/** After the end of a request, containerd forwards the response for one more second, and CRI-O for half of that. */
+const CUTOFF_MS = 400;
+
+export class KubeCarrier implements Carrier {
+  /** kubectl may start twice for one connection, and runs the user's login plugin each time. */
+  readonly setupMs = 5000;
+  readonly cutoffMs = CUTOFF_MS;
+  readonly #entrances: ReadonlyMap<ServerPod, PodEntrance>;
+  /** The pod that has responded last, from which zkd reaches the members that are not pods of the workload. */
+  #runningPod: PodEntrance | undefined;
+
+  constructor(private readonly route: KubeRoute) {
+    this.#entrances = new Map(route.workload.pods.map((pod) => [pod, new PodEntrance(route.kubectl, pod)]));
+  }
+
+  prepare(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async openChannel(server: ServerAddress): Promise<Channel> {
+    const pod = findPodOfHost(this.route.workload, server.host);
+    const entrance = pod && this.#entrances.get(pod);
+    if (!entrance) return this.#openChannelFromPod(server);
+    const channel = await entrance.openChannel(server.port);
+    channel.stream.once('end', () => {
+      this.#runningPod = entrance;
+    });
+    return channel;
+  }
+
+  #openChannelFromPod(server: ServerAddress): Channel {
+    if (!this.#runningPod) throw new Error('it is not one of the pods');
+    return this.#runningPod.openChannelTo(server);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#entrances.values(), (entrance) => entrance.close()));
+  }
+}

@@ -1,0 +1,10 @@
+/** Splits the messages of a program into lines. Pure. */
+
+/** Returns the lines that are not empty, without the spaces around them. */
+export const linesOf = (text: string): string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
+
+export const lastLineOf = (text: string): string | undefined => linesOf(text).at(-1);
