@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ZK_CLI } from '../support/clients/external-clients.js';
 import { ENGINE_SOCKET } from '../support/machines/machine.js';
 import { ENGINES, pretend, Sandbox } from '../support/machines/setup-sandbox.js';
 import { openTinyRegistry } from '../support/machines/tiny-registry.js';
@@ -478,7 +479,7 @@ describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (r
     const maps = await docker('exec', id, 'cat', '/proc/1/maps');
     expect(maps.includes('/classes/server.jsa')).toBe(image.startsWith('zkd/'));
     expect((await execa('docker', ['logs', id])).stdout).toMatch(/^\d{4}-\d\d-\d\d [\d:,]+ \[myid:7?\] - INFO /m);
-    expect(await docker('exec', id, 'zkCli.sh', '-server', 'localhost:2181', 'ls', '/')).toContain('[zookeeper]');
+    expect(await docker('exec', id, ...ZK_CLI, '-server', 'localhost:2181', 'ls', '/')).toContain('[zookeeper]');
 
     const startedAt = Date.now();
     await docker('stop', '--time', '30', id);

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { ZK_CLI } from '../support/clients/external-clients.js';
 import { until, useWriters } from '../support/clients/curator-writer.js';
 import { buildOwnImage } from '../support/own-image.js';
 import { docker, IMAGE, createZnode, status, succeed, up, useEnsembles } from '../support/scenario.js';
@@ -21,7 +22,7 @@ const runningIds = async (name: string): Promise<string[]> =>
 
 /** Reads a znode as another container on the network would. */
 async function expectAliasServes(name: string): Promise<void> {
-  const client = ['zkCli.sh', '-server', 'zookeeper:2181', 'get', '/kept'];
+  const client = [...ZK_CLI, '-server', 'zookeeper:2181', 'get', '/kept'];
   expect(await docker('run', '--rm', '--network', `zkd-${name}`, IMAGE, ...client)).toMatch(/^hello$/m);
   expect((await status(name)).healthy).toBe(true);
 }
@@ -104,7 +105,7 @@ it('an alias survives other ports, a restore and a rescue, and is in the certifi
 
   await up(name, '--secure', '--yes');
   const client = ['-server', 'zookeeper:2181', '-client-configuration', '/conf/zkcli.cfg', 'get', '/kept'];
-  expect(await docker('exec', `zkd-${name}-1`, 'zkCli.sh', ...client)).toMatch(/^hello$/m);
+  expect(await docker('exec', `zkd-${name}-1`, ...ZK_CLI, ...client)).toMatch(/^hello$/m);
 });
 
 it('members get the logback.xml of a new image, and trace warns that its log level hides elections', async () => {

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterEach, beforeAll, expect, it } from 'vitest';
 import { MAX_LINKS } from '../../src/cluster/model/rotation.js';
 import { until, useWriters } from '../support/clients/curator-writer.js';
-import { KAZOO } from '../support/clients/external-clients.js';
+import { KAZOO, ZK_CLI } from '../support/clients/external-clients.js';
 import { IMAGE_3_8 } from '../support/images.js';
 import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/scenario.js';
 import { zkd } from '../support/zkd.js';
@@ -40,16 +40,10 @@ print(zk.get_children("/"))`;
 async function expectClientsConnect(user: string, connect: string): Promise<void> {
   const python = ['-c', 'set -a; . ./zkd.env; python3 -c "$0"', KAZOO_CLIENT];
   expect((await execa('bash', python, { cwd: user, env: { PYTHONPATH: KAZOO } })).stdout).toContain('zookeeper');
-  const container = [
-    'run',
-    '--rm',
-    '--network=host',
-    '--user=0',
-    `--volume=${user}:${user}:ro`,
-    '--entrypoint=zkCli.sh',
-  ];
+  const container = ['run', '--rm', '--network=host', '--user=0', `--volume=${user}:${user}:ro`];
   const args = ['-server', connect, '-client-configuration', join(user, 'java.properties'), 'ls', '/'];
-  for (const image of [IMAGE, IMAGE_3_8]) expect(await docker(...container, image, ...args)).toMatch(/\bzookeeper\]/);
+  for (const image of [IMAGE, IMAGE_3_8])
+    expect(await docker(...container, '--entrypoint=env', image, ...ZK_CLI, ...args)).toMatch(/\bzookeeper\]/);
 }
 
 /** Copies the secrets that a member still has after it leaves. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { queryServer } from '../../../src/zookeeper/index.js';
-import { KAZOO } from '../../support/clients/external-clients.js';
+import { KAZOO, ZK_CLI } from '../../support/clients/external-clients.js';
 import { COMPOSE } from '../../support/machines/machine.js';
 import { buildOwnImage } from '../../support/own-image.js';
 import { listResources, docker, IMAGE, succeed, up, useEnsembles, type Cluster } from '../../support/scenario.js';
@@ -40,7 +40,7 @@ describe('an ensemble with an alias', () => {
 
   it('answers zkCli.sh in a member without further arguments, whatever its published port is', async () => {
     expect(cluster.connect).not.toContain(':2181');
-    expect(await docker('exec', `zkd-${name}-1`, 'zkCli.sh', 'ls', '/')).toMatch(/^\[.*zookeeper\]$/m);
+    expect(await docker('exec', `zkd-${name}-1`, ...ZK_CLI, 'ls', '/')).toMatch(/^\[.*zookeeper\]$/m);
   });
 });
 

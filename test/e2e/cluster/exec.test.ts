@@ -229,7 +229,8 @@ describe('the shell of ZooKeeper', { tags: ['script'] }, () => {
   it('takes commands from a pipe', async () => {
     const { exitCode, stdout } = await zkd(['cluster', 'shell', name], { input: 'create /from-a-pipe x\nls /\n' });
     expect(exitCode).toBe(0);
-    expect(stdout).toMatch(/\[from-a-pipe, zookeeper\]/);
+    // zkCli.sh may print the event of its connection between the names of the list.
+    expect(stdout.replaceAll(/\n(WATCHER::|WatchedEvent .*)\n/g, '')).toMatch(/\[from-a-pipe, zookeeper\]/);
   });
 
   it('is interactive at a terminal, and passes on the exit code of zkCli.sh', async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
+import { ZK_CLI } from '../../support/clients/external-clients.js';
 import {
   digestId,
   openSession,
@@ -35,7 +36,7 @@ it('zkd and zkCli.sh read, change and remove the quotas that the other has set',
   await succeed(['znode', 'quota', 'set', '/q/ours', '--count', '5', '--hard-bytes', '1k'], { env });
   await succeed(['znode', 'quota', 'set', '/q/removed', '--count', '5'], { env });
   const input = 'listquota /q/ours\nsetquota -N 7 /q/theirs\ndelquota /q/removed\n';
-  const zkCli = ['zkCli.sh', '-server', cluster.internalConnect];
+  const zkCli = [...ZK_CLI, '-server', cluster.internalConnect];
   const { stdout } = await execa('docker', ['exec', '--interactive', `zkd-${cluster.name}-1`, ...zkCli], { input });
   expect(stdout).toContain('quota for /q/ours count=5,bytes=-1=;byteHardLimit=1024;countHardLimit=-1');
   expect(stdout).toContain('stat for /q/ours count=1,bytes=4');

@@ -107,11 +107,17 @@ const FLAGS: Readonly<Record<CreateMode, readonly string[]>> = {
   'ttl-sequential': ['-s', '-t', `${TTL_MS}`],
 };
 
+/**
+ * Starts `zkCli.sh` so that it runs no command before it has printed the event of its connection. Another thread prints
+ * that event, and would otherwise do so in the middle of a command's output.
+ */
+export const ZK_CLI = ['zkCli.sh', '-waitforconnection'];
+
 const PROMPT = /\[zk: [^\]]*\] /;
 
 /** Opens an interactive `zkCli.sh` session. It can write only text without quotes, backslashes or exclamation marks. */
 export async function openZkCli({ container, address, auth }: ZkCliOptions): Promise<ExternalClient> {
-  const child = execa('docker', ['exec', '--interactive', container, 'zkCli.sh', '-server', address], {
+  const child = execa('docker', ['exec', '--interactive', container, ...ZK_CLI, '-server', address], {
     stdin: 'pipe',
     buffer: false,
     reject: false,

@@ -13,7 +13,7 @@ import { readTlsFiles } from '../../../src/connection/tls-files.js';
 import { findPemBlocks } from '../../../src/runtime/text/pem.js';
 import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
-import { KAZOO, openKazoo } from '../clients/external-clients.js';
+import { KAZOO, openKazoo, ZK_CLI } from '../clients/external-clients.js';
 import { failureOf } from '../failure-of.js';
 import { IMAGE_3_8 } from '../images.js';
 import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../scenario.js';
@@ -138,7 +138,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
       '600',
     ]);
     expect(exitCode, stderr).toBe(0);
-    const line = 'zkCli.sh -server $ZKD_CONNECT -client-configuration /zkd-user/java.properties ls /';
+    const line = `${ZK_CLI.join(' ')} -server $ZKD_CONNECT -client-configuration /zkd-user/java.properties ls /`;
     expect(await docker('exec', '--user', '1000', app, 'sh', '-c', line)).toContain('[plain, secure, zookeeper]');
     await docker('rm', '--force', '--volumes', app);
   });
