@@ -52,6 +52,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'kazoo',
         'compose',
         'actionlint',
+        'kubernetes',
         ...[20, 22, 24, 26].map((major) => `node/${major}`),
       ])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
@@ -111,6 +112,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^docker +the docker CLI is there$/m,
         /^compose +docker compose is in \S+$/m,
         /^actionlint +it is in /m,
+        /^kubernetes +its programs are in /m,
       ]) {
         expect(result.stdout).toMatch(line);
       }
@@ -227,6 +229,50 @@ describe('bin/setup', { tags: ['root'] }, () => {
       await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; cp "${release}/\${3##*/}" "$2"`);
       expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await readdir(join(cache, 'actionlint/bin'))).toEqual(['actionlint']);
+    });
+
+    it('downloads the official Kubernetes and etcd, and rejects a program with a wrong checksum', async () => {
+      const cache = await cacheWithout('kubernetes');
+      await failInstallers();
+      await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
+      onTestFinished(async () => {
+        await rm(join(sandbox.folder, 'shims/curl'));
+        await sandbox.calls();
+      });
+      const PATH = await sandbox.pathWithout(['micromamba']);
+      const env = { ...machineEngine, ZKD_CACHE_DIR: cache, ZKD_ALL_TESTS: '1', PATH };
+
+      // Kubernetes releases single programs, and etcd an archive with one folder.
+      const release = await mkdtemp(join(sandbox.folder, 'release-'));
+      const programs = [
+        'kube-apiserver',
+        'kube-controller-manager',
+        'kube-proxy',
+        'kube-scheduler',
+        'kubectl',
+        'kubelet',
+      ];
+      for (const program of programs) {
+        await writeFile(join(release, program), program);
+        await writeFile(join(release, `${program}.sha256`), createHash('sha256').update(program).digest('hex'));
+      }
+      await mkdir(join(release, 'etcd-release'));
+      await writeFile(join(release, 'etcd-release/etcd'), '');
+      const archives = ['amd64', 'arm64'].map((architecture) => `etcd-v3.6.5-linux-${architecture}.tar.gz`);
+      for (const archive of archives) await execa('tar', ['-czf', archive, 'etcd-release'], { cwd: release });
+      const { stdout: checksums } = await execa('sha256sum', archives, { cwd: release });
+      await writeFile(join(release, 'SHA256SUMS'), checksums);
+      await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; cp "${release}/\${3##*/}" "$2"`);
+
+      await writeFile(join(release, 'kubelet'), 'damaged');
+      const damaged = await sandbox.setup(['--with-tests'], env);
+      expect(damaged.exitCode).toBe(1);
+      expect(damaged.stderr).toContain('kubelet does not have the checksum');
+
+      await writeFile(join(release, 'kubelet'), 'kubelet');
+      expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
+      expect((await readdir(join(cache, 'kubernetes/bin'))).sort()).toEqual(['etcd', ...programs]);
+      expect((await stat(join(cache, 'kubernetes/bin/kubectl'))).mode & 0o777).toBe(0o755);
     });
 
     it('uses the docker compose that the machine has', async () => {

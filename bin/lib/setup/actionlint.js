@@ -32,7 +32,7 @@ export async function provideActionlint(runner) {
 /** @param {Runner} runner */
 async function installCondaPackage(runner) {
   try {
-    await installFromConda(runner, { spec: `actionlint=${VERSION}`, folder: FOLDER, mambaRoot: MAMBA_ROOT });
+    await installFromConda(runner, { specs: [`actionlint=${VERSION}`], folder: FOLDER, mambaRoot: MAMBA_ROOT });
   } finally {
     rmSync(MAMBA_ROOT, { recursive: true, force: true });
   }

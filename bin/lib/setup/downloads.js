@@ -1,21 +1,21 @@
-// Gets programs that Debian does not have: from conda-forge with micromamba, or as an archive from their makers.
+// Gets programs that Debian does not have: from conda-forge with micromamba, or from their makers.
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 /** @typedef {import('./steps.js').Runner} Runner */
 
 /**
- * Installs a package of conda-forge into `folder`.
+ * Installs packages of conda-forge into `folder`.
  * @param {Runner} runner
- * @param {{ spec: string, folder: string, mambaRoot: string }} options `mambaRoot` receives the downloads. On the same
- *   disk as `folder`, micromamba links them instead of copying them.
+ * @param {{ specs: string[], folder: string, mambaRoot: string }} options `mambaRoot` receives the downloads. On the
+ *   same disk as `folder`, micromamba links them instead of copying them.
  */
-export async function installFromConda(runner, { spec, folder, mambaRoot }) {
+export async function installFromConda(runner, { specs, folder, mambaRoot }) {
   mkdirSync(mambaRoot, { recursive: true });
   const env = { MAMBA_ROOT_PREFIX: mambaRoot, CONDA_PKGS_DIRS: join(mambaRoot, 'pkgs') };
   const channel = ['--override-channels', '--channel', 'conda-forge'];
-  await runner.run('micromamba', ['create', '--yes', '--prefix', folder, ...channel, spec], { env });
+  await runner.run('micromamba', ['create', '--yes', '--prefix', folder, ...channel, ...specs], { env });
 }
 
 /**
@@ -30,13 +30,32 @@ export async function installFromArchive(runner, { url, checksumFile, system, fo
   if (!entry) throw new Error(`${url} has no archive for ${system}`);
   const [, checksum, name] = entry;
   const archive = await download(runner, `${url}/${name}`);
-  if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== checksum) {
+  if (checksumOf(archive) !== checksum) {
     throw new Error(`${name} does not have the checksum that ${checksumFile} lists`);
   }
   mkdirSync(folder, { recursive: true });
   await runner.run('tar', ['-xzf', archive, '-C', folder, `--strip-components=${stripComponents}`, '--no-same-owner']);
   rmSync(archive);
 }
+
+/**
+ * Downloads a single program, verifies its checksum, and installs it into `folder`.
+ * @param {Runner} runner
+ * @param {{ url: string, folder: string }} options The checksum is at the same address, with the suffix `.sha256`.
+ */
+export async function installProgram(runner, { url, folder }) {
+  const name = basename(url);
+  const checksum = readFileSync(await download(runner, `${url}.sha256`), 'utf8').trim();
+  const program = await download(runner, url);
+  if (checksumOf(program) !== checksum) throw new Error(`${name} does not have the checksum that ${name}.sha256 lists`);
+  mkdirSync(folder, { recursive: true });
+  copyFileSync(program, join(folder, name));
+  chmodSync(join(folder, name), 0o755);
+  rmSync(program);
+}
+
+/** @param {string} path */
+const checksumOf = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
 
 /**
  * Downloads a file and returns its path. Unlike Node's fetch, curl uses the proxy variables.

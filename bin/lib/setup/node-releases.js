@@ -25,7 +25,7 @@ export async function provideNodeReleases(runner) {
     }
     report('node', `unpacking release ${release} from ${source} into ${folder}`);
     rmSync(folder, { recursive: true, force: true });
-    if (usesConda) await installFromConda(runner, { spec: `nodejs=${release}`, folder, mambaRoot: MAMBA_ROOT });
+    if (usesConda) await installFromConda(runner, { specs: [`nodejs=${release}`], folder, mambaRoot: MAMBA_ROOT });
     else await installOfficialRelease(runner, release, folder);
     writeStamp(folder, source);
   }

@@ -26,7 +26,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd (its service is not started),
-                zsh, actionlint, and the supported releases of Node
+                zsh, actionlint, the programs of a Kubernetes node, and the
+                supported releases of Node
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints
 what to do. With --with-tests it leaves out what is unavailable there, unless

@@ -18,6 +18,9 @@ const TEST_PACKAGES = {
   openssl: 'openssl',
 };
 
+/** The plugin that connects the pods of the tests' Kubernetes. */
+const CNI_BRIDGE = '/usr/lib/cni/bridge';
+
 function missingEnginePackages() {
   const packages = [];
   // An interrupted installation may have left only some of these.
@@ -30,6 +33,7 @@ function missingTestPackages() {
   const missing = Object.entries(TEST_PACKAGES).filter(([program]) => !hasProgram(program));
   const packages = missing.map(([, name]) => name);
   if (hasChromiumPackage() && !hasProgram('chromium-headless-shell')) packages.push('chromium-headless-shell');
+  if (process.platform === 'linux' && !existsSync(CNI_BRIDGE)) packages.push('containernetworking-plugins');
   // The tests' HTTP server is linked with the static C library, which a compiler does not always come with.
   if (process.platform === 'linux' && hasProgram('gcc')) {
     const library = outputOf('gcc', ['-print-file-name=libc.a']);

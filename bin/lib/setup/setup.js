@@ -6,6 +6,7 @@ import { startEngine } from './dockerd.js';
 import { checkEngineAvailable, findStoppedEngine } from './engine-advice.js';
 import { findEngine } from './engine-state.js';
 import { provideImages, pullTestImage } from './images.js';
+import { provideKubernetes } from './kubernetes.js';
 import { acquireLock } from './lock.js';
 import { addSystemFoldersToPath } from './machine.js';
 import { provideNodeReleases } from './node-releases.js';
@@ -82,7 +83,8 @@ function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
     { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
-    // It only checks an example, so not even root on Debian has to be able to download it.
+    // Debian has neither of these, so not even root on Debian has to be able to download them.
+    { name: 'kubernetes', isOptional: !forbidsSkipping, run: provideKubernetes },
     { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
   ];
 }

@@ -1,7 +1,8 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
- * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Root may still skip actionlint, and Chromium
- * on Ubuntu, which apt does not have. Elsewhere, groups with missing requirements are skipped.
+ * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Without that variable, root may skip what apt
+ * does not have: Kubernetes, actionlint, and Chromium on Ubuntu. Elsewhere, groups with missing requirements are
+ * skipped.
  */
 import { spawnSync } from 'node:child_process';
 import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
@@ -50,6 +51,12 @@ const GROUPS = {
   script: ['terminals, the README and the tutorial', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
   zsh: ['completion and quoting', 'zsh', 'command -v zsh'],
+  // The node borrows the programs in this machine's /usr.
+  kubernetes: [
+    '--kube',
+    "root on Debian or Ubuntu, Kubernetes from bin/setup, containerd, and Debian's CNI plugins",
+    `${isInstalled('kubernetes')} && test "$(id -u)" = 0 && ls /usr/bin/containerd /usr/lib/cni/bridge`,
+  ],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
 } as const;
 
@@ -62,7 +69,8 @@ const succeeds = (command: string): boolean =>
 
 export function findMissingGroups(): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  const skippableForRoot: Group[] = hasChromiumPackage() ? ['actionlint'] : ['chromium', 'actionlint'];
+  const downloaded: Group[] = ['kubernetes', 'actionlint'];
+  const skippableForRoot: Group[] = hasChromiumPackage() ? downloaded : ['chromium', ...downloaded];
   const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
   return skippable.filter((group) => !succeeds(GROUPS[group][2]));
 }

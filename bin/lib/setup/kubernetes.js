@@ -1,0 +1,59 @@
+// The programs of the Kubernetes that tests start. They come from conda-forge if micromamba is there, else from the
+// releases of Kubernetes and etcd.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { installFromArchive, installFromConda, installProgram } from './downloads.js';
+import { CACHE, hasProgram } from './machine.js';
+import { report, SetupError, UNAVAILABLE } from './output.js';
+import { readStamp, writeStamp } from './stamp.js';
+
+/** @typedef {import('./steps.js').Runner} Runner */
+
+/** The version is fixed, because later ones do not support the containerd of Debian 12. */
+const VERSION = '1.34.3';
+const RELEASE_URL = `https://dl.k8s.io/release/v${VERSION}`;
+const ETCD_URL = 'https://github.com/etcd-io/etcd/releases/download/v3.6.5';
+const PROGRAMS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet', 'kube-proxy', 'kubectl'];
+const FOLDER = join(CACHE, 'kubernetes');
+const MAMBA_ROOT = join(CACHE, '.micromamba-kubernetes');
+
+/** @param {Runner} runner */
+export async function provideKubernetes(runner) {
+  if (readStamp(FOLDER) === VERSION) {
+    report('kubernetes', `its programs are in ${FOLDER}`);
+    return;
+  }
+  if (process.platform !== 'linux') throw new SetupError(UNAVAILABLE, 'a node of Kubernetes needs Linux');
+  const usesConda = hasProgram('micromamba');
+  report('kubernetes', `unpacking its programs from ${usesConda ? 'conda-forge' : RELEASE_URL} into ${FOLDER}`);
+  rmSync(FOLDER, { recursive: true, force: true });
+  if (usesConda) await installCondaPackages(runner);
+  else await installOfficialReleases(runner);
+  writeStamp(FOLDER, VERSION);
+}
+
+/** @param {Runner} runner */
+async function installCondaPackages(runner) {
+  const specs = ['server', 'node', 'client'].map((part) => `kubernetes-${part}=${VERSION}`);
+  try {
+    await installFromConda(runner, { specs: [...specs, 'etcd'], folder: FOLDER, mambaRoot: MAMBA_ROOT });
+  } finally {
+    rmSync(MAMBA_ROOT, { recursive: true, force: true });
+  }
+}
+
+/** @param {Runner} runner */
+async function installOfficialReleases(runner) {
+  const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
+  const folder = join(FOLDER, 'bin');
+  for (const program of PROGRAMS) {
+    await installProgram(runner, { url: `${RELEASE_URL}/bin/linux/${architecture}/${program}`, folder });
+  }
+  await installFromArchive(runner, {
+    url: ETCD_URL,
+    checksumFile: 'SHA256SUMS',
+    system: `linux-${architecture}`,
+    folder,
+    stripComponents: 1,
+  });
+}
