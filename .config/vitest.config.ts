@@ -19,10 +19,16 @@ const testFilesWith = (text: string): string[] =>
 
 /** The usual temporary folder of macOS is behind a symbolic link, and too long for the paths of sockets. */
 const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp' } : {};
-/** Tests must not see the user's remotes, nor write keys and histories into the user's home. */
+/** Tests must not see the user's remotes and kubeconfig, nor write keys and histories into the user's home. */
 const userFolders = {
   XDG_CONFIG_HOME: `${root}node_modules/.cache/zkd-config`,
   XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state`,
+  // This file does not exist. kubectl then has no context, and does not fall back to ~/.kube/config.
+  KUBECONFIG: `${root}node_modules/.cache/zkd-kube/no-config`,
+  KUBECACHEDIR: `${root}node_modules/.cache/zkd-kube/cache`,
+  KUBERC: 'off',
+  // Inside a pod, kubectl would use this variable to reach the cluster that runs the tests.
+  KUBERNETES_SERVICE_HOST: '',
 };
 /** Tests with their own home folder or docker configuration would not find the engine of a context. */
 const { host } = selectEndpoint();
