@@ -1,6 +1,6 @@
 /** A private sshd with its own keys, and a wrapper in `PATH` that runs the real `ssh` with a private configuration. */
 import { execFileSync, spawn } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -20,21 +20,20 @@ export interface Sshd {
   close(): Promise<void>;
 }
 
-/** Starts an sshd that accepts the user who runs the test. The folder must exist. */
-export async function startSshd(folder: string, address = '127.0.0.1'): Promise<Sshd> {
-  const file = (name: string): string => join(folder, name);
+/** Writes the keys of a server and its clients, and `authorized_keys`. Returns the public key of the server. */
+export function makeSshKeys(folder: string): string {
   for (const key of ['host_key', 'user_key', 'stranger_key']) {
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', key, '-f', file(key)]);
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', key, '-f', join(folder, key)]);
   }
-  const publicKey = (name: string): string =>
-    execFileSync('ssh-keygen', ['-y', '-f', file(name)], { encoding: 'utf8' }).trim();
-  writeFileSync(file('authorized_keys'), `${publicKey('user_key')}\n`, { mode: 0o600 });
-  const port = await freePort(address);
-  const lines = [
-    `ListenAddress ${address}`,
-    `Port ${port}`,
-    `HostKey ${file('host_key')}`,
-    `AuthorizedKeysFile ${file('authorized_keys')}`,
+  copyFileSync(join(folder, 'user_key.pub'), join(folder, 'authorized_keys'));
+  return readFileSync(join(folder, 'host_key.pub'), 'utf8').trim();
+}
+
+/** Returns the lines of sshd_config for the keys in this folder. */
+export function sshdSettings(folder: string): string[] {
+  return [
+    `HostKey ${join(folder, 'host_key')}`,
+    `AuthorizedKeysFile ${join(folder, 'authorized_keys')}`,
     'PidFile none',
     // The default randomly rejects logins beyond ten at once. This rejects all of them, so that a test notices it.
     'MaxStartups 10',
@@ -43,8 +42,27 @@ export async function startSshd(folder: string, address = '127.0.0.1'): Promise<
     'PasswordAuthentication no',
     'KbdInteractiveAuthentication no',
   ];
+}
+
+/** Returns the settings with which ssh uses only the files in this folder. */
+export function sshSettings(folder: string, { known = true, key = true } = {}): string[] {
+  return [
+    `IdentityFile ${join(folder, key ? 'user_key' : 'stranger_key')}`,
+    'IdentitiesOnly yes',
+    'IdentityAgent none',
+    `UserKnownHostsFile ${join(folder, known ? 'known_hosts' : 'nobody_known')}`,
+    'GlobalKnownHostsFile none',
+  ];
+}
+
+/** Starts an sshd that accepts the user who runs the test. The folder must exist. */
+export async function startSshd(folder: string, address = '127.0.0.1'): Promise<Sshd> {
+  const file = (name: string): string => join(folder, name);
+  const hostKey = makeSshKeys(folder);
+  const port = await freePort(address);
+  const lines = [`ListenAddress ${address}`, `Port ${port}`, ...sshdSettings(folder)];
   writeFileSync(file('sshd_config'), `${lines.join('\n')}\n`);
-  writeFileSync(file('known_hosts'), `[${address}]:${port} ${publicKey('host_key')}\n`);
+  writeFileSync(file('known_hosts'), `[${address}]:${port} ${hostKey}\n`);
   writeFileSync(file('nobody_known'), '');
   // The package creates this folder only when its service starts, which never happens here.
   if (process.getuid?.() === 0 && !existsSync('/run/sshd')) mkdirSync('/run/sshd', { mode: 0o755 });
@@ -65,14 +83,7 @@ export async function startSshd(folder: string, address = '127.0.0.1'): Promise<
       clients += 1;
       const bin = file(`client-${clients}`);
       mkdirSync(bin);
-      const settings = [
-        `IdentityFile ${file(key ? 'user_key' : 'stranger_key')}`,
-        'IdentitiesOnly yes',
-        'IdentityAgent none',
-        `UserKnownHostsFile ${file(known ? 'known_hosts' : 'nobody_known')}`,
-        'GlobalKnownHostsFile none',
-        `User ${userInfo().username}`,
-      ];
+      const settings = [...sshSettings(folder, { known, key }), `User ${userInfo().username}`];
       writeFileSync(join(bin, 'config'), `${config}\nHost *\n${settings.map((line) => `  ${line}\n`).join('')}`, {
         mode: 0o600,
       });

@@ -1,0 +1,102 @@
+/** The options of a ZooKeeper on Kubernetes, and the names and the configuration that follow from them. */
+import { LAYOUTS, type Layout } from './layouts.js';
+
+export interface ZooKeeperOptions {
+  /** A namespace has room for one ZooKeeper of each layout. */
+  readonly namespace: string;
+  /** The default is `bitnami`. */
+  readonly layout?: keyof typeof LAYOUTS;
+  /** The default is 3. */
+  readonly size?: number;
+  /** Additional lines of zoo.cfg. They override the layout's. */
+  readonly config?: readonly string[];
+  /** A quantity such as `384Mi`. By default there is no limit. */
+  readonly memoryLimit?: string;
+  /** The default is 128. */
+  readonly heapMb?: number;
+  readonly jvmFlags?: readonly string[];
+  /** The default is `claim`. */
+  readonly storage?: 'claim' | 'emptyDir';
+  /** The client ports do not listen on loopback, so `kubectl port-forward` cannot reach them. */
+  readonly listensOnPodAddress?: boolean;
+  /** Adds the port `client-tls`, which requires a client certificate. With `only`, there is no plain port. */
+  readonly tls?: 'also' | 'only';
+  readonly logLevel?: 'ERROR' | 'WARN' | 'INFO' | 'DEBUG';
+  /** Puts the container `metrics` before that of ZooKeeper, so that kubectl selects the wrong one by default. */
+  readonly hasSidecar?: boolean;
+}
+
+export interface Chart extends Omit<ZooKeeperOptions, 'layout'> {
+  readonly layout: Layout;
+  readonly pods: readonly string[];
+}
+
+export const CLIENT_PORT = 2181;
+export const TLS_FOLDER = '/certs';
+
+export function resolveChart(options: ZooKeeperOptions): Chart {
+  const layout = LAYOUTS[options.layout ?? 'bitnami'];
+  const pods = Array.from({ length: options.size ?? 3 }, (_, index) => `${layout.name}-${index}`);
+  return { ...options, layout, pods };
+}
+
+export const podHostOf = ({ layout, namespace }: Chart, pod: string): string =>
+  `${pod}.${layout.headlessService}.${namespace}.svc.cluster.local`;
+
+export const serviceHostOf = ({ layout, namespace }: Chart): string =>
+  `${layout.clientService ?? layout.headlessService}.${namespace}.svc.cluster.local`;
+
+/** Returns the ports of ZooKeeper's container by name. */
+export function portsOf({ layout, tls }: Chart): Record<string, number> {
+  const ports: Record<string, number> = { ...layout.ports };
+  if (tls) ports['client-tls'] = layout.tlsPort;
+  if (tls === 'only') delete ports['client'];
+  return ports;
+}
+
+/** Returns zoo.cfg. inside/start-member.sh replaces `@POD_IP@`. */
+export function renderZooCfg(chart: Chart): string {
+  const { layout } = chart;
+  const lines = [
+    'tickTime=2000',
+    'initLimit=10',
+    'syncLimit=5',
+    `dataDir=${layout.dataDir}`,
+    'admin.enableServer=false',
+    `4lw.commands.whitelist=${layout.whitelist}`,
+    ...layout.config,
+    ...plainPortLines(chart),
+    ...tlsLines(chart),
+    ...serverLines(chart),
+    ...(chart.config ?? []),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function plainPortLines({ tls, listensOnPodAddress }: Chart): string[] {
+  if (tls === 'only') return [];
+  return [`clientPort=${CLIENT_PORT}`, ...(listensOnPodAddress ? ['clientPortAddress=@POD_IP@'] : [])];
+}
+
+function tlsLines({ layout, tls, listensOnPodAddress }: Chart): string[] {
+  if (!tls) return [];
+  return [
+    `secureClientPort=${layout.tlsPort}`,
+    ...(listensOnPodAddress ? ['secureClientPortAddress=@POD_IP@'] : []),
+    'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
+    `ssl.keyStore.location=${TLS_FOLDER}/keystore.pem`,
+    `ssl.trustStore.location=${TLS_FOLDER}/ca.crt`,
+    'ssl.keyStore.type=PEM',
+    'ssl.trustStore.type=PEM',
+    'ssl.clientAuth=need',
+  ];
+}
+
+function serverLines(chart: Chart): string[] {
+  const { layout, pods } = chart;
+  const isStandalone = pods.length === 1 && !layout.config.includes('standaloneEnabled=false');
+  if (isStandalone) return [];
+  const listsClientPort = layout.listsClientPort && chart.tls !== 'only' && !chart.listensOnPodAddress;
+  const suffix = listsClientPort ? `;${CLIENT_PORT}` : '';
+  return pods.map((pod, index) => `server.${index + 1}=${podHostOf(chart, pod)}:2888:3888${suffix}`);
+}

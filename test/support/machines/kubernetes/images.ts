@@ -1,0 +1,47 @@
+/** Puts the images of the pods into the node, which cannot pull any. */
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { execa } from 'execa';
+import { pack } from 'tar-stream';
+import { IMAGE } from '../../images.js';
+
+/** The image of the container that holds the namespaces of a pod. */
+export const PAUSE_IMAGE = 'docker.io/zkdtest/pause:1';
+const PAUSE_SOURCE = '#include <unistd.h>\nint main(void) { for (;;) pause(); }\n';
+
+/** Imports the image under test and the pause image. `folder` is for temporary files. */
+export async function loadImages(container: string, folder: string): Promise<void> {
+  const importArgs = ['exec', '--interactive', container, 'ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
+  await Promise.all([
+    execa('docker', ['save', IMAGE], { buffer: { stdout: false } }).pipe('docker', importArgs),
+    buildPauseImage(folder).then((input) => execa('docker', importArgs, { input })),
+  ]);
+}
+
+/** Returns the image in the format of `docker save`. */
+async function buildPauseImage(folder: string): Promise<Buffer> {
+  const program = join(folder, 'pause');
+  await execa('gcc', ['-static', '-Os', '-o', program, '-x', 'c', '-'], { input: PAUSE_SOURCE });
+  const layer = await archive({ pause: await readFile(program) });
+  const config = {
+    os: 'linux',
+    architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+    config: { Entrypoint: ['/pause'] },
+    rootfs: { type: 'layers', diff_ids: [`sha256:${createHash('sha256').update(layer).digest('hex')}`] },
+  };
+  const manifest = [{ Config: 'config.json', RepoTags: [PAUSE_IMAGE], Layers: ['layer.tar'] }];
+  return archive({
+    'layer.tar': layer,
+    'config.json': JSON.stringify(config),
+    'manifest.json': JSON.stringify(manifest),
+  });
+}
+
+function archive(files: Readonly<Record<string, string | Buffer>>): Promise<Buffer> {
+  const tar = pack();
+  for (const [name, content] of Object.entries(files)) tar.entry({ name, mode: 0o755 }, content);
+  tar.finalize();
+  return buffer(tar);
+}

@@ -1,0 +1,180 @@
+/** The objects of a ZooKeeper on Kubernetes. */
+import { readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { IMAGE } from '../../images.js';
+import { portsOf, renderZooCfg, TLS_FOLDER, type Chart } from './chart.js';
+
+const START_SCRIPT = new URL('inside/start-member.sh', import.meta.url);
+const STORAGE = { storage: '8Gi' };
+const ACCESS_MODES = ['ReadWriteOnce'];
+/** By default, Java remembers for ten seconds that the name of another member did not resolve. */
+const JAVA_SECURITY = 'networkaddress.cache.negative.ttl=0\nnetworkaddress.cache.ttl=1\n';
+const JVM_FLAGS = [
+  '-Djava.security.properties=/chart/java.security',
+  '-Dzookeeper.electionPortBindRetry=0',
+  // These save CPU time.
+  '-XX:+UseSerialGC',
+  '-XX:TieredStopAtLevel=1',
+];
+
+export const TEST_IMAGE = { image: IMAGE, imagePullPolicy: 'Never' } as const;
+/** The command of a container that does nothing, and exits on SIGTERM. */
+export const IDLE_COMMAND = ['sh', '-c', 'trap exit TERM; sleep infinity & wait'] as const;
+
+export const secretNameOf = ({ layout }: Chart): string => `${layout.name}-tls`;
+export const claimNameOf = ({ layout }: Chart, pod: string): string => `${layout.claim.name}-${pod}`;
+/** Returns the folder on the node that holds the volume of a pod. */
+export const volumeFolderOf = ({ namespace }: Chart, pod: string): string => `/var/lib/volumes/${namespace}/${pod}`;
+
+const metadataOf = ({ namespace, layout }: Chart, name: string): object => ({ name, namespace, labels: layout.labels });
+
+/** Returns all objects except the Secret. */
+export function renderManifests(chart: Chart): object[] {
+  const volumes = chart.storage === 'emptyDir' ? [] : chart.pods.map((pod) => persistentVolume(chart, pod));
+  return [...volumes, configMap(chart), ...services(chart), statefulSet(chart)];
+}
+
+/** Returns a Secret with the files of `makeCertificates` in this folder. */
+export function renderSecret(chart: Chart, folder: string): object {
+  const read = (name: string): string => readFileSync(resolve(folder, name), 'utf8');
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    type: 'kubernetes.io/tls',
+    metadata: metadataOf(chart, secretNameOf(chart)),
+    stringData: {
+      'ca.crt': read('ca.pem'),
+      'tls.crt': read('cert.pem'),
+      'tls.key': read('key.pem'),
+      'keystore.pem': read('key.pem') + read('cert.pem'),
+    },
+  };
+}
+
+function persistentVolume(chart: Chart, pod: string): object {
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: `${chart.namespace}-${pod}` },
+    spec: {
+      capacity: STORAGE,
+      accessModes: ACCESS_MODES,
+      hostPath: { path: volumeFolderOf(chart, pod) },
+      claimRef: { namespace: chart.namespace, name: claimNameOf(chart, pod) },
+    },
+  };
+}
+
+function configMap(chart: Chart): object {
+  const data = {
+    'zoo.cfg': renderZooCfg(chart),
+    'java.security': JAVA_SECURITY,
+    'start.sh': readFileSync(START_SCRIPT, 'utf8'),
+  };
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadataOf(chart, chart.layout.name), data };
+}
+
+function services(chart: Chart): object[] {
+  const { headlessService, clientService, servicePortPrefix, labels } = chart.layout;
+  const ports = Object.entries(portsOf(chart)).map(([name, port]) => ({
+    name: `${servicePortPrefix}${name}`,
+    port,
+    targetPort: name,
+  }));
+  const service = (name: string, spec: object): object => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: metadataOf(chart, name),
+    spec: { selector: labels, ...spec },
+  });
+  const headless = service(headlessService, { clusterIP: 'None', publishNotReadyAddresses: true, ports });
+  if (clientService === undefined) return [headless];
+  const clientPorts = ports.filter(({ targetPort }) => targetPort.startsWith('client'));
+  return [headless, service(clientService, { ports: clientPorts })];
+}
+
+function statefulSet(chart: Chart): object {
+  const { name, labels, claim, headlessService } = chart.layout;
+  const claimTemplate = {
+    metadata: { name: claim.name },
+    spec: { accessModes: ACCESS_MODES, resources: { requests: STORAGE } },
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: metadataOf(chart, name),
+    spec: {
+      replicas: chart.pods.length,
+      serviceName: headlessService,
+      podManagementPolicy: 'Parallel',
+      updateStrategy: { type: 'OnDelete' },
+      selector: { matchLabels: labels },
+      volumeClaimTemplates: chart.storage === 'emptyDir' ? [] : [claimTemplate],
+      template: { metadata: { labels }, spec: podSpec(chart) },
+    },
+  };
+}
+
+function podSpec(chart: Chart): object {
+  const { layout } = chart;
+  const sidecar = {
+    name: 'metrics',
+    ...TEST_IMAGE,
+    command: IDLE_COMMAND,
+    ports: [{ name: 'exporter', containerPort: 9141 }],
+  };
+  return {
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    securityContext: { runAsUser: layout.user, runAsGroup: layout.user, fsGroup: layout.user },
+    containers: [...(chart.hasSidecar ? [sidecar] : []), zooKeeperContainer(chart)],
+    volumes: [
+      { name: 'chart', configMap: { name: layout.name } },
+      { name: 'conf', emptyDir: {} },
+      { name: 'tmp', emptyDir: {} },
+      ...(chart.storage === 'emptyDir' ? [{ name: layout.claim.name, emptyDir: {} }] : []),
+      ...(chart.tls ? [{ name: 'tls', secret: { secretName: secretNameOf(chart) } }] : []),
+    ],
+  };
+}
+
+function zooKeeperContainer(chart: Chart): object {
+  const { layout } = chart;
+  const probedPort = chart.tls === 'only' ? 'client-tls' : 'client';
+  return {
+    name: layout.container,
+    ...TEST_IMAGE,
+    command: ['bash', '/chart/start.sh'],
+    workingDir: layout.workingFolder,
+    env: variablesOf(chart),
+    ports: Object.entries(portsOf(chart)).map(([name, containerPort]) => ({ name, containerPort })),
+    resources: chart.memoryLimit === undefined ? {} : { limits: { memory: chart.memoryLimit } },
+    securityContext: { readOnlyRootFilesystem: layout.hasReadOnlyRoot, allowPrivilegeEscalation: false },
+    // As with the `ruok` of the charts, a pod is ready without a quorum. Later probes would only cost CPU time.
+    startupProbe: { tcpSocket: { port: probedPort }, periodSeconds: 1, failureThreshold: 600 },
+    volumeMounts: [
+      { name: layout.claim.name, mountPath: layout.claim.mountPath },
+      { name: 'chart', mountPath: '/chart' },
+      { name: 'conf', mountPath: dirname(layout.configFile) },
+      { name: 'tmp', mountPath: '/tmp' },
+      ...(chart.tls ? [{ name: 'tls', mountPath: TLS_FOLDER }] : []),
+    ],
+  };
+}
+
+function variablesOf({ layout, heapMb = 128, jvmFlags = [], logLevel }: Chart): object[] {
+  const values = {
+    DATA_FOLDER: layout.dataDir,
+    ZOOCFGDIR: dirname(layout.configFile),
+    ZOOCFG: basename(layout.configFile),
+    ZOO_LOG_DIR: '/tmp',
+    ZOO_LOG_LEVEL: logLevel ?? layout.logLevel,
+    ZK_SERVER_HEAP: String(heapMb),
+    SERVER_JVMFLAGS: [...JVM_FLAGS, ...jvmFlags].join(' '),
+    JMXDISABLE: 'true',
+  };
+  return [
+    ...Object.entries(values).map(([name, value]) => ({ name, value })),
+    { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
+  ];
+}
