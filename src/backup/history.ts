@@ -65,9 +65,13 @@ export class History {
     this.#root = absolutePath(this.#chroot, request.path);
   }
 
-  /** The deletions that overlap the requested period, once the logs are read. Empty unless the request is recursive. */
+  /**
+   * The deletions that overlap the requested period, once the logs are read. Unless the request is recursive, only
+   * those that end with the requested znode count.
+   */
   get deletions(): Deletion[] {
-    const deletions = this.#tracker?.finish() ?? [];
+    const all = this.#tracker?.finish() ?? [];
+    const deletions = this.request.recursive ? all : all.filter(({ lastPath }) => lastPath === this.#root);
     return deletions.map((deletion) => ({ ...deletion, lastPath: relativePath(this.#chroot, deletion.lastPath) }));
   }
 
@@ -80,11 +84,10 @@ export class History {
 
   /** Yields the changes in order, in batches. It reports a fault in the logs to `onFault`, and continues. */
   async *read(source: DataSource, onFault: (fault: LogFault) => void): AsyncGenerator<HistoryEntry[], void, undefined> {
-    const { recursive } = this.request;
-    this.#tracker = recursive ? new DeletionTracker(this.#root, snapshotZxids(source.files.data)) : undefined;
+    this.#tracker = new DeletionTracker(this.#root, snapshotZxids(source.files.data));
     for await (const { fault, transactions } of readLogs(source)) {
       const [next] = transactions;
-      if (next && (!this.first || fault?.kind === 'loss')) this.#tracker?.resumeAt(next);
+      if (next && (!this.first || fault?.kind === 'loss')) this.#tracker.resumeAt(next);
       if (fault && this.#isGapInPeriod(next)) onFault(fault);
       this.first ??= next;
       this.last = transactions.at(-1) ?? this.last;
@@ -120,8 +123,7 @@ export class History {
     for (const change of changes) {
       const declared = change.type === 'created' && change.owner !== null && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
-      const isRequested = recursive ? isWithin(path, change.path) : change.path === path;
-      if (!isRequested) continue;
+      if (!isWithin(path, change.path)) continue;
       // zkd creates thousands of these znodes to raise a sequence counter, and deletes each in the same transaction.
       if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
       this.#trackEphemeralOwner(change);
@@ -129,7 +131,7 @@ export class History {
       const isListed = !this.#isBeforePeriod(transaction);
       if (separatesTrees && change.type === 'created' && change.path === path) this.#tracker?.endDeletions();
       this.#tracker?.recordChange(transaction, change, isListed);
-      if (isListed) entries.push(this.#toEntry(transaction, change));
+      if (isListed && (recursive || change.path === path)) entries.push(this.#toEntry(transaction, change));
     }
     if (type !== OP.close) return;
     this.#declared.delete(session);

@@ -11,7 +11,7 @@ export type { RestoreResult } from './restore-request.js';
 export { readBackup } from './sources/read-backup.js';
 export { formatPoint, formatStamp, parseLogPoint, type LogPoint } from './log-point.js';
 export type { NamedLocation } from './sources/find-data.js';
-export { openData, type DataOrigin } from './sources/open-data.js';
+export { openData, type DataOrigin, type HistoryOrigin } from './sources/open-data.js';
 export { withProgress, type DataSource } from './sources/data-source.js';
 export type { LogFault } from './formats/log-chain.js';
 export { planBackup, type BackupOutcome } from './plan-backup.js';

@@ -7,12 +7,12 @@ import { FOLDERS } from '../zookeeper/files/index.js';
 import type { LoadRequest } from './load-data.js';
 import { readPastTree } from './past-tree.js';
 import type { SourceContext } from './sources/engine-locations.js';
-import { openData, type DataOrigin } from './sources/open-data.js';
+import { openData, type HistoryOrigin } from './sources/open-data.js';
 
 interface TreeRestoreRequest extends LoadRequest {
   /** The root of the tree, relative to the chroot of the session. */
   readonly path: string;
-  readonly origin: DataOrigin;
+  readonly origin: HistoryOrigin;
   /** Whether to also remove the znodes that are newer than the restored state. */
   readonly prune: boolean;
 }

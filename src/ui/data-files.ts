@@ -1,6 +1,6 @@
 /** Gives the web UI access to the snapshots and logs of its ensemble. */
 import { openData, withProgress, type DataSource } from '../backup/index.js';
-import { ZkdError } from '../errors.js';
+import { liveOrigin } from '../cli/target/live-origin.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import type { UiContext } from './context.js';
 
@@ -10,26 +10,19 @@ interface ReadOptions {
 }
 
 /** Returns what the module `backup` needs to read the files. Its steps are not shown, but its warnings are. */
-export function describeFiles({ managedCluster, probe, engine }: UiContext, { signal, warn }: ReadOptions) {
-  if (!managedCluster) {
-    throw new ZkdError(
-      'usage',
-      "The web UI reads the servers' data files only for an ensemble that is selected by name",
-      {
-        suggestions: ['Start the web UI with --cluster NAME'],
-      },
-    );
-  }
+export async function describeFiles(uiContext: UiContext, { signal, warn }: ReadOptions) {
+  const { managedCluster, connection, inspectorOptions, probe, engine } = uiContext;
+  const origin = await liveOrigin(managedCluster?.name, connection, inspectorOptions);
   const observer = { start() {}, end() {}, update() {}, warn };
-  return { origin: { cluster: managedCluster.name }, context: { probe, signal, observer, openEngine: engine } };
+  return { origin, context: { probe, signal, observer, openEngine: engine } };
 }
 
-export function withDataFiles<Result>(
+export async function withDataFiles<Result>(
   uiContext: UiContext,
   options: ReadOptions,
   read: (source: DataSource) => Promise<Result>,
 ): Promise<Result> {
-  const { origin, context } = describeFiles(uiContext, options);
+  const { origin, context } = await describeFiles(uiContext, options);
   return withCleanUp(async (defer) => {
     const { source } = await openData(origin, ['datalog'], { ...context, defer });
     return read(withProgress(source, options.signal, () => undefined));

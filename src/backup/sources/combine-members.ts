@@ -13,6 +13,21 @@ interface EpochChange {
   readonly confidence: Confidence;
 }
 
+export interface MemberFiles {
+  readonly source: DataSource;
+  /** The member's last zxid. */
+  readonly zxid: bigint;
+}
+
+/** Sorts members by the start of their logs. The logs differ because a member that joined late has only recent ones. */
+export function sortByOldestLog<Member extends MemberFiles>(members: readonly Member[]): Member[] {
+  const startOf = ({ source, zxid }: Member): bigint => {
+    const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
+    return oldest === undefined ? zxid : zxidIn(oldest);
+  };
+  return members.toSorted((a, b) => Number(startOf(a) - startOf(b)));
+}
+
 /**
  * Returns one source for the members that have the ensemble's data. The member with the oldest logs must come first.
  */

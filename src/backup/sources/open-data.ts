@@ -3,11 +3,12 @@ import { findBackupMembers, firstPort, memberIds, type BackupMember } from '../.
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import type { Scope } from '../../server-access/index.js';
-import { logsSince, zxidIn, type Folder } from '../../zookeeper/files/index.js';
+import type { Folder } from '../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
-import { combineMembers } from './combine-members.js';
+import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
+import { openExternalServers, type ExternalServers } from './external-servers.js';
 import { findData, type NamedLocation } from './find-data.js';
 import { openSnapshotFile } from './local-files.js';
 import { copyIfPipe } from './piped-file.js';
@@ -23,6 +24,9 @@ export type DataOrigin =
   | { readonly places: readonly NamedLocation[] }
   | { readonly cluster: string };
 
+/** The history can also come from running servers that zkd does not manage. */
+export type HistoryOrigin = DataOrigin | ExternalServers;
+
 export type EnsembleFacts = Pick<
   BackupManifest,
   'cluster' | 'zookeeper' | 'settings' | 'firstPort' | 'hasDisputedDigests'
@@ -36,11 +40,12 @@ export interface OpenedData {
 }
 
 export async function openData(
-  from: DataOrigin,
+  from: HistoryOrigin,
   requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<OpenedData> {
   if ('cluster' in from) return openEnsemble(from.cluster, context);
+  if ('connection' in from) return { source: await openExternalServers(from, context) };
   if ('places' in from) {
     const [only, ...others] = from.places;
     const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
@@ -85,22 +90,16 @@ function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): st
   return `zkd reads only ${readableMembers}, and did not read ${formatMemberIds(unread)}`;
 }
 
-interface OpenedMember {
+interface OpenedMember extends MemberFiles {
   readonly member: BackupMember;
-  readonly source: DataSource;
 }
 
-/**
- * Lists the files of each member, starting with the member that has the oldest logs. The logs differ because a member
- * that joined late has only recent ones.
- */
+/** Lists the files of each member, starting with the member that has the oldest logs. */
 export async function openMembers(members: readonly BackupMember[], scope: Scope): Promise<OpenedMember[]> {
-  const opened = await Promise.all(
-    members.map(async (member) => {
-      const source = await openMemberFiles(member.access, scope);
-      const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
-      return { member, source, since: oldest === undefined ? member.zxid : zxidIn(oldest) };
-    }),
-  );
-  return opened.sort((a, b) => Number(a.since - b.since));
+  const open = async (member: BackupMember): Promise<OpenedMember> => ({
+    member,
+    zxid: member.zxid,
+    source: await openMemberFiles(member.access, scope),
+  });
+  return sortByOldestLog(await Promise.all(members.map(open)));
 }

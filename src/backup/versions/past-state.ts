@@ -5,6 +5,7 @@
  * end. A field that did not change between the start of the logs and the end of a snapshot has had the snapshot's value
  * all that time.
  */
+import { isWithin } from '../../znodes/index.js';
 import { copyData, parentPath, type AclEntry } from '../../zookeeper/index.js';
 import { toAcl } from '../../zookeeper/jute/index.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
@@ -59,8 +60,16 @@ export class PastState {
   /** The zxid at which each field has lost its initial content. */
   readonly #replacedAt = new Map<Field<unknown>, bigint>();
 
-  constructor(private readonly path: string) {
-    for (let current: string | null = path; current !== null; current = parentPath(current))
+  /** The ancestors above `chroot` are ignored, as they are for the current data. */
+  constructor(
+    private readonly path: string,
+    chroot = '/',
+  ) {
+    for (
+      let current: string | null = path;
+      current !== null && isWithin(chroot, current);
+      current = parentPath(current)
+    )
       this.#acls.set(current, { content: undefined });
     this.#value = this.#createValue(undefined);
     this.#initial = { acls: new Map(this.#acls), value: this.#value };

@@ -1,6 +1,6 @@
 /** Reads the latest changes of a znode with the states before and after each, and the trees deleted below it. */
 import { readDeclaration, type DeclaredOwner } from '../../sessions/index.js';
-import { COUNTER_CHILD_NAME, isWithin } from '../../znodes/index.js';
+import { absolutePath, COUNTER_CHILD_NAME, isWithin, relativePath } from '../../znodes/index.js';
 import { counterOf, copyData, type AclEntry } from '../../zookeeper/index.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
 import {
@@ -122,7 +122,16 @@ class ChangeCollector {
 export class VersionReader {
   readonly #snapshots = new Map<string, SnapshotState>();
 
-  constructor(private readonly path: string) {}
+  /** The znode's path as the logs have it. */
+  private readonly path: string;
+
+  /** `path` and the paths of the changes are relative to the chroot. */
+  constructor(
+    path: string,
+    private readonly chroot = '/',
+  ) {
+    this.path = absolutePath(chroot, path);
+  }
 
   async read(source: DataSource, onFault: (fault: LogFault) => void): Promise<Versions> {
     const collector = new ChangeCollector(this.path);
@@ -136,7 +145,7 @@ export class VersionReader {
       }
       for (const transaction of transactions) {
         if (!current) {
-          current = { state: new PastState(this.path), first: transaction, lastZxid: 0n };
+          current = { state: new PastState(this.path, this.chroot), first: transaction, lastZxid: 0n };
           segments.push(current);
         }
         current.lastZxid = transaction.zxid;
@@ -144,7 +153,9 @@ export class VersionReader {
       }
     }
     for (const segment of segments) await this.#resolve(source, segment, segment === segments[0]);
-    return { ...collector.finish(), sinceMs: segments[0]?.first.timeMs };
+    const { changes, isTruncated } = collector.finish();
+    const relativeChanges = changes.map((change) => ({ ...change, path: relativePath(this.chroot, change.path) }));
+    return { changes: relativeChanges, isTruncated, sinceMs: segments[0]?.first.timeMs };
   }
 
   /** Fills in what existed before a segment from its earliest intact snapshot, if it has one. */

@@ -1,8 +1,10 @@
 /** Formats the advice on how to undo a deletion. */
 import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../backup/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { Owner } from '../../sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
+import { describeOwner } from './owner.js';
 
 export interface UndoAdvice {
   readonly notes: readonly Suggestion[];
@@ -10,12 +12,20 @@ export interface UndoAdvice {
   readonly next?: Advice;
 }
 
-export function renderUndo(choice: UndoChoice, path: string): UndoAdvice {
+export interface UndoContext {
+  /** The arguments of `znode restore` that select the tree and the files. */
+  readonly path: string;
+  readonly fileFlags: readonly string[];
+  /** The known clients of the sessions, by session id. */
+  readonly owners: ReadonlyMap<string, Owner>;
+}
+
+export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice {
   const { deletion, alternatives } = choice;
   const { first, best, count } = deletion;
-  if (alternatives.length > 0 || best !== first) return { notes: listAlternatives(choice, path) };
-  const summary = describeDeletion(deletion);
-  const restore = restoreCommand(path, first);
+  if (alternatives.length > 0 || best !== first) return { notes: listAlternatives(choice, context) };
+  const summary = describeDeletion(deletion, context);
+  const restore = restoreCommand(context, first);
   if (!first.isRestorable)
     return { notes: [summary, 'No snapshot is old enough to undo this deletion; try an older backup.'] };
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
@@ -30,14 +40,14 @@ export function renderUndo(choice: UndoChoice, path: string): UndoAdvice {
   return { notes, next: restore };
 }
 
-const restoreCommand = (path: string, { zxid }: UndoPoint): Advice =>
-  cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
+const restoreCommand = ({ path, fileFlags }: UndoContext, { zxid }: UndoPoint): Advice =>
+  cmd`zkd znode restore ${path} --before ${formatHex(zxid)} ${fileFlags}`;
 
 /** Lists the deletions that the user may want to undo, the newest first, each with its restore commands. */
-function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, path: string): Suggestion[] {
+function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, context: UndoContext): Suggestion[] {
   const describeOption = (point: UndoPoint): Suggestion =>
     point.isRestorable
-      ? advice`    to restore ${point.restoredCount} of them: ${restoreCommand(path, point)}`
+      ? advice`    to restore ${point.restoredCount} of them: ${restoreCommand(context, point)}`
       : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
   const lines: Suggestion[] = [
     'zkd cannot tell which deletion you want to undo. Each command also undoes all later deletions:',
@@ -45,14 +55,19 @@ function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, path:
   const deletions = [...alternatives, deletion].sort((a, b) => Number(b.first.zxid - a.first.zxid));
   for (const candidate of deletions) {
     const points = new Set([candidate.best, candidate.first]);
-    lines.push(`  ${describeDeletion(candidate)}`, ...Array.from(points, describeOption));
+    lines.push(`  ${describeDeletion(candidate, context)}`, ...Array.from(points, describeOption));
   }
   if (omitted > 0) lines.push(`  Further deletions in this period, not listed: ${omitted}`);
   return lines;
 }
 
-function describeDeletion({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
+function describeDeletion(
+  { session, count, first, lastPath, mayStartEarlier }: Deletion,
+  { owners }: UndoContext,
+): string {
   const deleted = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
   const caveat = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
-  return `Session ${formatHex(session)} deleted ${deleted} ${formatStamp(first)}.${caveat}`;
+  const owner = owners.get(formatHex(session));
+  const client = owner ? ` of ${describeOwner(owner)}` : '';
+  return `Session ${formatHex(session)}${client} deleted ${deleted} ${formatStamp(first)}.${caveat}`;
 }

@@ -8,35 +8,50 @@ import {
   type DataOrigin,
   type DataSource,
   type HistoryEntry,
+  type HistoryOrigin,
   type LogFault,
 } from '../../backup/index.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
-import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
+import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { readOwners } from '../../sessions/index.js';
+import { readOwners, type Owner, type Owners } from '../../sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
-import { connectStringOf } from '../../cli/target/target.js';
+import { liveOrigin } from '../../cli/target/live-origin.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { isWithin, relativePath } from '../../znodes/index.js';
+
+interface UndoRequest {
+  readonly path: string;
+  /** The files that the user has named. */
+  readonly files: DataOrigin | undefined;
+  /** The known clients of the sessions that have deleted znodes. */
+  readonly deleters: ReadonlyMap<string, Owner>;
+}
 
 const PROGRESS_INTERVAL_MS = 3000;
+const SELECT_TARGET = 'To choose the ZooKeeper that the restore changes, add --cluster, --connect or --kube.';
 
 export default class ZnodeHistory extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'refused'];
   static override summary = 'Show who created, changed and deleted a znode, and when.';
-  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. With --recursive, it also suggests the "znode restore" command that undoes a deletion.
+  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. After a deletion, it ends with who deleted what, and the "znode restore" command that undoes it.
 
 TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   static override examples = [
     {
       description: 'Show what happened to a tree in the last hour',
       command: '<%= config.bin %> znode history /app --recursive --since 1h',
+    },
+    {
+      description: 'Find out who has deleted a tree on Kubernetes',
+      command: '<%= config.bin %> znode history /app --recursive --kube prod/zk',
     },
     {
       description: 'Show every value that a znode has had',
@@ -55,7 +70,10 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeHistory);
-    const { origin, chroot } = await this.#findLogs(dataOriginOf(flags));
+    const files = dataOriginOf(flags);
+    const origin = files ?? (await this.#findLiveOrigin(flags));
+    // Files that the user names say nothing about a target, so its chroot applies only to the servers' own logs.
+    const chroot = files ? undefined : (this.targets.selection.chroot ?? undefined);
     const history = new History({ ...flags, path: args.path, chroot });
     const signal = this.interruption();
     const context = {
@@ -65,28 +83,38 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       openEngine: () => this.engine(flags),
     };
     await withCleanUp(async (defer) => {
-      const ownerLookup = 'cluster' in origin ? this.withLookup(flags, (lookup) => readOwners(lookup, [])) : undefined;
       const [{ source }, owners] = await Promise.all([
         openData(origin, ['datalog'], { ...context, defer }),
-        ownerLookup?.catch(ignoreError('The history can be listed without the owners of the sessions')),
+        files ? undefined : this.#readOwners(flags),
       ]);
       (await this.output.progress()).close();
-      const isComplete = await this.#printHistory(
-        history,
-        withProgress(source, signal, this.#createProgressPrinter()),
-        (entry) => historyDocument(entry, flags.data, owners),
-      );
-      if (isComplete && 'cluster' in origin) this.#suggestUndo(history, args.path);
+      const deleters = new Map<string, Owner>();
+      const describe = (entry: HistoryEntry): HistoryDocument => {
+        const document = historyDocument(entry, flags.data, owners);
+        const { type, cause, session, owner } = document;
+        if (type === 'deleted' && cause !== 'session-end' && owner) deleters.set(session, owner);
+        return document;
+      };
+      const trackedSource = withProgress(source, signal, this.#createProgressPrinter());
+      const isComplete = await this.#printHistory(history, trackedSource, describe);
+      if (isComplete) this.#suggestUndo(history, { path: args.path, files, deleters });
     });
     return {};
   }
 
-  /** Files that the user names say nothing about a target, so its chroot applies only to the ensemble's own logs. */
-  async #findLogs(files: DataOrigin | undefined): Promise<{ origin: DataOrigin; chroot?: string }> {
-    if (files) return { origin: files };
-    const target = await this.targets.first();
-    const origin = ensembleOrigin(target, await findEnsembleWithFiles(target, this.targets.context));
-    return { origin, chroot: connectStringOf(target)?.chroot ?? undefined };
+  async #findLiveOrigin(flags: Flags): Promise<HistoryOrigin> {
+    const cluster = await findEnsembleWithFiles(await this.targets.first(), this.targets.context);
+    const inspectorOptions = this.inspectorOptions(flags, "Cannot find the servers' containers");
+    return liveOrigin(cluster, () => this.connection(flags), inspectorOptions);
+  }
+
+  async #readOwners(flags: Flags): Promise<Owners | undefined> {
+    const { execVia } = await this.targets.first();
+    // The clients of servers on other hosts are not containers of this engine, which need not even exist.
+    const withoutEngine = execVia === undefined ? {} : { queryEngine: async () => undefined };
+    return this.withLookup(flags, (lookup) => readOwners({ ...lookup, ...withoutEngine }, [])).catch(
+      ignoreError('The history can be listed without the owners of the sessions'),
+    );
   }
 
   /** Prints the changes and a summary. Returns false if stdout was closed before the end. */
@@ -115,11 +143,22 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return true;
   }
 
-  #suggestUndo({ deletions }: History, path: string): void {
+  #suggestUndo({ deletions }: History, { path, files, deleters }: UndoRequest): void {
     const choice = chooseUndo(deletions);
     if (!choice || this.output.isJson) return;
-    const { notes, next } = renderUndo(choice, path);
+    // The paths in named files are absolute, but "znode restore" works below the target's chroot.
+    const chroot = files ? (this.targets.selection.chroot ?? '/') : '/';
+    if (!isWithin(chroot, path)) {
+      this.output.printInfo(
+        `To get the command that undoes a deletion, select the servers without the chroot ${chroot}`,
+      );
+      return;
+    }
+    const fileFlags = files ? formatOriginFlags(files) : [];
+    const { notes, next } = renderUndo(choice, { path: relativePath(chroot, path), fileFlags, owners: deleters });
     for (const note of this.output.suggestions.render(notes)) this.output.printInfo(note);
+    const { cluster, connect, access } = this.targets.selection;
+    if (files && (cluster ?? connect ?? access.kube) === undefined) this.output.printInfo(SELECT_TARGET);
     if (next) this.output.suggestNext(next);
   }
 

@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
-import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
+import { filesFlags, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/znode/write-tree.js';
@@ -10,6 +10,7 @@ import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
+import { liveOrigin } from '../../cli/target/live-origin.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -74,7 +75,8 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     // For other files, addresses alone do not make this command the super user.
     const findEnsemble = files ? findNamedEnsemble : findEnsembleWithFiles;
     const cluster = await findEnsemble(target, this.targets.context);
-    const origin = files ?? ensembleOrigin(target, cluster);
+    const inspectorOptions = this.inspectorOptions(flags, "Cannot find the servers' containers");
+    const origin = files ?? (await liveOrigin(cluster, () => this.connection(flags), inspectorOptions));
     const signal = this.interruption();
     const observer = await this.output.observer();
     const progress = await this.output.progress();

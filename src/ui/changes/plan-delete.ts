@@ -16,7 +16,9 @@ export async function planDelete(path: string, { session, signal, onProgress, wa
     summary: `Delete ${describeRemovalCount(plan)}`,
     count: nodes,
     lines: linesOf('-', revisions?.keys() ?? []),
-    notes: ui.managedCluster ? [] : ['zkd cannot read the logs of these servers, so there is no undo.'],
+    notes: ui.managedCluster
+      ? []
+      : ["An undo is possible only if zkd can read the servers' logs, which History shows."],
     command: cmd`zkd znode rm ${path} --recursive`,
     async apply() {
       await session.sync('/');

@@ -3,7 +3,7 @@ import { findUndoPoint, planTreeRestore, type TreeRestorePlan } from '../../back
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { absolutePath, readStat } from '../../znodes/index.js';
+import { absolutePath, isWithin, readStat } from '../../znodes/index.js';
 import { formatHex, isWorldReadable, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { describeFiles, withDataFiles } from '../data-files.js';
 import { isSecretUnder } from '../secret-filter.js';
@@ -21,7 +21,9 @@ async function checkSecrets(
 ): Promise<void> {
   await session.sync('/');
   if (isSecretUnder(parents.map(({ acl }) => acl)) || (await hasClosedAncestor(session, root))) return;
-  const hadClosedParent = isSecretUnder(Array.from(past.parents.values(), ({ acl }) => acl ?? undefined));
+  // The current ACLs above a chroot are unknown, so the past ones are not compared with them.
+  const pastParents = [...past.parents].filter(([path]) => isWithin(session.chroot ?? '/', path));
+  const hadClosedParent = isSecretUnder(pastParents.map(([, { acl }]) => acl ?? undefined));
   const withNewAcl = new Set<string>();
   for await (const { path, fields } of changes) if (fields.includes('acl')) withNewAcl.add(path);
   for await (const { path: relative, acl } of past.readRecords()) {
@@ -41,9 +43,11 @@ export async function planRestore(path: string, id: string, context: PlanContext
   const { session, ui, signal, warn, defer } = context;
   const [, deletedAt] = /^(0x[0-9a-f]{1,16})\.\d+$/.exec(id) ?? [];
   if (deletedAt === undefined) throw invalidValue('Change', id, 'the id of a change in the history');
-  const zxid = await withDataFiles(ui, context, (source) => findUndoPoint(source, path, BigInt(deletedAt)));
+  const zxid = await withDataFiles(ui, context, (source) =>
+    findUndoPoint(source, absolutePath(session.chroot ?? '/', path), BigInt(deletedAt)),
+  );
   const before = { text: formatHex(zxid), zxid };
-  const files = describeFiles(ui, context);
+  const files = await describeFiles(ui, context);
   const trackComparison = () => ({ onProgress() {}, done() {} });
   const plan = await planTreeRestore(
     { path, origin: files.origin, before, prune: false, acceptDataLoss: false },

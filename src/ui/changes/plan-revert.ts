@@ -17,9 +17,9 @@ const MAX_SHOWN_BYTES = 2 * MIB;
 const SHORT_TEXT = /^(?!-)[^\p{Cc}]{1,200}$/u;
 const FILE_NOTE = 'For the command, save the value from "zkd znode history --data" as FILE.';
 
-async function findChange(path: string, id: string, { ui, signal, warn }: PlanContext): Promise<PastChange> {
+async function findChange(path: string, id: string, { ui, session, signal, warn }: PlanContext): Promise<PastChange> {
   const { changes } = await withDataFiles(ui, { signal, warn }, (source) =>
-    new VersionReader(path).read(source, ({ message }) => warn(message)),
+    new VersionReader(path, session.chroot ?? undefined).read(source, ({ message }) => warn(message)),
   );
   const change = changes.find((candidate) => candidate.path === path && idOfChange(candidate) === id);
   if (change) return change;
@@ -83,7 +83,7 @@ async function planPastAcl(path: string, acl: readonly AclEntry[], context: Plan
 }
 
 export async function planRevertedChange(path: string, id: string, context: PlanContext): Promise<Plan> {
-  if (isReserved(path, null))
+  if (isReserved(path, context.session.chroot))
     throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
   const { data, acl } = await findChange(path, id, context);
   if (data?.before?.content) return planData(path, data.before, data.before.content, context);

@@ -83,7 +83,8 @@ export const history = {
   command: (path: string) => cmd`zkd znode history ${path} --recursive --data`,
   async *follow(path: string, context: FeedContext) {
     const { signal } = context;
-    const reader = new VersionReader(checkPath(path));
+    const { chroot } = await context.connection();
+    const reader = new VersionReader(checkPath(path), chroot);
     for (;;) {
       const revision = await readRevision(path, context);
       const startedAt = performance.now();

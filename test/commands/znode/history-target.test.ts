@@ -36,15 +36,15 @@ describe('znode history', () => {
   );
 });
 
-it.each([
-  ['--connect other', 'or the container engine is unavailable', true],
-  ['--cluster prod', 'through a remote', false],
-])('the error of znode history %s claims only what zkd knows', async (flags, cause, suggestsName) => {
-  const { contact } = await createTargetWorld();
-  const { stderr } = await contact(`znode history /app ${flags}`);
-  expect(stderr).toContain(cause);
-  expect(stderr.includes('--cluster NAME')).toBe(suggestsName);
-});
+it.each(['--connect other', '--cluster prod'])(
+  'the error of znode history %s says how to reach the files',
+  async (flags) => {
+    const { contact } = await createTargetWorld();
+    const { stderr } = await contact(`znode history /app ${flags}`);
+    for (const flag of ['--kube', '--exec-via', '--from-dir']) expect(stderr).toContain(flag);
+    expect(stderr).not.toContain('--cluster NAME');
+  },
+);
 
 describe('znode restore', () => {
   it('reads the files of the ensemble at the addresses, and works as its super user below the chroot', async () => {

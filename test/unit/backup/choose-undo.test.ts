@@ -34,7 +34,7 @@ async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
   const source = sourceWith({ [snapshotName]: snapshotOf(''), 'log.1': formatLog(transactions) });
   for await (const entries of history.read(source, () => undefined)) expect(entries).not.toEqual([]);
   const choice = chooseUndo(history.deletions);
-  const { notes = [], next } = choice ? renderUndo(choice, '/app') : {};
+  const { notes = [], next } = choice ? renderUndo(choice, { path: '/app', fileFlags: [], owners: new Map() }) : {};
   const marked = (text: string): string => text.replaceAll(new RegExp(`${marks.get('here')}\\b`, 'g'), 'HERE');
   return { notes: marked(notes.join('\n')), next: next && marked(String(next)) };
 }

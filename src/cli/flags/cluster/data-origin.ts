@@ -1,12 +1,11 @@
 /** Flags for the location of ZooKeeper's data files. */
 import { string } from '@oclif/core/flags';
 import type { DataOrigin, NamedLocation } from '../../../backup/index.js';
-import { ZkdError } from '../../../errors.js';
-import { mayBeOnEngine, type Target } from '../../target/target.js';
 import { advanced } from '../common/help-group.js';
 import { repeatedValues } from '../common/repeated.js';
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
+const PIPE_PATH = /^\/(dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/;
 
 /**
  * Returns the `--from-*` flags. `variables` names the flags' environment variables. Only commands that already had
@@ -56,22 +55,8 @@ export function dataOriginOf(flags: LocationFlagValues & { readonly backup?: str
   return locations.length > 0 ? { places: locations } : undefined;
 }
 
-const OTHER_FILES = ['--backup FILE', '--from-dir DIR', '--from-container NAME'];
-
-/** Returns the origin for the files of `cluster`, the target's ensemble. Throws `usage` if none was found. */
-export function ensembleOrigin(target: Target, cluster: string | undefined): DataOrigin {
-  if (cluster !== undefined) return { cluster };
-  const requirement = "This command requires a server's data files";
-  if (!mayBeOnEngine(target)) {
-    const message = `${requirement}, which zkd cannot read through a remote or a tunnel`;
-    throw new ZkdError('usage', message, { suggestions: OTHER_FILES });
-  }
-  const causes = 'it is not managed by zkd, or is stopped, or the container engine is unavailable';
-  throw new ZkdError(
-    'usage',
-    `${requirement}, but zkd cannot find the ensemble in --connect or ZKD_CONNECT: ${causes}`,
-    {
-      suggestions: ['--cluster NAME', ...OTHER_FILES],
-    },
-  );
+/** Returns the flags that select the same files in a suggested command. A pipe cannot be read again, so it is `FILE`. */
+export function formatOriginFlags(origin: DataOrigin): string[] {
+  if ('file' in origin) return ['--backup', PIPE_PATH.test(origin.file) ? 'FILE' : origin.file];
+  return 'places' in origin ? origin.places.flatMap(({ kind, name }) => [`--from-${kind}`, name]) : [];
 }

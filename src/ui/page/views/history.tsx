@@ -112,18 +112,6 @@ const LiveHistory = ({ path }: { readonly path: string }) => (
   </Card>
 );
 
-const NoHistory = () => (
-  <Card title="History" feed={{ data: null }}>
-    {() => (
-      <Empty>
-        The history comes from the servers' transaction logs, which zkd cannot read through a connection string. Start
-        the web UI with the name of an ensemble of zkd, or pass a copy of the files to{' '}
-        <code>zkd znode history --from-dir</code>.
-      </Empty>
-    )}
-  </Card>
-);
-
 export function History({ path }: { readonly path: string }) {
   const { greeting } = useConnection();
   const [settledPath, setSettledPath] = useState<string>();
@@ -131,7 +119,6 @@ export function History({ path }: { readonly path: string }) {
     const timer = setTimeout(() => setSettledPath(path), START_DELAY_MS);
     return () => clearTimeout(timer);
   }, [path]);
-  if (greeting && !greeting.isManaged) return <NoHistory />;
   if (greeting && settledPath === path) return <LiveHistory path={path} />;
   return (
     <Card title="History" feed={{}}>

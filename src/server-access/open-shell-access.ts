@@ -1,0 +1,16 @@
+/** Lets several parts of a server be read through one shell, because each login may take a second. */
+import type { ServerAccess } from './server-access.js';
+import { openFilesThroughShell } from './shell-files.js';
+import type { Shell } from './shell.js';
+
+/** Returns an access that uses `shell` instead of starting another. Its parts must be read one after the other. */
+export function withOpenShell(server: ServerAccess, shell: Shell): ServerAccess {
+  const openShell = async (): Promise<Shell> => shell;
+  return {
+    clientPort: server.clientPort,
+    readRuntime: () => server.readRuntime(),
+    readLog: (options) => server.readLog(options),
+    openShell,
+    openFiles: (roots, scope) => openFilesThroughShell({ openShell }, roots, scope),
+  };
+}
