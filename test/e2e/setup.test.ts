@@ -407,6 +407,7 @@ it(
     const { exitCode, stdout, stderr } = await setup({ DOCKER_HOST: `unix://${ENGINE_SOCKET}` }, inDockerGroup);
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/^packages +missing.* zsh/m);
+    expect(stdout, 'a download that only root can use').not.toMatch(/^kubernetes /m);
     expect(await readdir(join(sandbox.folder, '.cache/zkd-setup'))).toContain('npm-client');
   },
 );

@@ -75,6 +75,8 @@ async function setUp(options) {
  * @returns {Step[]}
  */
 function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
+  // Debian has no package of it, so root on Debian may be unable to download it.
+  const kubernetes = { name: 'kubernetes', isOptional: !forbidsSkipping, run: provideKubernetes };
   return [
     { name: 'images', run: (runner) => pullTestImage(runner, host) },
     { name: 'client', isOptional, run: compileNpmClient },
@@ -83,8 +85,9 @@ function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
     { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
-    // Debian has neither of these, so not even root on Debian has to be able to download them.
-    { name: 'kubernetes', isOptional: !forbidsSkipping, run: provideKubernetes },
+    // The download is large, and a partial run would skip its tests anyway.
+    ...(isOptional ? [] : [kubernetes]),
+    // It only checks an example, so not even root on Debian has to be able to download it.
     { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
   ];
 }
