@@ -18,6 +18,7 @@ import {
   VERSION_FOLDER,
   zxidIn,
   type Folder,
+  type Transaction,
 } from '../zookeeper/files/index.js';
 import { LogChain, type LogFault } from './formats/log-chain.js';
 import type { BackupFile } from './formats/manifest.js';
@@ -33,6 +34,13 @@ const folderEntry = (name: string): Bytes => encodeTarEntry({ name: `${name}/`, 
 const fileEntry = (name: string, size: number, content: Bytes): Bytes =>
   encodeTarEntry({ name, size, mode: 0o644, ...OWNER }, content);
 
+/** Examines the files while they are copied. */
+export interface CopyInspector {
+  /** Yields a snapshot unchanged. The newest snapshot comes first. */
+  readSnapshot(name: string, content: Bytes): Bytes;
+  addTransaction(transaction: Transaction): void;
+}
+
 /** Copies the files of a server into an archive, and records what it has copied. */
 export class DataCopy {
   readonly files: BackupFile[] = [];
@@ -42,7 +50,10 @@ export class DataCopy {
   largestBytes = 0;
   #chain = new LogChain(0n, []);
 
-  constructor(private readonly source: DataSource) {}
+  constructor(
+    private readonly source: DataSource,
+    private readonly inspector?: CopyInspector,
+  ) {}
 
   get zxid(): bigint {
     return this.#chain.zxid ?? 0n;
@@ -87,7 +98,10 @@ export class DataCopy {
     const hash = createHash('sha256');
     const log = folder === 'datalog' ? new LogReader(name) : undefined;
     const content = joinChunks(this.source.read(folder, name), CHUNK_BYTES);
-    const hashedContent = tapChunks(log ? this.#skipPreallocatedZeros(content, sizeBytes, log) : content, (chunk) => {
+    const inspected = log
+      ? this.#skipPreallocatedZeros(content, sizeBytes, log)
+      : this.inspector?.readSnapshot(name, content);
+    const hashedContent = tapChunks(inspected ?? content, (chunk) => {
       hash.update(chunk);
       lastBytes = Buffer.concat([lastBytes, chunk.subarray(-SEAL_BYTES)]).subarray(-SEAL_BYTES);
     });
@@ -105,6 +119,7 @@ export class DataCopy {
     let remainingBytes = size;
     for await (const chunk of content) {
       for (const transaction of log.push(chunk)) {
+        this.inspector?.addTransaction(transaction);
         this.timeMs = transaction.timeMs;
         this.largestBytes = Math.max(this.largestBytes, transaction.largestBytes);
         const fault = this.#chain.isNew(transaction) ? this.#chain.add(transaction) : undefined;

@@ -1,8 +1,9 @@
 /** Reads ZooKeeper's files: backups, restores and history. Commands import only from here. */
-export { backUp } from './backup.js';
+export { backUp, ensembleSubject } from './backup.js';
+export type { BackupSubject } from './backup-subject.js';
 export { writeBackupFile } from './backup-file.js';
 export { backUpBeforeDowngrade, checkEnsembleLogs } from './downgrade.js';
-export { describeBackupLoss, type BackupManifest } from './formats/manifest.js';
+export { describeBackupLoss, describeSkippedCheck, type BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
 export { chooseUndo, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
@@ -20,3 +21,7 @@ export { readPastTree } from './past-tree.js';
 export { findUndoPoint } from './versions/find-undo-point.js';
 export { VersionReader, type PastChange } from './versions/read-versions.js';
 export type { PastValue } from './versions/past-state.js';
+export type { ExternalNames } from './external/names.js';
+
+/** Loads the backup of servers that zkd does not manage. */
+export const loadExternalBackup = () => import('./external/subject.js');

@@ -1,14 +1,13 @@
-/** Plans `cluster backup`: chooses the file, the members to copy, and the older backups to remove. */
+/** Plans `cluster backup`: chooses the file, and the older backups to remove. */
 import { mkdir, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { ActionContext } from '../action-context.js';
-import { checkBackupSources, findBackupMembers, type BackupSources } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
-import { backUpSources, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
+import type { BackupSubject, PreparedBackup } from './backup-subject.js';
+import type { BackupWriter } from './copy-server.js';
 import type { BackupManifest } from './formats/manifest.js';
 import {
   applyRetention,
@@ -21,8 +20,9 @@ import {
 
 const NO_RETENTION: Retention = { removed: [], kept: [] };
 
-interface BackupOptions extends Pick<BackupRequest, 'name' | 'verify'> {
-  /** The file to write. Null selects stdout, and undefined generates a name from the ensemble and the time. */
+interface BackupOptions {
+  readonly subject: BackupSubject;
+  /** The file to write. Null selects stdout, and undefined generates a name from the subject and the time. */
   readonly file: string | null | undefined;
   /** The folder for a generated name. It is created if necessary. */
   readonly folder: string | undefined;
@@ -30,7 +30,8 @@ interface BackupOptions extends Pick<BackupRequest, 'name' | 'verify'> {
   readonly keep: number | undefined;
 }
 
-interface BackupContext extends ActionContext {
+interface BackupContext {
+  readonly signal: AbortSignal;
   /** Resolves to false if the reader has closed stdout. */
   readonly writeStdout: (chunk: Uint8Array) => Promise<boolean>;
 }
@@ -49,29 +50,33 @@ export interface BackupOutcome {
 
 /** Plans a backup without writing anything. Rejects with `usage` if the folder cannot be created. */
 export async function planBackup(options: BackupOptions, context: BackupContext): Promise<ChangePlan<BackupOutcome>> {
-  const { name, verify, folder, keep } = options;
+  const { subject, folder, keep } = options;
+  const { series } = subject;
   if (folder !== undefined) await checkCreatable(folder).catch((error: unknown) => rejectFolder(folder, error));
-  const file = options.file === undefined ? resolve(folder ?? '.', backupName(name, new Date())) : options.file;
+  const file = options.file === undefined ? resolve(folder ?? '.', backupName(series, new Date())) : options.file;
   const createdAt = new Date().toISOString();
-  const sources = await checkBackupSources(await findBackupMembers(context.engine, name, context), context);
-  const expected = previewManifest(sources);
-  const replaced = file === null ? undefined : await findBackupToSetAside(file, expected);
+  const prepared = await subject.prepare();
+  const { expected } = prepared;
+  const replaced = file !== null && expected ? await findBackupToSetAside(file, expected) : undefined;
   const setAside = replaced ? [replaced] : [];
   const hasLimit = file !== null && keep !== undefined;
   return {
     async preview() {
       if (file !== null && folder === undefined) await checkBackupFile(file);
+      const { backup, isLoaded } = await prepared.preview();
       const { removed, kept } = hasLimit
-        ? await planRetention({ file, backup: expected, keep }, context.signal)
+        ? await planRetention({ file, series, backup, isLoaded, keep }, context.signal)
         : NO_RETENTION;
-      return { file, sizeBytes: 0, backup: expected, removed, kept: [...setAside, ...kept] };
+      return { file, sizeBytes: 0, backup, removed, kept: [...setAside, ...kept] };
     },
     async apply() {
       if (folder !== undefined) await createFolder(folder);
       if (file !== null && replaced) await setBackupAside(file, replaced.file);
-      const written = writeBackup(file, { name, verify, createdAt }, sources, context);
-      const [{ sizeBytes, backup }] = await Promise.all([written, sources.recordProgress()]);
-      const { removed, kept } = hasLimit ? await applyRetention({ file, backup, keep }, context.signal) : NO_RETENTION;
+      const { sizeBytes, backup } = await writeBackup(file, createdAt, prepared, context);
+      const isLoaded = backup.znodes !== null;
+      const { removed, kept } = hasLimit
+        ? await applyRetention({ file, series, backup, isLoaded, keep }, context.signal)
+        : NO_RETENTION;
       return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept] };
     },
   };
@@ -79,8 +84,8 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
 
 async function writeBackup(
   file: string | null,
-  request: BackupRequest & { readonly createdAt: string },
-  sources: BackupSources,
+  createdAt: string,
+  prepared: PreparedBackup,
   context: BackupContext,
 ): Promise<Pick<BackupOutcome, 'sizeBytes' | 'backup'>> {
   let sizeBytes = 0;
@@ -96,8 +101,8 @@ async function writeBackup(
     }
   };
   const isRepeatable = await canWriteAgain(file);
-  const { manifest } = await backUpSources({ ...request, isRepeatable }, sources, write, context);
-  return { sizeBytes, backup: manifest };
+  const backup = await prepared.backUp({ createdAt, write, isRepeatable });
+  return { sizeBytes, backup };
 }
 
 /** Returns false for stdout, a pipe or a device, because data that was written there cannot be replaced. */

@@ -117,7 +117,9 @@ async function planWithNewestSnapshot(
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
   const manifest = isAsBackedUp ? backup : describeState(ensemble, state, files);
   // A new ensemble needs no temporary server: its members verify the backup by loading it, and no data is at risk.
-  const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
+  // The data of external servers does need one, which finds the charset of their digests.
+  const isLoadedByMembers = !target.exists && backup?.external === undefined;
+  const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || isLoadedByMembers);
   const restored: RestoredData = {
     data,
     state,

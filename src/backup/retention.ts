@@ -10,7 +10,7 @@ import { ignoreError } from '../runtime/ignore-error.js';
 import { isNewBeginning } from '../zookeeper/files/index.js';
 import { epochOf } from '../zookeeper/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
-import type { BackupManifest } from './formats/manifest.js';
+import type { BackupManifest, ExternalOrigin } from './formats/manifest.js';
 import { readBackup } from './sources/read-backup.js';
 
 /** A backup that is kept although it exceeds the limit, or although its file is replaced. */
@@ -28,16 +28,21 @@ export interface Retention {
 export interface RetentionRequest {
   /** The path of the new backup, which does not have to exist yet. */
   readonly file: string;
+  /** The start of the names of all backups of the same ZooKeeper. */
+  readonly series: string;
   readonly backup: BackupManifest;
+  /** Whether a temporary server has loaded the new backup, or would. */
+  readonly isLoaded: boolean;
   readonly keep: number;
 }
 
 interface RetentionPlan extends Retention {
-  /** The kept backups that precede a loss, as opposed to those that cannot be read at the moment. */
+  /** The kept backups that precede a loss, as opposed to those that a later run may remove. */
   readonly beforeLoss: readonly KeptBackup[];
 }
 
 const LAST_BEFORE = 'it is the last backup before';
+const LAST_LOADED = 'no later backup has been loaded in a temporary server';
 const MARKER_NAME = /^\.(.+\.tar\.gz)\.keep$/;
 
 /**
@@ -53,7 +58,18 @@ function findBreak(earlier: BackupManifest, later: BackupManifest): string | und
   if (hasNewLoss(earlier, later)) return 'the ensemble lost writes';
   if (BigInt(later.zxid) < BigInt(earlier.zxid)) return `the ensemble went back from ${earlier.zxid} to ${later.zxid}`;
   const hasJumped = isNewBeginning(epochOf(BigInt(earlier.zxid)), epochOf(BigInt(later.zxid)));
-  return hasJumped ? 'a restore, a rescue or an accepted loss' : undefined;
+  if (hasJumped) return 'a restore, a rescue or an accepted loss';
+  return earlier.external && later.external && findExternalBreak(earlier.external, later.external);
+}
+
+/** Compares the data of servers that have neither an id nor a progress record. Their zxids may have caught up. */
+function findExternalBreak(earlier: ExternalOrigin, later: ExternalOrigin): string | undefined {
+  const { oldestCreations } = earlier;
+  const hasSameHistory = oldestCreations.some((creation) => later.oldestCreations.includes(creation));
+  if (oldestCreations.length > 0 && !hasSameHistory) return 'its oldest znodes disappeared, as after a rebuild';
+  if (earlier.userZnodes === null || later.userZnodes === null) return undefined;
+  if (later.userZnodes >= earlier.userZnodes / 2) return undefined;
+  return `the number of znodes fell from ${earlier.userZnodes} to ${later.userZnodes}`;
 }
 
 const hasNewLoss = (earlier: BackupManifest, { unacceptedLoss }: BackupManifest): boolean =>
@@ -66,7 +82,7 @@ export async function planRetention(request: RetentionRequest, signal: AbortSign
   const manifests = new ManifestCache(folder, signal);
   const removed: string[] = [];
   const beforeLoss: KeptBackup[] = [];
-  const unreadable: KeptBackup[] = [];
+  const keptForNow: KeptBackup[] = [];
   for (const file of [...older, ...misdated].slice(request.keep - 1)) {
     const marked = await readFile(markerOf(folder, file), 'utf8').catch(ignoreError('Most backups have no marker'));
     if (marked !== undefined) {
@@ -76,15 +92,18 @@ export async function planRetention(request: RetentionRequest, signal: AbortSign
     const manifest = await manifests.read(file);
     if (manifest instanceof Error) {
       if (await isEmpty(join(folder, file))) removed.push(file);
-      else unreadable.push({ file, reason: `zkd cannot tell what it contains. ${manifest.message}` });
+      else keptForNow.push({ file, reason: `zkd cannot tell what it contains. ${manifest.message}` });
       continue;
     }
     const successors = older.filter((name) => name > file).reverse();
     const event = await findLaterBreak(manifest, successors, manifests, request.backup);
-    if (event === undefined) removed.push(file);
-    else beforeLoss.push({ file, reason: `${LAST_BEFORE} ${event}` });
+    const needsLoadedSuccessor = manifest.znodes !== null && !request.isLoaded;
+    if (event !== undefined) beforeLoss.push({ file, reason: `${LAST_BEFORE} ${event}` });
+    else if (needsLoadedSuccessor && !(await isAnyLoaded(successors, manifests)))
+      keptForNow.push({ file, reason: LAST_LOADED });
+    else removed.push(file);
   }
-  return { removed, kept: [...beforeLoss, ...unreadable], beforeLoss };
+  return { removed, kept: [...beforeLoss, ...keptForNow], beforeLoss };
 }
 
 /**
@@ -106,6 +125,14 @@ async function findLaterBreak(
   return findBreak(backup, newest);
 }
 
+async function isAnyLoaded(names: readonly string[], manifests: ManifestCache): Promise<boolean> {
+  for (const name of names) {
+    const manifest = await manifests.read(name);
+    if (!(manifest instanceof Error) && manifest.znodes !== null) return true;
+  }
+  return false;
+}
+
 /** Removes the expendable backups that exceed `keep`. Call it only after the new backup is complete. */
 export async function applyRetention(request: RetentionRequest, signal: AbortSignal): Promise<Retention> {
   const folder = dirname(request.file);
@@ -123,12 +150,12 @@ export async function applyRetention(request: RetentionRequest, signal: AbortSig
  * Returns the names of the ensemble's other backups, newest first. Names with a later time than the new backup come
  * from a wrong clock, so they count as the oldest.
  */
-async function listOtherBackups({ file, backup }: RetentionRequest): Promise<{ older: string[]; misdated: string[] }> {
-  const prefix = `${backup.cluster}-`;
-  const belongsToCluster = (name: string): boolean =>
+async function listOtherBackups({ file, series }: RetentionRequest): Promise<{ older: string[]; misdated: string[] }> {
+  const prefix = `${series}-`;
+  const belongsToSeries = (name: string): boolean =>
     name.startsWith(prefix) && /^\d{8}T\d{6}Z\.tar\.gz$/.test(name.slice(prefix.length));
   const entries = existsSync(dirname(file)) ? await readdir(dirname(file)) : [];
-  const names = entries.filter(belongsToCluster).sort().reverse();
+  const names = entries.filter(belongsToSeries).sort().reverse();
   return {
     older: names.filter((name) => name < basename(file)),
     misdated: names.filter((name) => name > basename(file)),

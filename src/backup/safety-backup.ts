@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
-import { backUp, backUpMember, type BackupRequest, type BackupWriter } from './backup.js';
+import { backUp, backUpMember, type BackupRequest } from './backup.js';
+import type { BackupWriter } from './copy-server.js';
 import { archivePath, snapshotsIn } from '../zookeeper/files/index.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';

@@ -24,6 +24,9 @@ cd -P "$process/cwd" 2>/dev/null && echo "cwd=$PWD"
 [[ -r ${found[-1]} ]] || exit 0
 echo "pid=${process#/proc/}"
 keys='data(Log)?Dir|tickTime|(init|sync)Limit|autopurge\.purgeInterval|admin\.(enableServer|serverPort)'
+# These keys must not have groups, which would change the number of the value's group below.
+keys+='|extendedTypesEnabled|emulate353TTLNodes|digest\.enabled|closeSessionTxn\.enabled|snapshot\.trust\.empty'
+keys+='|DigestAuthenticationProvider\.digestAlg|jute\.maxbuffer\.extrasize|file\.encoding'
 settings=$(sed -nE "s/^\s*($keys)\s*[=:]\s*(\S+).*/\1=\5/p" "${found[-1]}")
 printf '%s\n' "${found[@]}" | sed -nE "s/^-Xmx/heap=/p; s/^-D(zookeeper\.)?((jute\.maxbuffer|4lw\.commands\.whitelist|$keys)=)/\2/p"
 echo "$settings"

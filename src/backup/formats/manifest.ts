@@ -16,12 +16,34 @@ export interface BackupFile {
   readonly sha256: string;
 }
 
+/** What a backup records about servers that zkd does not manage. */
+export interface ExternalOrigin {
+  /** Names the ZooKeeper, such as `prod/zk in context "eu"`. */
+  readonly name: string;
+  /** The address of the server that was copied. */
+  readonly server: string;
+  /** The number of znodes that the server reported, without ZooKeeper's own; null if it reported none. */
+  readonly userZnodes: number | null;
+  /** When the oldest persistent znodes were created, each as `ZXID@TIME`. These identify the history of the data. */
+  readonly oldestCreations: readonly string[];
+  /** The check that was left out, or null if there is none. zkd's own checks of the files always run. */
+  readonly skippedCheck: SkippedCheck | null;
+}
+
+export interface SkippedCheck {
+  /** `load` is the start of a temporary server with the data, and `digest` is its comparison of the digests. */
+  readonly check: 'load' | 'digest';
+  readonly reason: string;
+}
+
 export interface BackupManifest {
   readonly version: number;
   /** The time at which the backup was started, in ISO 8601 and UTC. */
   readonly createdAt: string;
-  /** Name of the ensemble. */
+  /** Name of the ensemble. For servers that zkd does not manage, it is only the default name for a restore. */
   readonly cluster: string;
+  /** Set if zkd does not manage the servers. */
+  readonly external?: ExternalOrigin;
   /** The id of the ensemble, which changes if it is created again. Unknown in backups of earlier versions. */
   readonly ensembleId?: string;
   /** Set if the ensemble had lost writes, so that an older backup may have data that is missing from this one. */
@@ -49,6 +71,11 @@ export interface BackupManifest {
 /** Describes the loss in a backup. The text continues a sentence that starts with the ensemble. */
 export const describeBackupLoss = ({ committedZxid, recordedAt }: UnacceptedLoss): string =>
   `had lost writes that it had committed by ${recordedAt} (up to ${committedZxid})`;
+
+export function describeSkippedCheck({ check, reason }: SkippedCheck): string {
+  const omission = check === 'load' ? 'did not load them in a temporary server' : 'could not compare their digests';
+  return `zkd has checked the files, but ${omission}: ${reason}`;
+}
 
 export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffer =>
   Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT_VERSION : 1, ...manifest }, null, 2)}\n`);

@@ -1,10 +1,22 @@
 import { existsSync } from 'node:fs';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { describeBackupLoss, planBackup, type BackupOutcome } from '../../backup/index.js';
+import {
+  describeBackupLoss,
+  describeSkippedCheck,
+  ensembleSubject,
+  loadExternalBackup,
+  planBackup,
+  type BackupOutcome,
+  type BackupSubject,
+} from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
+import { memberFlag } from '../../cli/flags/cluster/member.js';
+import { withoutVariables } from '../../cli/flags/common/without-variable.js';
+import { backupNamesOf } from '../../cli/target/backup-names.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
@@ -22,19 +34,26 @@ interface BackupResult extends BackupOutcome {
   readonly tookMs: number;
 }
 
+interface SubjectFlags extends EngineFlagValues {
+  readonly verify: boolean;
+  readonly member?: number;
+}
+
 export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
   static override changes = true;
+  static override changesOnlyFiles = true;
   static override summary = 'Back up an ensemble to a file.';
-  static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server.
+  static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server. Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
-Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.`;
+To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. That needs no engine. This command ignores ZKD_CONNECT.`;
   static override examples = [
     { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
     {
       description: 'Make a nightly backup, and keep the last seven',
       command: '<%= config.bin %> cluster backup --cluster zk --dir backups --keep 7',
     },
+    { description: 'Back up a ZooKeeper on Kubernetes', command: '<%= config.bin %> cluster backup --kube prod/zk' },
     {
       description: 'Write the backup to a pipe',
       command: '<%= config.bin %> cluster backup - --no-verify | tar --list --gzip',
@@ -62,28 +81,53 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
       summary: 'Load the backup in a temporary server. On by default.',
     }),
     ...dryRunFlag,
-    ...advanced({ ...probeTimeoutFlag, ...ignoredYesFlag, ...verboseFlag }),
+    ...externalServerFlags,
+    ...advanced({
+      ...withoutVariables(memberFlag('Copy only this member.')),
+      ...probeTimeoutFlag,
+      ...ignoredYesFlag,
+      ...verboseFlag,
+    }),
   };
 
   async run(): Promise<BackupResult> {
     const startedAt = performance.now();
     const { args, flags } = await this.parse(ClusterBackup);
     this.#checkArguments(args.file, flags);
-    await this.#warnIfEnsembleName(args.file, flags);
-    const name = await this.clusterName();
+    const subject = await this.#findSubject(args.file, flags);
     const file = args.file === '-' ? null : args.file;
-    const context = await this.actionContext(flags);
     const plan = await planBackup(
-      { name, file, verify: flags.verify, folder: flags.dir, keep: flags.keep },
-      { ...context, writeStdout: (chunk) => this.output.writeFile(chunk) },
+      { subject, file, folder: flags.dir, keep: flags.keep },
+      { signal: this.interruption(), writeStdout: (chunk) => this.output.writeFile(chunk) },
     );
     const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
     const result = { ...outcome, dryRun: this.isDryRun, tookMs };
     this.#warnAboutLoss(result);
+    const skippedCheck = result.backup.external?.skippedCheck;
+    if (skippedCheck && flags.verify) this.output.printWarning(describeSkippedCheck(skippedCheck));
     if (result.dryRun) this.#showPlan(result);
     else this.#showResult(result);
     return result;
+  }
+
+  async #findSubject(file: string | undefined, flags: SubjectFlags): Promise<BackupSubject> {
+    const { verify, member } = flags;
+    const { connect, remote, access } = this.targets.selection;
+    if ((connect ?? remote ?? access.kube) === undefined) await this.#warnIfEnsembleName(file, flags);
+    const target = await this.targets.first();
+    if (target.kind === 'ensemble')
+      return ensembleSubject({ name: target.cluster, verify, member }, await this.actionContext(flags));
+    const signal = this.interruption();
+    const [connection, observer, { externalSubject }] = await Promise.all([
+      this.targets.connect(target),
+      this.output.observer(),
+      loadExternalBackup(),
+    ]);
+    return externalSubject(
+      { connection, names: backupNamesOf(target), verify, member, timeoutMs: flags.timeout },
+      { probe: this.context.queryServer, openEngine: () => this.engine(flags), observer, signal },
+    );
   }
 
   #checkArguments(
@@ -134,10 +178,11 @@ Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
   #showResult({ file, sizeBytes, backup, removed, kept, tookMs }: BackupResult): void {
     const { znodes, zxid, lastChangeAt } = backup;
-    const content = znodes === null ? 'not verified' : `verified, ${formatCount(znodes, 'znode')}`;
+    const withoutServer = backup.external ? 'files checked' : 'not verified';
+    const content = znodes === null ? withoutServer : `verified, ${formatCount(znodes, 'znode')}`;
     const lastChange = `last change ${lastChangeAt ?? 'unknown'} (${zxid})`;
     const facts = [formatSize(sizeBytes), content, lastChange, formatDurationMs(tookMs)].join(', ');
-    if (file === null) return this.output.printInfo(`Backup of ${backup.cluster}: ${facts}`);
+    if (file === null) return this.output.printInfo(`Backup of ${backup.external?.name ?? backup.cluster}: ${facts}`);
     warnIfUnprotected(this.context.platform, file, (text) => this.output.printWarning(text));
     this.output.summarize(`${file}: ${facts}`);
     this.output.print(removed.map((oldFile) => `removed ${oldFile}`));

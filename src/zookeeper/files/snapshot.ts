@@ -46,7 +46,7 @@ const OPEN_ACL: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id
 export async function readSnapshot(
   bytes: Bytes,
   onNode?: (node: StoredNode) => void,
-  treeDigest?: TreeDigest,
+  treeDigest?: Pick<TreeDigest, 'add'>,
 ): Promise<Snapshot> {
   const chunks = decompress(bytes);
   const input = new RecordInput(chunks);

@@ -1,0 +1,23 @@
+/** Says how backups name a ZooKeeper that zkd does not manage. A chroot is ignored, because a backup ignores it. Pure. */
+import type { ExternalNames } from '../../backup/index.js';
+import { formatServer } from '../../zookeeper/index.js';
+import type { AddressTarget, RemoteTarget } from './target.js';
+
+export function backupNamesOf(target: AddressTarget | RemoteTarget): ExternalNames {
+  const names = nameServers(target);
+  if (target.kind === 'addresses') return names;
+  const { name } = target.remote;
+  return { ...names, label: name, description: `remote "${name}" (${names.description})` };
+}
+
+function nameServers({ route, connect, execVia }: AddressTarget | RemoteTarget): ExternalNames {
+  if (route?.kind === 'kube') {
+    const { context, namespace, name, pods } = route.workload;
+    const identity = ['kube', context, namespace, name, pods[0]?.container];
+    return { label: `${namespace}-${name}`, description: route.text, identity };
+  }
+  const servers = connect.servers.map(formatServer).sort();
+  // With another tunnel or another command for the shell, the same addresses may belong to other servers.
+  const identity = ['connect', servers.join(), route?.text, execVia];
+  return { label: servers[0] ?? '', description: servers.join(), identity };
+}
