@@ -1,12 +1,12 @@
 /** Kubernetes as the platform of a ZooKeeper. */
 import { withoutAccess, Unavailable, type Platform } from '../server-access/index.js';
-import { ClientPods } from './client-pods.js';
+import { ClientPodFinder } from './client-pods.js';
 import type { Kubectl } from './kubectl.js';
 import { PodAccess } from './pod-access.js';
 import { findPodOfHost, type Workload } from './workload.js';
 
 export function createKubePlatform(kubectl: Kubectl, workload: Workload): Platform {
-  const clientPods = new ClientPods(kubectl);
+  const clientPods = new ClientPodFinder(kubectl);
   return {
     accessTo({ host }) {
       const pod = findPodOfHost(workload, host);

@@ -24,7 +24,9 @@ export const addressOfPod = ({ name, port }: ServerPod): ServerAddress => ({ hos
 
 /** Returns the pod that a host names. The servers' own configuration has names such as POD.SERVICE.NAMESPACE.svc. */
 export function findPodOfHost({ pods }: Workload, host: string): ServerPod | undefined {
-  return pods.find(({ name, dnsName = '' }) => name === host || `${dnsName}.`.startsWith(`${host}.`));
+  // The domain after "svc" differs between clusters.
+  const prefix = `${host}.`.replace(/\.svc\..*/, '.svc.');
+  return pods.find(({ name, dnsName = '' }) => name === host || dnsName.startsWith(prefix));
 }
 
 /** Returns the pods that a StatefulSet should have, so that a missing pod counts as a member that is down. */

@@ -1,4 +1,4 @@
-/** Rewrites the remotes file atomically, and under a lock, so that two commands cannot lose each other's change. */
+/** Rewrites the remotes files atomically, and under a lock, so that two commands cannot lose each other's change. */
 import { mkdir, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../errors.js';
@@ -6,7 +6,7 @@ import { retryWhile } from '../runtime/async/retry-until.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 import { replaceFile } from '../runtime/replace-file.js';
 import { formatRemotes, type StoredRemotes } from './format.js';
-import { readRemotes } from './read.js';
+import { readRemotes, type RemoteFiles } from './read.js';
 
 /** A write takes milliseconds, so a lock of this age was left by a command that was killed. */
 const STALE_LOCK_MS = 5000;
@@ -16,19 +16,17 @@ export function toWriteError(error: unknown): ZkdError {
   return new ZkdError('failure', `Cannot write the remotes file: ${messageOf(error)}`, { cause: error });
 }
 
-/** Lets `update` change the entries of the current file, and writes the result. */
-export async function updateRemotes(
-  file: string,
-  update: (entries: Map<string, unknown>, current: StoredRemotes) => void,
-): Promise<void> {
-  const lock = `${file}.lock`;
+/** Returns the files that a change rewrites, with their new entries, in the order in which they are written. */
+type Update = (current: readonly StoredRemotes[]) => readonly StoredRemotes[];
+
+/** Applies `update` to the current files. One lock covers both. */
+export async function updateRemotes(files: RemoteFiles, update: Update): Promise<void> {
+  const lock = `${files.file}.lock`;
   await acquireLock(lock).catch((error: unknown) => Promise.reject(toWriteError(error)));
   try {
-    const current = readRemotes(file);
-    const entries = new Map(current.entries);
-    update(entries, current);
     const options = { temporaryPathOf: (target: string) => `${target}.part`, toWriteError };
-    await replaceFile(file, options, (write) => write(formatRemotes({ ...current, entries })));
+    for (const stored of update(readRemotes(files)))
+      await replaceFile(stored.file, options, (write) => write(formatRemotes(stored)));
   } finally {
     await rmdir(lock).catch(ignoreError('The next command removes a stale lock'));
   }

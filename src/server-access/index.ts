@@ -7,7 +7,7 @@ export { findContainerAccess } from './find-container.js';
 export { HostAccess } from './host-access.js';
 export { BEHIND_TUNNEL, NO_CONTAINER, withoutAccess } from './no-access.js';
 export { withOpenShell } from './open-shell-access.js';
-export type { ClientPod, Platform } from './platform.js';
+export type { ClientPods, Platform, PodAtAddress } from './platform.js';
 export { openProgramShell } from './program-shell.js';
 export { readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
 export { runScript } from './run-script.js';

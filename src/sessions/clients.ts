@@ -1,6 +1,8 @@
-/** Reads the containers that may be clients of ZooKeeper, with their addresses and start times. */
+/** Reads the containers or pods that may be clients of ZooKeeper, with their addresses and start times. */
+import type { Connection, InspectorOptions } from '../connection/index.js';
 import type { ContainerSummary, Engine } from '../engine/index.js';
 import { forEachConcurrently } from '../runtime/async/work-pool.js';
+import { Unavailable, type ClientPods } from '../server-access/index.js';
 import type { OwnerContainer } from './owner.js';
 
 export interface ClientContainer extends OwnerContainer {
@@ -17,11 +19,37 @@ export interface Clients {
   readonly containers: readonly ClientContainer[];
   /** Addresses of the engine's host on its networks. */
   readonly gateways: readonly string[];
+  /** Present if the clients were searched on Kubernetes, instead of on an engine. */
+  readonly kubernetes?: ClientPods;
 }
 
 /** A higher limit is not needed: few containers are of interest, and each takes one request. */
 const MAX_CONCURRENT_INSPECTIONS = 16;
 const SERVICE_LABELS = ['zkd.service', 'com.docker.compose.service', 'com.docker.swarm.service.name'] as const;
+
+export interface ClientSearch extends Pick<InspectorOptions, 'queryEngine' | 'warn'> {
+  readonly connection: Pick<Connection, 'platform'>;
+}
+
+/**
+ * Searches the place where the servers run for clients with these IP addresses, and for the containers with these ids.
+ * Returns undefined if that place is unavailable.
+ */
+export async function findClients(
+  { connection, queryEngine, warn }: ClientSearch,
+  addresses: ReadonlySet<string>,
+  ids: ReadonlySet<string | null | undefined> = new Set(),
+): Promise<Clients | undefined> {
+  const kubernetes = await connection.platform?.findClientPods?.([...addresses]);
+  if (kubernetes instanceof Unavailable) {
+    warn(`Cannot identify the clients' pods: ${kubernetes.reason}`);
+    return undefined;
+  }
+  if (kubernetes) return { containers: [], gateways: [], kubernetes };
+  const isClient = (container: ClientContainer): boolean =>
+    ids.has(container.id) || container.addresses.some((address) => addresses.has(address));
+  return queryEngine((engine) => readClients(engine, isClient));
+}
 
 /**
  * Reads all containers of the engine. The start time is read only for containers that `isOfInterest` selects, because

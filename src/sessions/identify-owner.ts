@@ -1,5 +1,6 @@
-/** Identifies the container that owns a session. Pure. */
+/** Identifies the container or pod that owns a session. Pure. */
 import { formatDurationMs } from '../runtime/text/quantities.js';
+import type { ClientPods } from '../server-access/index.js';
 import type { ClientContainer, Clients } from './clients.js';
 import type { DeclaredOwner, Owner, OwnerContainer } from './owner.js';
 import type { MemberConnection, SessionsView } from './read-sessions.js';
@@ -27,9 +28,14 @@ export function identifyOwner(
   return { ...details, ...withDeclared(unidentified, declared, clients) };
 }
 
-type Identification = Pick<Owner, 'container' | 'certainty' | 'cause'>;
+type Identification = Pick<Owner, 'container' | 'pod' | 'certainty' | 'cause'>;
 
-const unknownOwner = (cause: string | null): Identification => ({ container: null, certainty: 'unknown', cause });
+const unknownOwner = (cause: string | null): Identification => ({
+  container: null,
+  pod: null,
+  certainty: 'unknown',
+  cause,
+});
 
 export function identifyConnection(
   { address, establishedAtMs }: Pick<MemberConnection, 'address' | 'establishedAtMs'>,
@@ -37,12 +43,14 @@ export function identifyConnection(
 ): Identification {
   if (!clients) return unknownOwner('no container engine was queried');
   const ip = hostOf(address);
+  if (clients.kubernetes) return identifyPod(ip, establishedAtMs, clients.kubernetes);
   const running = clients.containers.filter(({ state }) => state === 'running' || state === 'paused');
   const container = running.find(({ addresses }) => addresses.includes(ip));
   if (!container) {
     if (isHostAddress(ip, clients.gateways))
       return {
         container: null,
+        pod: null,
         certainty: 'gateway',
         cause: 'a process on the host, or a client that connects through a published port',
       };
@@ -58,13 +66,24 @@ export function identifyConnection(
   const sharing = running.filter(
     ({ networkOf }) => networkOf !== null && (networkOf === container.name || container.id.startsWith(networkOf)),
   );
-  if (sharing.length === 0) return { container: toOwner(container), certainty: 'exact', cause: null };
+  if (sharing.length === 0) return { container: toOwner(container), pod: null, certainty: 'exact', cause: null };
   const names = sharing.map(({ name }) => `"${name}"`).join(', ');
   return {
     container: toOwner(container),
+    pod: null,
     certainty: 'shared-namespace',
     cause: `or ${names}, in the same network namespace`,
   };
+}
+
+function identifyPod(ip: string, establishedAtMs: number | null, { pods, limitation }: ClientPods): Identification {
+  if (isLoopback(ip)) return unknownOwner("a port-forward, or a process in the server's pod");
+  const pod = pods.get(ip);
+  if (!pod) return unknownOwner(limitation ?? `no pod has ${ip} as its own address`);
+  const { namespace, name, startedAtMs } = pod;
+  if (establishedAtMs !== null && startedAtMs > establishedAtMs + START_TOLERANCE_MS)
+    return unknownOwner(`pod ${namespace}/${name} has the address now, but was started after the connection was made`);
+  return { container: null, pod: { namespace, name }, certainty: 'exact', cause: null };
 }
 
 function explainMissingConnection(session: string | null, view: SessionsView): string | null {
@@ -94,6 +113,7 @@ function withDeclared(
   declared: DeclaredOwner | null,
   clients: Clients | undefined,
 ): Identification {
+  if (observed.pod) return observed;
   const id = declared?.container ?? null;
   if (observed.container !== null) {
     if (id === null || id === observed.container.id || observed.certainty === 'shared-namespace') return observed;

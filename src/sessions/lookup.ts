@@ -7,7 +7,7 @@ import {
   type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../errors.js';
-import { readClients, type Clients, type ClientContainer } from './clients.js';
+import { findClients, type Clients } from './clients.js';
 import { hostOf, identifyOwner } from './identify-owner.js';
 import { listSessions, type SessionEntry } from './list-sessions.js';
 import type { DeclaredOwner, Owner } from './owner.js';
@@ -46,7 +46,7 @@ export async function readOwners(
   declared: readonly (DeclaredOwner | null)[],
   withWatches = false,
 ): Promise<Owners> {
-  const { connection, signal, queryEngine, warn } = lookup;
+  const { connection, signal, warn } = lookup;
   const { ServerInspector } = await loadServerInspector();
   const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
   const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
@@ -67,9 +67,7 @@ export async function readOwners(
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
   const ids = new Set(declared.map((owner) => owner?.container));
-  const isClient = (container: ClientContainer): boolean =>
-    ids.has(container.id) || container.addresses.some((address) => addresses.has(address));
-  const clients = await queryEngine((engine) => readClients(engine, isClient));
+  const clients = await findClients(lookup, addresses, ids);
   return { view, clients, of: (session, declaration) => identifyOwner(session, declaration, view, clients) };
 }
 

@@ -1,8 +1,8 @@
-/** The owner of a session: the address of its client, and the container that has this address. */
+/** The owner of a session: the address of its client, and the container or pod that has this address. */
 
 /**
  * How certain it is that the container owns the session:
- * - `exact`: the container had the connection's address on its own network when the connection was made
+ * - `exact`: the container or pod had the connection's address on its own network when the connection was made
  * - `shared-namespace`: the same, but other containers share that address
  * - `gateway`: the address belongs to the engine's host: the client is a process there, or uses a published port
  * - `declared`: the only evidence is the client's own information
@@ -18,6 +18,11 @@ export interface OwnerContainer {
   readonly service: string | null;
   /** The state as the engine names it; null if no available engine has the container. */
   readonly state: string | null;
+}
+
+export interface OwnerPod {
+  readonly namespace: string;
+  readonly name: string;
 }
 
 /** The information that a client has written about itself. */
@@ -36,6 +41,8 @@ export interface Owner {
   /** The member that the client is connected to. */
   readonly member: number | null;
   readonly container: OwnerContainer | null;
+  /** The client's pod, which is searched only if the ZooKeeper is on Kubernetes. */
+  readonly pod: OwnerPod | null;
   readonly certainty: Certainty;
   /** A text that says why the owner is unknown, or which other owners are possible. */
   readonly cause: string | null;

@@ -1,9 +1,15 @@
 /**
- * Finds the containers of the busiest sessions. Queries the engine only for connections whose owner is not cached yet.
+ * Finds the containers or pods of the busiest sessions. It searches only for connections whose owner is not cached yet.
  */
-import type { InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
-import { hostOf, identifyConnection, readClients, type Clients, type Owner } from '../sessions/index.js';
+import {
+  findClients,
+  hostOf,
+  identifyConnection,
+  type Clients,
+  type ClientSearch,
+  type Owner,
+} from '../sessions/index.js';
 import type { BusySession } from './measure.js';
 
 export interface SessionLoad {
@@ -21,6 +27,7 @@ export interface SessionLoad {
 
 /** How long to wait for the engine, so that a slow one does not delay the view. */
 const ENGINE_TIMEOUT_MS = 1000;
+const KUBERNETES_TIMEOUT_MS = 5000;
 const ENGINE_RETRY_DELAY_MS = 10_000;
 const MAX_KNOWN_OWNERS = 10_000;
 
@@ -30,12 +37,12 @@ export class SessionOwners {
   readonly #ownerCache = new Map<string, Owner>();
   #engineFailedAtMs = -Infinity;
 
-  constructor(private readonly queryEngine: InspectorOptions['queryEngine']) {}
+  constructor(private readonly options: Omit<ClientSearch, 'connection'>) {}
 
-  async describe(sessions: readonly BusySession[]): Promise<SessionLoad[]> {
+  async describe(sessions: readonly BusySession[], connection: ClientSearch['connection']): Promise<SessionLoad[]> {
     if (this.#ownerCache.size > MAX_KNOWN_OWNERS) this.#ownerCache.clear();
     const newSessions = sessions.filter((session) => !this.#ownerCache.has(keyOf(session)));
-    const clients = await this.#readClients(newSessions);
+    const clients = await this.#readClients(newSessions, connection);
     if (clients) for (const session of newSessions) this.#ownerCache.set(keyOf(session), ownerOf(session, clients));
     return sessions.map((session) => ({
       id: session.session,
@@ -49,13 +56,17 @@ export class SessionOwners {
     }));
   }
 
-  async #readClients(sessions: readonly BusySession[]): Promise<Clients | undefined> {
+  async #readClients(
+    sessions: readonly BusySession[],
+    connection: ClientSearch['connection'],
+  ): Promise<Clients | undefined> {
     if (sessions.length === 0 || performance.now() < this.#engineFailedAtMs + ENGINE_RETRY_DELAY_MS) return undefined;
     const hosts = new Set(sessions.map(({ address }) => hostOf(address)));
-    const reading = this.queryEngine((engine) =>
-      readClients(engine, ({ addresses }) => addresses.some((address) => hosts.has(address))),
+    const reading = findClients({ ...this.options, connection }, hosts);
+    const clients = await waitAtMost(
+      connection.platform?.findClientPods ? KUBERNETES_TIMEOUT_MS : ENGINE_TIMEOUT_MS,
+      reading,
     );
-    const clients = await waitAtMost(ENGINE_TIMEOUT_MS, reading);
     if (!clients) this.#engineFailedAtMs = performance.now();
     return clients;
   }

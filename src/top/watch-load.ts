@@ -10,6 +10,7 @@ import {
   type Measurement,
   type MemberLoad,
   type PathLoad,
+  type BusySession,
 } from './measure.js';
 import { findNotes } from './notes.js';
 import { SampleSeries, type SeriesOptions } from './sample-series.js';
@@ -76,7 +77,7 @@ async function* measureIntervals(
   request: WatchLoadRequest,
 ): AsyncGenerator<LoadReport, void, undefined> {
   const { intervalMs, count, signal } = request;
-  const owners = new SessionOwners(request.queryEngine);
+  const owners = new SessionOwners(request);
   let series = first;
   let searchedAtMs = performance.now();
   let failedSearches = 0;
@@ -97,7 +98,10 @@ async function* measureIntervals(
     // Without a minimum, a server that responded late would get a very short interval.
     await systemClock.sleep(Math.max(remainingMs, intervalMs / 2), signal);
     const measurements = await unlessAborted(series.measure(completedIntervals === count - 1), signal);
-    yield await unlessAborted(describeLoad(measurements, owners, request.limit), signal);
+    yield await unlessAborted(
+      describeLoad(measurements, (sessions) => owners.describe(sessions, series.ensemble.connection), request.limit),
+      signal,
+    );
   }
 }
 
@@ -107,7 +111,7 @@ function isSearchDue({ hasOutage }: SampleSeries, searchedAtMs: number): boolean
 
 async function describeLoad(
   measurements: readonly Measurement[],
-  owners: SessionOwners,
+  describeSessions: (sessions: readonly BusySession[]) => Promise<SessionLoad[]>,
   limit: number,
 ): Promise<LoadReport> {
   const time = new Date().toISOString();
@@ -115,7 +119,7 @@ async function describeLoad(
   return {
     time,
     members: measurements.map(describeMember),
-    sessions: sessions ? await owners.describe(sessions) : null,
+    sessions: sessions ? await describeSessions(sessions) : null,
     paths: rankPaths(measurements)?.slice(0, limit) ?? null,
     notes: findNotes(measurements),
   };

@@ -188,7 +188,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     if (!remote?.isProtected || !changesRemote || this.input['yes'] === true) return;
     const { invocation, output, context } = this;
     const { promptConsent } = context;
-    this.#protection = new Protection(remote.name, { command: invocation.command, args, output, promptConsent });
+    this.#protection = new Protection(remote, { command: invocation.command, args, output, promptConsent });
     if (!invocation.accepts('dry-run')) await this.#protection.authorize();
   }
 

@@ -1,4 +1,5 @@
 /** The pages that explain what all commands share. The manual has the same pages. Pure. */
+import { KUBE_SETTINGS } from '../../remotes/index.js';
 import { SHARED_VARIABLES } from '../input/topic-variables.js';
 import type { Catalogue, FlagHelp, TopicHelp } from './catalogue.js';
 import type { Page } from './page.js';
@@ -8,7 +9,7 @@ interface HelpTopic extends TopicHelp {
   readonly page: (catalogue: Catalogue) => Page;
 }
 
-const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command'];
+const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command', 'exec-via', ...KUBE_SETTINGS];
 
 function sectionOf({ name, group }: FlagHelp): string {
   if (group === 'ENGINE') return 'CONTAINER ENGINE';
@@ -23,7 +24,7 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
     return { title, rows: flagRows(flags, { showsVariables: true }) };
   };
   return [
-    { text: 'A command works on one ZooKeeper, its target. You can select it in three ways.' },
+    { text: 'A command works on one ZooKeeper, its target. You can select it in four ways.' },
     {
       title: 'EXAMPLES',
       lines: [
@@ -31,6 +32,8 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
         'zkd znode ls / --cluster zk',
         '# Any ZooKeeper, by its addresses',
         'zkd znode ls / --connect zk1:2181,zk2:2181/app',
+        '# A StatefulSet or Service on Kubernetes',
+        'zkd znode ls / --kube prod/zk',
         '# A remote, which saves addresses, credentials and a tunnel under a name',
         'zkd remote add prod --connect zk1:2181 --via ssh://bastion --protect',
         'zkd znode ls / --cluster prod',

@@ -2,6 +2,7 @@
  * Renders suggestions, and adds the flags that make a suggested command work on the same ensemble and engine as the
  * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
+import { KUBE_SETTINGS } from '../../remotes/index.js';
 import type { CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
 import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
 import {
@@ -59,7 +60,14 @@ const readsConnectVariable = ({ flagsWithVariable }: ZkdCommandLine): boolean =>
 
 /** Whether the command, such as `cluster status`, names no ensemble yet and could take addresses in place of one. */
 const takesAddressesForName = (command: ZkdCommandLine): boolean =>
-  command.flags.includes('connect') && !readsConnectVariable(command) && command.args.length === 0;
+  command.flags.includes('connect') && !readsConnectVariable(command) && !namesEnsemble(command);
+
+/** Whether the command has the name of an ensemble, as its NAME argument or in `--cluster`. */
+function namesEnsemble({ args, namePosition }: ZkdCommandLine): boolean {
+  if (args.includes('--cluster')) return true;
+  if (namePosition === undefined || args.length <= namePosition) return false;
+  return args.slice(0, namePosition + 1).every((arg) => !arg.startsWith('-'));
+}
 
 function changesOneSide(words: CommandLine): boolean {
   const command = splitCommand(words);
@@ -68,11 +76,12 @@ function changesOneSide(words: CommandLine): boolean {
 
 function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
   if (words[0] === 'docker') return addEngine(words, withImplied(target));
-  const command = splitCommand(words);
-  if (!command) return words;
-  const targetFlags = flagsFor(command, target);
-  const sides = takesTwoSides(command) ? [targetFlags] : sidesOf(targetFlags);
-  const flags = adaptToRemote(command, sides[side] ?? sides[0] ?? targetFlags, target);
+  const suggested = splitCommand(words);
+  if (!suggested) return words;
+  const targetFlags = flagsFor(suggested, target);
+  const sides = takesTwoSides(suggested) ? [targetFlags] : sidesOf(targetFlags);
+  const ofRemote = adaptToRemote(suggested, sides[side] ?? sides[0] ?? targetFlags, target);
+  const { command, flags } = adaptToKubernetes(suggested, ofRemote);
   const { nameWords, args, child } = command;
   const isByName = selectsByName(command, flags);
   const name = isByName ? nameFor(command, flags) : [];
@@ -84,7 +93,8 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
 }
 
 /** Whether the command gets no more than an engine and the name of an ensemble on it. */
-function selectsByName(command: ZkdCommandLine, { cluster, connect }: TargetFlags): boolean {
+function selectsByName(command: ZkdCommandLine, { cluster, connect, kube }: TargetFlags): boolean {
+  if (kube !== undefined && command.flags.includes('kube') && !namesEnsemble(command)) return false;
   if (readsConnectVariable(command) || command.args.includes('--connect')) return false;
   const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
   return !getsAddresses;
@@ -97,7 +107,26 @@ function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: Comm
   if (!remote) return flags;
   if (command.args.includes('--connect')) return { ...remote.access, ...flags };
   const acceptsRemote = command.flags.includes('connect');
-  return acceptsRemote ? flags : { ...flags, cluster: undefined, connect: remote.connect };
+  return acceptsRemote ? flags : { ...flags, cluster: undefined, connect: remote.connect, kube: remote.access.kube };
+}
+
+/**
+ * Only the tunnel can resolve the addresses of pods, so `--kube` replaces a suggested connection string. Its companions
+ * must not be added to a command that has another target.
+ */
+function adaptToKubernetes(
+  command: ZkdCommandLine,
+  flags: TargetFlags,
+): { readonly command: ZkdCommandLine; readonly flags: TargetFlags } {
+  if (flags['kube'] === undefined) return { command, flags };
+  const index = command.args.indexOf('--connect');
+  if (index === -1) {
+    const others = Object.entries(flags).filter(([name]) => !KUBE_SETTINGS.some((setting) => setting === name));
+    return { command, flags: namesEnsemble(command) ? Object.fromEntries(others) : flags };
+  }
+  const chroot = /\/.*/.exec(command.args[index + 1] ?? '')?.[0];
+  const args = command.args.toSpliced(index, 2);
+  return { command: { ...command, args }, flags: { ...flags, cluster: undefined, chroot } };
 }
 
 /** Whether this is the command whose dry run has failed. */
@@ -111,7 +140,8 @@ const repeatsDryRun = ({ nameWords }: ZkdCommandLine, { dryRunOf }: CommandTarge
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const targetFlags = withImplied(target);
   if (isChanging(command)) return targetFlags;
-  const needsAddresses = takesAddressesForName(command) && targetFlags['cluster'] === undefined;
+  const needsAddresses =
+    takesAddressesForName(command) && (targetFlags['cluster'] ?? targetFlags['kube']) === undefined;
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
@@ -131,8 +161,8 @@ export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
  */
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
-  if (!(flags['to-connect'] ?? flags['to-cluster'])) return [first];
-  const sharesTls = flags['to-connect'] && !(flags['to-tls-ca'] ?? flags['to-plain']);
+  if (!(flags['to-connect'] ?? flags['to-cluster'] ?? flags['to-kube'])) return [first];
+  const sharesTls = (flags['to-connect'] ?? flags['to-kube']) && !(flags['to-tls-ca'] ?? flags['to-plain']);
   const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !name.startsWith('tls')) : ACCESS_FLAGS;
   const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...accessFlags];
   const overrides = Object.fromEntries(separateFlags.map((name) => [name, flags[`to-${name}`]]));
@@ -151,10 +181,10 @@ function formatFirstFlag(command: ZkdCommandLine, names: readonly string[], flag
 }
 
 /** Returns the arguments that name the ensemble of a `cluster` command. */
-function nameFor({ flags, args, namePosition }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
+function nameFor({ flags, args, namePosition }: ZkdCommandLine, { cluster, connect, kube }: TargetFlags): string[] {
   if (!flags.includes('cluster') || args.includes('--cluster')) return [];
   // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
-  const name = cluster ?? (connect && 'NAME');
+  const name = cluster ?? ((connect ?? kube) && 'NAME');
   if (!name) return [];
   if (namePosition === undefined) return ['--cluster', name];
   // A name after another argument, as in `cluster restore FILE NAME`, is left to the suggestion.

@@ -7,9 +7,9 @@ import type { Invocation } from '../input/invocation.js';
 import type { Side } from '../target/side.js';
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
-export const ENSEMBLE_FLAGS = ['connect', 'cluster'];
-export const ACCESS_FLAGS: readonly string[] = ACCESS_SETTINGS;
-export const OTHER_SIDE_FLAGS = ['to-connect', 'to-cluster', 'to-plain', ...ACCESS_FLAGS.map((name) => `to-${name}`)];
+export const ENSEMBLE_FLAGS = ['kube', 'connect', 'cluster'];
+export const ACCESS_FLAGS: readonly string[] = ACCESS_SETTINGS.filter((name) => name !== 'kube');
+export const OTHER_SIDE_FLAGS = [...ENSEMBLE_FLAGS, 'plain', ...ACCESS_FLAGS].map((name) => `to-${name}`);
 
 /** The unparsed values of flags, keyed by the flag's name. */
 export type TargetFlags = Readonly<Record<string, string | undefined>>;

@@ -21,7 +21,17 @@ export function ownerOfChange(
   owners: Owners | undefined,
 ): Owner | null {
   if (owners?.view.connections.has(session)) return owners.of(session, declared);
-  return declared && { address: null, member: null, container: null, certainty: 'declared', cause: null, declared };
+  return (
+    declared && {
+      address: null,
+      member: null,
+      container: null,
+      pod: null,
+      certainty: 'declared',
+      cause: null,
+      declared,
+    }
+  );
 }
 
 /** Returns the JSON document of a change. `owners` identifies the clients of the sessions that are still open. */

@@ -5,10 +5,11 @@ import type { Owner } from '../../sessions/index.js';
 const NO_ENGINE = 'no container engine was queried';
 
 /**
- * Returns the name of the owner's container, with the degree of certainty unless the match is exact. Without a
+ * Returns the name of the owner's pod or container, with the degree of certainty unless the match is exact. Without a
  * container, returns the address and whatever else is known.
  */
-export function describeOwner({ container, certainty, address, declared, cause }: Owner): string {
+export function describeOwner({ container, pod, certainty, address, declared, cause }: Owner): string {
+  if (pod) return `pod ${pod.namespace}/${pod.name}`;
   const service = container?.service == null ? '' : ` [${container.service}]`;
   const name = container ? `${container.name}${service}` : describeDeclaration(declared) || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';

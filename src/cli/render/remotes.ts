@@ -4,10 +4,17 @@ import type { ListView } from './list.js';
 
 export interface RemoteDocument {
   readonly name: string;
+  /** The connection string, which is empty for a remote on Kubernetes. */
   readonly connect: string;
   readonly protected: boolean;
   readonly via: string | null;
   readonly viaCommand: string | null;
+  readonly execVia: string | null;
+  readonly kube: string | null;
+  readonly kubeContext: string | null;
+  readonly kubeContainer: string | null;
+  readonly kubePort: string | null;
+  readonly chroot: string | null;
   readonly authFile: string | null;
   readonly tlsCa: string | null;
   readonly tlsCert: string | null;
@@ -22,6 +29,12 @@ export const remoteDocument = ({ name, connect, isProtected, access }: Remote): 
   protected: isProtected,
   via: access.via ?? null,
   viaCommand: access['via-command'] ?? null,
+  execVia: access['exec-via'] ?? null,
+  kube: access.kube ?? null,
+  kubeContext: access['kube-context'] ?? null,
+  kubeContainer: access['kube-container'] ?? null,
+  kubePort: access['kube-port'] ?? null,
+  chroot: access.chroot ?? null,
   authFile: access['auth-file'] ?? null,
   tlsCa: access['tls-ca'] ?? null,
   tlsCert: access['tls-cert'] ?? null,
@@ -30,19 +43,30 @@ export const remoteDocument = ({ name, connect, isProtected, access }: Remote): 
   tlsServerName: access['tls-server-name'] ?? null,
 });
 
+/** Returns the connection string of a remote, or its place on Kubernetes. */
+export function describeServers({ connect, kube, kubeContext, chroot }: RemoteDocument): string {
+  if (kube === null) return connect;
+  const place = `${kube} in context "${kubeContext ?? ''}"`;
+  return chroot === null ? place : `${place}, chroot ${chroot}`;
+}
+
+const describeTunnel = ({ via, viaCommand, kube }: RemoteDocument): string =>
+  kube === null ? (via ?? viaCommand ?? '-') : 'kubectl';
+
 const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
 
 export const REMOTE_LIST: ListView<RemoteDocument> = {
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
-    { title: 'CONNECT', cell: ({ connect }) => connect },
+    { title: 'CONNECT', cell: describeServers },
     { title: 'PROTECTED', cell: (remote) => yesOrNo(remote.protected) },
     { title: 'AUTH', dropOrder: 1, cell: ({ authFile }) => yesOrNo(authFile !== null) },
     { title: 'TLS', dropOrder: 2, cell: ({ tlsCa }) => yesOrNo(tlsCa !== null) },
-    { title: 'VIA', dropOrder: 3, cell: ({ via, viaCommand }) => via ?? viaCommand ?? '-' },
+    { title: 'VIA', dropOrder: 3, cell: describeTunnel },
     { title: 'AUTH FILE', wide: true, cell: ({ authFile }) => authFile ?? '-' },
     { title: 'TLS CA', wide: true, cell: ({ tlsCa }) => tlsCa ?? '-' },
     { title: 'TLS CERT', wide: true, cell: ({ tlsCert }) => tlsCert ?? '-' },
+    { title: 'EXEC VIA', wide: true, cell: ({ execVia }) => execVia ?? '-' },
   ],
 };

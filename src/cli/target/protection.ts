@@ -1,5 +1,6 @@
 /** Confirms the changes of one command on a protected remote, for which the user has to type the remote's name. */
 import { ZkdError } from '../../errors.js';
+import type { Remote } from '../../remotes/index.js';
 import { requireConsent, USE_YES } from '../../runtime/consent.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { CommandContext } from '../command-context.js';
@@ -17,11 +18,13 @@ interface ProtectedCommand {
 
 export class Protection {
   readonly #name: string;
+  /** The remote in a prompt, with its context if it is on Kubernetes. */
+  readonly #description: string;
   readonly #command: ProtectedCommand;
   #isConfirmed = false;
 
   /** Throws `usage` if there is no terminal at which the user could confirm. */
-  constructor(name: string, command: ProtectedCommand) {
+  constructor({ name, access }: Remote, command: ProtectedCommand) {
     if (!command.output.terminal.interactive) {
       throw new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation`, {
         suggestions: [USE_YES],
@@ -29,6 +32,8 @@ export class Protection {
       });
     }
     this.#name = name;
+    const place = access.kube === undefined ? '' : ` (${access.kube} in context "${access['kube-context'] ?? ''}")`;
+    this.#description = `protected remote "${name}"${place}`;
     this.#command = command;
   }
 
@@ -36,7 +41,7 @@ export class Protection {
   readonly confirm = async (question: string): Promise<boolean> => {
     const { output, promptConsent } = this.#command;
     output.closeProgress();
-    const isConfirmed = await promptConsent(`On protected remote "${this.#name}": ${question}`, this.#name);
+    const isConfirmed = await promptConsent(`On ${this.#description}: ${question}`, this.#name);
     this.#isConfirmed ||= isConfirmed;
     return isConfirmed;
   };

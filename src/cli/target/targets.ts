@@ -138,6 +138,9 @@ export class Targets {
       this.checkEnsembleName(target.cluster);
       output.suggestions.imply(`${target.side}cluster`, target.cluster);
     }
+    // A suggested change must not follow a later switch of the current context.
+    const kubeContext = target.kind === 'addresses' && target.route?.kind === 'kube' && target.route.workload.context;
+    if (kubeContext) output.suggestions.imply(`${target.side}kube-context`, kubeContext);
     // A line of the shell cannot name the second side.
     if (target.side === SECOND_SIDE) output.suggestions.isForShell = false;
     output.targetName = target.name;

@@ -112,9 +112,9 @@ Prints "words", "znodes", "files" or "folders", then one candidate per line: the
 
   #remotes(): readonly Candidate[] {
     try {
-      return listRemotes(this.context.env).map(({ name, connect }) => ({
+      return listRemotes(this.context.env).map(({ name, connect, access }) => ({
         value: name,
-        description: `remote, ${connect}`,
+        description: `remote, ${connect ?? access.kube}`,
       }));
     } catch (error) {
       logIgnoredError('Completion also works without remotes', error);

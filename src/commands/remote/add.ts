@@ -7,27 +7,30 @@ import { queryOptionalEngine } from '../../cli/target/ensemble-variables.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
+import { kubeFlags } from '../../cli/flags/target/kube.js';
 import { tlsFlags } from '../../cli/flags/target/tls.js';
 import { hasTls, loadTls } from '../../cli/target/credentials.js';
-import { parseRoute } from '../../cli/target/route.js';
+import { parseKubeRequest } from '../../cli/target/kube.js';
+import { checkExecVia, parseRoute } from '../../cli/target/route.js';
 import { FIRST_SIDE } from '../../cli/target/side.js';
-import { remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
+import { describeServers, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
 import { readCredentials } from '../../connection/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { loadKubectl } from '../../kubernetes/index.js';
 import {
   ACCESS_SETTINGS,
   FILE_SETTINGS,
   findRemote,
   loadRemoteChanges,
-  remotesFile,
+  remoteFiles,
   type AccessSettings,
   type Remote,
 } from '../../remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { formatConnectString } from '../../zookeeper/index.js';
+import { formatConnectString, type ConnectTarget } from '../../zookeeper/index.js';
 import { advanced, asOwnFlag } from '../../cli/flags/common/help-group.js';
 import { withoutVariables } from '../../cli/flags/common/without-variable.js';
 
@@ -36,6 +39,8 @@ interface AddResult {
   readonly changed: boolean;
   readonly dryRun: boolean;
 }
+
+const { kube: _, ...kubeDetailFlags } = kubeFlags;
 
 const remoteTlsFlags = withoutVariables({
   ...tlsFlags,
@@ -56,6 +61,16 @@ async function resolveFile(flag: string, path: string): Promise<string> {
   throw new ZkdError('usage', `--${flag} requires a regular file, because a remote stores only its path`);
 }
 
+function checkServers(flags: AccessSettings & { readonly connect?: ConnectTarget }): void {
+  const { connect, kube } = flags;
+  if (connect && kube !== undefined) throw new ZkdError('usage', '--kube cannot be used with --connect');
+  if (connect) checkExecVia(flags, connect);
+  if (connect || kube !== undefined) return;
+  throw new ZkdError('usage', 'No servers were specified: use --connect or --kube', {
+    suggestions: ['--connect HOST:PORT', '--kube NAMESPACE/NAME'],
+  });
+}
+
 /** Returns the settings to store. Rejects with `usage` if a later command could not use them. */
 async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings> {
   const access: Record<string, string> = {};
@@ -66,8 +81,11 @@ async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings
     access[setting] = isFile ? await resolveFile(setting, value) : value;
   }
   parseRoute(flags, FIRST_SIDE);
-  if (/^\s*["']?\.\.?\//.test(flags['via-command'] ?? ''))
-    throw new ZkdError('usage', 'The program of --via-command depends on the working directory: use its absolute path');
+  parseKubeRequest(flags, FIRST_SIDE, false);
+  for (const flag of ['via-command', 'exec-via'] as const) {
+    if (!/^\s*["']?\.\.?\//.test(flags[flag] ?? '')) continue;
+    throw new ZkdError('usage', `The program of --${flag} depends on the working directory: use its absolute path`);
+  }
   if (flags['auth-file'] !== undefined) await readCredentials(flags['auth-file']);
   if (hasTls(flags)) await loadTls({ side: FIRST_SIDE, files: flags }, {});
   return access;
@@ -99,6 +117,10 @@ A remote stores the paths of credential files, never their contents. It ignores 
       command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app',
     },
     {
+      description: 'Save a ZooKeeper on Kubernetes, with a context of kubectl',
+      command: '<%= config.bin %> remote add kafka --kube kafka/zookeeper --kube-context eu-1',
+    },
+    {
       description: 'Reach production through a jump host, and confirm every change',
       command: '<%= config.bin %> remote add prod --connect zk1:2181,zk2:2181 --via ssh://bastion --protect',
     },
@@ -107,42 +129,58 @@ A remote stores the paths of credential files, never their contents. It ignores 
     name: stringArg({ description: 'Name of the remote.', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers. Required.' },
+    connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers.' },
+    kube: { ...asOwnFlag(kubeFlags.kube), summary: 'StatefulSet or Service on Kubernetes, instead of --connect.' },
     protect: boolean({ summary: 'Require a confirmation for every change.' }),
     via: { ...asOwnFlag(externalServerFlags.via), summary: 'Connect through this SSH jump host.' },
-    'via-command': {
-      ...asOwnFlag(externalServerFlags['via-command']),
-      summary: 'Connect through this command, such as kubectl exec. %h is the host, and %p the port.',
-    },
+    'exec-via': asOwnFlag(externalServerFlags['exec-via']),
     'auth-file': string({ helpValue: 'FILE', summary: 'File with one scheme:credential per line.' }),
     replace: boolean({ summary: 'Replace all settings of an existing remote.' }),
-    ...advanced({ ...remoteTlsFlags, ...dryRunFlag, ...ignoredYesFlag }),
+    ...advanced({
+      'via-command': externalServerFlags['via-command'],
+      ...kubeDetailFlags,
+      ...remoteTlsFlags,
+      ...dryRunFlag,
+      ...ignoredYesFlag,
+    }),
     ...engineFlags,
   };
 
   async run(): Promise<AddResult> {
     const { args, flags } = await this.parse(RemoteAdd);
     const name = parseClusterName(args.name, 'Remote name');
-    if (!flags.connect)
-      throw new ZkdError('usage', 'No servers were specified: use --connect', { suggestions: ['--connect HOST:PORT'] });
-    const access = await readAccessSettings(flags);
+    checkServers(flags);
+    const access = await this.#withContext(await readAccessSettings(flags));
     // oclif leaves an absent boolean flag undefined, although its type says otherwise.
     const isProtected = (flags.protect as boolean | undefined) === true;
-    const remote = { name, connect: formatConnectString(flags.connect), access, isProtected };
+    const remote = { name, connect: flags.connect && formatConnectString(flags.connect), access, isProtected };
     await this.#rejectEnsembleName(name, flags);
     const { planAddition } = await loadRemoteChanges();
-    const file = remotesFile(this.context.env);
+    const files = remoteFiles(this.context.env);
     const droppedFlags = findDroppedFlags(remote, this.context.env);
-    const action = await this.execute(planAddition({ file, remote, replace: flags.replace }));
+    const action = await this.execute(planAddition({ files, remote, replace: flags.replace }));
     const changed = action !== 'unchanged';
     const outcome = changed ? `${this.isDryRun ? 'would be' : 'was'} ${action}` : 'already has these settings';
-    this.output.print(`Remote "${name}" ${outcome}: ${remote.connect}${remote.isProtected ? ', protected' : ''}`);
+    this.output.print(
+      `Remote "${name}" ${outcome}: ${describeServers(remoteDocument(remote))}${remote.isProtected ? ', protected' : ''}`,
+    );
     this.#warnAboutDroppedFlags(droppedFlags);
     this.#warnAboutIgnoredCredentials(access);
     // The name stands for the flags of this command, so the suggested command must not repeat them.
     this.output.suggestions.target = { topic: 'remote', explicit: {}, implied: {} };
     if (!this.isDryRun) this.output.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
     return { remote: remoteDocument(remote), changed, dryRun: this.isDryRun };
+  }
+
+  /** Adds the current context of kubectl, so that a later switch of the context cannot redirect the remote. */
+  async #withContext(access: AccessSettings): Promise<AccessSettings> {
+    if (access.kube === undefined || access['kube-context'] !== undefined) return access;
+    const { readCurrentContext } = await loadKubectl();
+    const context = await readCurrentContext({ env: this.context.env, signal: this.interruption() });
+    if (context !== undefined) return { ...access, 'kube-context': context };
+    throw new ZkdError('usage', 'kubectl has no current context, which the remote could store', {
+      suggestions: ['--kube-context NAME', cmd`kubectl config get-contexts`],
+    });
   }
 
   /** Rejects the name of an ensemble on the engine. A remote needs no engine, so an unavailable one is skipped. */

@@ -3,18 +3,19 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { listRemotes, remotesFile } from '../../remotes/index.js';
+import { listRemotes, remoteFiles } from '../../remotes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly remotes: readonly RemoteDocument[];
   readonly file: string;
+  readonly platformFile: string;
 }
 
 export default class RemoteLs extends ZkdCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['refused'];
   static override summary = 'List the remotes.';
-  static override description = `Shows the name, servers, tunnel and protection of each remote. It reads only the remotes file, and contacts no server.`;
+  static override description = `Shows the name, servers, tunnel and protection of each remote. It reads only the remotes files, and contacts no server.`;
   static override examples = [
     { description: 'List the remotes', command: '<%= config.bin %> remote ls' },
     {
@@ -28,7 +29,7 @@ export default class RemoteLs extends ZkdCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(RemoteLs);
     const { env } = this.context;
-    const result = { remotes: listRemotes(env).map(remoteDocument), file: remotesFile(env) };
+    const result = { remotes: listRemotes(env).map(remoteDocument), ...remoteFiles(env) };
     await this.output.printList(result.remotes, result, REMOTE_LIST, flags.output);
     this.output.explainIfEmpty(result.remotes, {
       explanation: 'There are no remotes',

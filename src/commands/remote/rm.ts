@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadRemoteChanges, remotesFile } from '../../remotes/index.js';
+import { loadRemoteChanges, remoteFiles } from '../../remotes/index.js';
 
 interface RmResult {
   readonly name: string;
@@ -26,7 +26,7 @@ export default class RemoteRm extends ZkdCommand<RmResult> {
   async run(): Promise<RmResult> {
     const { remote: name } = (await this.parse(RemoteRm)).args;
     const { planRemoval } = await loadRemoteChanges();
-    await this.execute(planRemoval(remotesFile(this.context.env), name));
+    await this.execute(planRemoval(remoteFiles(this.context.env), name));
     this.output.print(`Remote "${name}" ${this.isDryRun ? 'would be' : 'was'} removed`);
     return { name, dryRun: this.isDryRun };
   }

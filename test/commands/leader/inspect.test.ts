@@ -47,6 +47,7 @@ describe('leader inspect', () => {
         address: expect.stringMatching(/^(\d+\.){3}\d+:\d+$/) as string,
         member: 2,
         container: { id: world.engine.container(name).id, name, image: 'worker:1', service: null, state: 'running' },
+        pod: null,
         certainty: 'exact',
         cause: null,
         declared: null,

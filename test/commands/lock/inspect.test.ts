@@ -24,6 +24,7 @@ const ownerIn = (name: string, service: string | null = null) => ({
   address: expect.stringMatching(/^(\d+\.){3}\d+:\d+$/) as string,
   member: 2,
   container: { id: world.engine.container(name).id, name, image: 'worker:1', service, state: 'running' },
+  pod: null,
   certainty: 'exact',
   cause: null,
   declared: null,
@@ -211,6 +212,7 @@ describe('lock inspect', () => {
       owner: {
         address: null,
         member: null,
+        pod: null,
         certainty: 'unknown',
         cause: expect.stringMatching(/^disconnected, expires within /) as string,
       },

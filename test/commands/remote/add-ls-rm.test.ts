@@ -183,7 +183,11 @@ describe('the remotes file', () => {
     const { store, run } = await createRemoteWorld();
     await store(VERSION_1);
     const { stdout } = await run('remote:ls', '--json', { env: { XDG_CONFIG_HOME: '.', HOME: '/nonexistent' } });
-    expect(JSON.parse(stdout)).toEqual({ remotes: [], file: '/nonexistent/.config/zkd/remotes.json' });
+    expect(JSON.parse(stdout)).toEqual({
+      remotes: [],
+      file: '/nonexistent/.config/zkd/remotes.json',
+      platformFile: '/nonexistent/.config/zkd/platform-remotes.json',
+    });
   });
 });
 
@@ -191,5 +195,5 @@ it('the examples of the remote commands work as written', async () => {
   const { prepare, listed } = await createRemoteWorld();
   for (const id of ['remote:add', 'remote:ls', 'remote:rm'])
     for (const example of examplesOf(id)) await prepare(id, example.split(' ').slice(3).join(' '));
-  expect(await listed()).toMatchObject([{ name: 'prod' }]);
+  expect(await listed()).toMatchObject([{ name: 'kafka' }, { name: 'prod' }]);
 });

@@ -38,6 +38,7 @@ const entry = () => ({
   owner: {
     address,
     member: 2,
+    pod: null,
     certainty: 'exact',
     cause: null,
     container: {

@@ -61,14 +61,18 @@ describe("the facts of a server's process", () => {
   }
 
   it('include its disks and loopback ports', async () => {
-    expect(await readFacts('disk /data/zk=/dev/vda 30 10 20 34% /data', 'loopback 2181=yes')).toMatchObject({
+    expect(
+      await readFacts('dataDir=/data', 'disk /data/zk=/dev/vda 30 10 20 34% /data', 'loopback 2181=yes'),
+    ).toMatchObject({
       disks: [{ folder: '/data/zk', device: '/dev/vda', mountPoint: '/data', usedBytes: 10_240, freeBytes: 20_480 }],
       loopbackPorts: [2181],
     });
   });
 
   it('have no disks if df has failed for one folder', async () => {
-    expect(await readFacts('disk /a=/dev/vda 30 10 20 34% /', 'disk /b=')).toMatchObject({ disks: undefined });
+    expect(await readFacts('dataDir=/data', 'disk /a=/dev/vda 30 10 20 34% /', 'disk /b=')).toMatchObject({
+      disks: undefined,
+    });
   });
 
   it('are unavailable if the script finds no server', async () => {

@@ -63,6 +63,7 @@ describe('the owner of a connected session', () => {
       address: '172.18.0.5:4000',
       member: 2,
       container: OWNER,
+      pod: null,
       certainty: 'exact',
       cause: null,
       declared: null,
