@@ -36,7 +36,7 @@ interface BackupContext {
   readonly writeStdout: (chunk: Uint8Array) => Promise<boolean>;
 }
 
-export interface BackupOutcome {
+export interface BackupOutcome extends Pick<Retention, 'suspectedLoss'> {
   /** The backup file, or null if the backup was written to stdout. */
   readonly file: string | null;
   readonly sizeBytes: number;
@@ -64,20 +64,20 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
     async preview() {
       if (file !== null && folder === undefined) await checkBackupFile(file);
       const { backup, isLoaded } = await prepared.preview();
-      const { removed, kept } = hasLimit
+      const { removed, kept, suspectedLoss } = hasLimit
         ? await planRetention({ file, series, backup, isLoaded, keep }, context.signal)
         : NO_RETENTION;
-      return { file, sizeBytes: 0, backup, removed, kept: [...setAside, ...kept] };
+      return { file, sizeBytes: 0, backup, removed, kept: [...setAside, ...kept], suspectedLoss };
     },
     async apply() {
       if (folder !== undefined) await createFolder(folder);
       if (file !== null && replaced) await setBackupAside(file, replaced.file);
       const { sizeBytes, backup } = await writeBackup(file, createdAt, prepared, context);
       const isLoaded = backup.znodes !== null;
-      const { removed, kept } = hasLimit
+      const { removed, kept, suspectedLoss } = hasLimit
         ? await applyRetention({ file, series, backup, isLoaded, keep }, context.signal)
         : NO_RETENTION;
-      return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept] };
+      return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept], suspectedLoss };
     },
   };
 }

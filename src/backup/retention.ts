@@ -23,6 +23,15 @@ export interface KeptBackup {
 export interface Retention {
   readonly removed: readonly string[];
   readonly kept: readonly KeptBackup[];
+  /** Set if the previous backup of external servers may have data that the new one is missing. */
+  readonly suspectedLoss?: SuspectedLoss;
+}
+
+export interface SuspectedLoss {
+  /** The name of the previous backup. */
+  readonly file: string;
+  /** What has happened since. It completes the sentence "It is the last backup before ...". */
+  readonly event: string;
 }
 
 export interface RetentionRequest {
@@ -66,7 +75,7 @@ function findBreak(earlier: BackupManifest, later: BackupManifest): string | und
 function findExternalBreak(earlier: ExternalOrigin, later: ExternalOrigin): string | undefined {
   const { oldestCreations } = earlier;
   const hasSameHistory = oldestCreations.some((creation) => later.oldestCreations.includes(creation));
-  if (oldestCreations.length > 0 && !hasSameHistory) return 'its oldest znodes disappeared, as after a rebuild';
+  if (oldestCreations.length > 0 && !hasSameHistory) return 'the oldest znodes disappeared, as after a rebuild';
   if (earlier.userZnodes === null || later.userZnodes === null) return undefined;
   if (later.userZnodes >= earlier.userZnodes / 2) return undefined;
   return `the number of znodes fell from ${earlier.userZnodes} to ${later.userZnodes}`;
@@ -103,7 +112,20 @@ export async function planRetention(request: RetentionRequest, signal: AbortSign
       keptForNow.push({ file, reason: LAST_LOADED });
     else removed.push(file);
   }
-  return { removed, kept: [...beforeLoss, ...keptForNow], beforeLoss };
+  const suspectedLoss = await findSuspectedLoss(older, manifests, request.backup);
+  return { removed, kept: [...beforeLoss, ...keptForNow], beforeLoss, suspectedLoss };
+}
+
+/** Compares a backup of external servers with the previous one. A managed ensemble reports its losses itself. */
+async function findSuspectedLoss(
+  [file]: readonly string[],
+  manifests: ManifestCache,
+  backup: BackupManifest,
+): Promise<SuspectedLoss | undefined> {
+  if (!backup.external || file === undefined) return undefined;
+  const previous = await manifests.read(file);
+  const event = previous instanceof Error ? undefined : findBreak(previous, backup);
+  return event === undefined ? undefined : { file, event };
 }
 
 /**
@@ -136,14 +158,14 @@ async function isAnyLoaded(names: readonly string[], manifests: ManifestCache): 
 /** Removes the expendable backups that exceed `keep`. Call it only after the new backup is complete. */
 export async function applyRetention(request: RetentionRequest, signal: AbortSignal): Promise<Retention> {
   const folder = dirname(request.file);
-  const { removed, kept, beforeLoss } = await planRetention(request, signal);
+  const { removed, kept, beforeLoss, suspectedLoss } = await planRetention(request, signal);
   for (const { file, reason } of beforeLoss) {
     if (!existsSync(markerOf(folder, file))) await writeFile(markerOf(folder, file), `${reason}\n`);
   }
   // The oldest goes first, so that an interruption leaves each of the others with the same successor.
   for (const file of removed.toReversed()) await rm(join(folder, file), { force: true });
   await removeUnusedMarkers(folder);
-  return { removed, kept };
+  return { removed, kept, suspectedLoss };
 }
 
 /**

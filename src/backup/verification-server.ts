@@ -200,6 +200,10 @@ export const unloadableError = (reason: string, cause?: unknown): ZkdError =>
   new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${reason}`, {
     cause,
     ...(/OutOfMemory/.test(reason)
-      ? { suggestions: ['Use a larger --heap for the ensemble'] }
+      ? { suggestions: ['Use a larger --heap for the ensemble'], details: { isOutOfMemory: true } }
       : { details: { reason: 'unloadable' } }),
   });
+
+/** Returns whether the temporary server has failed to load the data, for any reason. */
+export const isUnloadable = (error: ZkdError): boolean =>
+  error.details['isOutOfMemory'] === true || hasReason(error, 'unloadable');

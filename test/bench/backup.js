@@ -14,16 +14,16 @@ const RESTORED = 'zkdbench-restored';
 const PER_TRANSACTION = 100;
 
 /** Creates this number of znodes, each with 100 to 200 bytes of JSON. */
-async function fill(nodes) {
-  const session = await openSession({ servers: parseConnectString(SERVERS).servers });
+export async function fill(servers, nodes, parent = '/tree') {
+  const session = await openSession({ servers: parseConnectString(servers).servers });
   const data = (index) =>
     Buffer.from(JSON.stringify({ id: (index * 7919) % 1e9, port: 8080, note: 'x'.repeat(70 + (index % 100)) }));
   try {
-    await session.create('/tree', Buffer.alloc(0));
+    await session.create(parent, Buffer.alloc(0));
     for (let first = 0; first < nodes; first += PER_TRANSACTION) {
       const indexes = Array.from({ length: Math.min(PER_TRANSACTION, nodes - first) }, (_, index) => first + index);
       await session.transact(
-        indexes.map((index) => ({ kind: 'create', path: `/tree/node-${index}`, data: data(index), acl: OPEN_ACL })),
+        indexes.map((index) => ({ kind: 'create', path: `${parent}/node-${index}`, data: data(index), acl: OPEN_ACL })),
       );
     }
   } finally {
@@ -40,7 +40,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
     try {
       await ensemble.up();
-      await fill(nodes);
+      await fill(SERVERS, nodes);
       return await work({ folder, file: join(folder, 'zk.tar.gz') });
     } finally {
       await ensemble.remove();

@@ -8,6 +8,7 @@ import { drillBenches } from './drills.js';
 import { ensembleBenches } from './ensembles.js';
 import { explorationBenches } from './exploration.js';
 import { historyBenches } from './history.js';
+import { kubernetesBenches } from './kubernetes.js';
 import { PREFIX } from './leftovers.js';
 import { lockBenches } from './locks.js';
 import { timeProcess } from './measure.js';
@@ -40,6 +41,7 @@ export function allBenches({ image, ...options }) {
     secureBenches,
     swarmBenches,
     backupBenches,
+    kubernetesBenches,
     historyBenches,
     undoBenches,
     doctorBenches,

@@ -1,19 +1,21 @@
 /** Makes one external server a source of a backup. */
 import type { Settings } from '../../cluster/index.js';
 import type { ServerInspector } from '../../connection/index.js';
+import { hasCode, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import type { Scope } from '../../server-access/index.js';
+import { Unavailable, type Scope } from '../../server-access/index.js';
 import { formatServer, type Address, type ServerStatus } from '../../zookeeper/index.js';
 import type { DataCopy } from '../archive.js';
 import type { BackupSource, OpenedSource, SourceFacts } from '../copy-server.js';
 import type { SkippedCheck } from '../formats/manifest.js';
 import { findMissingSettings } from '../required-settings.js';
+import { findServerProcess } from '../sources/member-files.js';
 import { removeAbandonedContainers } from '../sources/temporary-containers.js';
 import { unloadableError, VerificationServer, type LoadedData } from '../verification-server.js';
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
 import { toEnsembleSettings } from './server-settings.js';
-import { openServerShell } from './server-shell.js';
+import { withStallLimit } from './stall-limit.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
 import { verifierFor, type Verifier } from './verifier.js';
 
@@ -48,16 +50,16 @@ export function externalSource(address: Address, options: SourceOptions): Backup
 
 async function openSource(address: Address, options: SourceOptions, scope: Scope): Promise<OpenedSource> {
   const { names, inspector, isPreview, signal } = options;
-  const opening = inspector.accessTo(address).then((access) => openServerShell(access, scope));
+  const opening = inspector.accessTo(address).then((access) => findServerProcess(access, scope));
   // The shell must not open after the end of its scope.
   const settled = opening.catch(ignoreError('A failed test write is reported first'));
   const { status, session } = await sendTestWrite(address, options).finally(() => settled);
-  const shell = await opening;
+  const server = requireFiles(await opening);
   const verifier = verifierFor(status.version, await options.verifier);
-  const settings = toEnsembleSettings(shell.settings, status);
+  const settings = toEnsembleSettings(server.facts.settings, status);
   const check = new FileCheck(session);
   return {
-    files: await shell.listFiles(),
+    files: withStallLimit(requireFiles(await server.listFiles())),
     // If the server has started a snapshot since the test write, only an older log has that write.
     since: status.zxid ?? undefined,
     inspector: check,
@@ -70,6 +72,14 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
     checkCopy: (copy) => check.finish(copy),
     describe: (copy, loaded) => describeBackup({ address, names, status, settings, check, verifier }, copy, loaded),
   };
+}
+
+function requireFiles<T>(part: T | Unavailable): T {
+  if (!(part instanceof Unavailable)) return part;
+  const { reason, fix, cause } = part;
+  const code = hasCode(cause, 'denied') ? 'denied' : 'failure';
+  const suggestions = fix === undefined ? [] : [fix];
+  throw new ZkdError(code, `zkd cannot read its files: ${reason}`, { cause, suggestions });
 }
 
 function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData | undefined): SourceFacts {

@@ -10,10 +10,13 @@ import type { Address } from '../../zookeeper/index.js';
 import type { BackupSubject, PreparedBackup } from '../backup-subject.js';
 import { copyFirstUsable, type CopyRequest, type SourceFailure } from '../copy-server.js';
 import type { BackupManifest } from '../formats/manifest.js';
+import { isUnloadable } from '../verification-server.js';
 import { seriesOf, type ExternalNames } from './names.js';
 import { externalSource } from './source.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
 import { findVerifier, skipLoading } from './verifier.js';
+
+const SKIP_LOADING = 'To keep a copy that only zkd has checked, run the same command with --no-verify';
 
 interface ExternalRequest extends Pick<WriteOptions, 'connection' | 'timeoutMs'> {
   readonly names: ExternalNames;
@@ -95,7 +98,8 @@ async function findMember(addresses: readonly Address[], id: number, options: Wr
 function noSourceError({ description }: ExternalNames, failures: readonly SourceFailure[]): ZkdError {
   const lines = failures.map(({ source, error }) => `  ${source.name}: ${error.message}`);
   const cause = failures.findLast(({ error }) => error.code !== 'zookeeper-unavailable')?.error;
-  const fixes = failures.flatMap(({ error }) => error.suggestions);
+  const fixes = failures.flatMap(({ error }) => (isUnloadable(error) ? [] : error.suggestions));
+  if (failures.some(({ error }) => isUnloadable(error))) fixes.push(SKIP_LOADING);
   const suggestions = [...new Map(fixes.map((fix) => [String(fix), fix])).values()];
   if (cause)
     return new ZkdError(cause.code, [`The backup of ${description} has failed`, ...lines].join('\n'), {

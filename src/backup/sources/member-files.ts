@@ -7,8 +7,10 @@ import {
   Unavailable,
   withOpenShell,
   type DataLocation,
+  type ProcessFacts,
   type Scope,
   type ServerAccess,
+  type Shell,
 } from '../../server-access/index.js';
 import { VERSION_FOLDER } from '../../zookeeper/files/index.js';
 import { sourceOf, type DataSource } from './data-source.js';
@@ -25,13 +27,34 @@ export async function openMemberFiles(member: ServerAccess, scope: Scope): Promi
   return sourceAt(requireAvailable(await member.openFiles([data, datalog], scope)), data, datalog);
 }
 
-/** Opens the snapshots and logs of any server, in the folders that its process uses. It starts only one shell. */
+/** The process of a server, and the shell through which it was found. */
+export interface ServerProcess {
+  readonly facts: ProcessFacts;
+  /** Lists the snapshots and logs that exist now. */
+  listFiles(): Promise<DataSource | Unavailable>;
+}
+
+/** Opens the snapshots and logs of any server, in the folders that its process uses. */
 export async function openServerFiles(access: ServerAccess, scope: Scope): Promise<DataSource | Unavailable> {
+  const server = await findServerProcess(access, scope);
+  return server instanceof Unavailable ? server : server.listFiles();
+}
+
+/** Finds the process of any server. It starts only one shell, also for the files. */
+export async function findServerProcess(access: ServerAccess, scope: Scope): Promise<ServerProcess | Unavailable> {
   const shell = await access.openShell(scope);
   if (shell instanceof Unavailable) return shell;
   const server = withOpenShell(access, shell);
   const facts = await readProcessFacts(server);
   if (facts instanceof Unavailable) return facts;
+  return { facts, listFiles: () => listDataFiles({ server, shell }, facts, scope) };
+}
+
+async function listDataFiles(
+  { server, shell }: { readonly server: ServerAccess; readonly shell: Shell },
+  facts: ProcessFacts,
+  scope: Scope,
+): Promise<DataSource | Unavailable> {
   const folders = facts.dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER));
   const location = await server.openFiles(folders, scope);
   if (location instanceof Unavailable)

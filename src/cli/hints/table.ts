@@ -194,10 +194,10 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   // zkCli.sh
   instead(SERVER_FLAGS, hasFlag('connect'), 'use --connect HOST:PORT'),
   unsupported(
-    SERVER_FLAGS,
-    isCommand('cluster backup', 'cluster restore'),
-    "zkd needs a server's files. To import the data of another server (see docs/backup.md): " +
-      'zkd cluster restore NAME --from-container CONTAINER',
+    `${SERVER_FLAGS} --kube`,
+    isCommand('cluster restore'),
+    'this command restores only into ensembles managed by zkd. To move the data of other servers into one, first back ' +
+      'them up: zkd cluster backup FILE --connect HOST:PORT',
   ),
   unsupported(
     '-server --server --connect',

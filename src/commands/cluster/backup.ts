@@ -40,7 +40,7 @@ interface SubjectFlags extends EngineFlagValues {
 }
 
 export default class ClusterBackup extends ClusterCommand<BackupResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
   static override changes = true;
   static override changesOnlyFiles = true;
   static override summary = 'Back up an ensemble to a file.';
@@ -162,7 +162,11 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
     );
   }
 
-  #warnAboutLoss({ backup: { cluster, unacceptedLoss } }: BackupResult): void {
+  #warnAboutLoss({ backup: { cluster, unacceptedLoss }, suspectedLoss }: BackupResult): void {
+    if (suspectedLoss) {
+      const { file, event } = suspectedLoss;
+      this.output.printUrgentWarning(`Data may have been lost: ${file} is the last backup before ${event}`);
+    }
     if (!unacceptedLoss) return;
     const finding = `Before this backup, ensemble "${cluster}" ${describeBackupLoss(unacceptedLoss)}`;
     const status = cmd`zkd cluster status ${cluster}`;

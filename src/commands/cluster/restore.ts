@@ -11,10 +11,12 @@ import { pullFlag } from '../../cli/flags/common/pull.js';
 import { mergeExplicitSettings, settingFlags } from '../../cli/flags/cluster/settings.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
+import { remoteSourceError, remoteTargetError } from '../../cli/hints/restore-remote.js';
 import { renderUp } from '../../cli/render/cluster.js';
 import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { findRemote } from '../../remotes/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -113,8 +115,8 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     const { args, flags, raw } = await this.parse(ClusterRestore);
     const { from, argument } = this.#chooseOrigin(args, flags);
     const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.invocation.isExplicit('cluster') });
-    if ('cluster' in from) this.targets.checkEnsembleName(from.cluster);
-    if (name !== undefined) this.targets.checkEnsembleName(name);
+    if ('cluster' in from) this.#checkSource(from.cluster);
+    if (name !== undefined) this.#checkTarget(name, from);
 
     const result = await restore(
       {
@@ -122,7 +124,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
         name,
         isNameFromVariable: name !== undefined && argument === undefined && !this.invocation.isExplicit('cluster'),
         flags: repeatableFlags(raw),
-        checkName: (chosen) => this.targets.checkEnsembleName(chosen),
+        checkName: (chosen) => this.#checkTarget(chosen, from),
         before: flags.before,
         dryRun: flags['dry-run'],
         yes: flags.yes,
@@ -142,6 +144,16 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     this.output.targetName = `ensemble "${target}"`;
     this.#showResult(target, result);
     return result;
+  }
+
+  #checkSource(name: string): void {
+    if (findRemote(name, this.context.env)) throw remoteSourceError(name);
+    this.targets.checkEnsembleName(name);
+  }
+
+  #checkTarget(name: string, from: DataOrigin): void {
+    if (findRemote(name, this.context.env)) throw remoteTargetError(name, 'file' in from ? from.file : undefined);
+    this.targets.checkEnsembleName(name);
   }
 
   /**

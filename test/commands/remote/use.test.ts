@@ -100,7 +100,6 @@ describe('a remote', () => {
     ['cluster:logs', 'prod'],
     ['cluster:env', 'prod'],
     ['cluster:fault', 'kill 1 --cluster prod'],
-    ['cluster:backup', '--cluster prod'],
     ['cluster:restore', '--from-cluster zk prod'],
     ['cluster:restore', '--from-cluster prod copy'],
     ['znode:ls', '--cluster prod --super-user'],

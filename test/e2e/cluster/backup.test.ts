@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { BackupManifest } from '../../../src/backup/index.js';
-import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
@@ -20,6 +19,7 @@ import {
   useEnsembles,
   type UpDocument,
 } from '../../support/scenario.js';
+import { childrenIn, startWriter } from '../../support/scenarios/writer.js';
 import { resultOf, startZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -39,29 +39,6 @@ const QUICK = ['--client-port', 'auto', '--heap', '64m', '--tick-time', '500ms',
 
 interface Restored extends UpDocument {
   readonly saved: string | null;
-}
-
-/** Writes until `end` is called. `done` has the paths of all acknowledged writes. */
-async function startWriter(connect: string): Promise<{ readonly done: string[]; end(): Promise<void> }> {
-  const session = await openSession({ servers: parseConnectString(connect).servers });
-  const done: string[] = [];
-  const stop = new AbortController();
-  const work = (async () => {
-    while (!stop.signal.aborted)
-      done.push(await session.create('/written-', Buffer.from('x'), { mode: 'persistent-sequential' }));
-  })();
-  return {
-    done,
-    async end() {
-      stop.abort();
-      await work;
-      await session.close();
-    },
-  };
-}
-
-async function childrenIn(connect: string, path = '/'): Promise<string[]> {
-  return (await succeed<{ children: string[] }>(['znode', 'ls', path, '--connect', connect])).children;
 }
 
 let copy = '';
