@@ -76,7 +76,7 @@ export class Tab {
     };
     const onOutage = (error: unknown): void => void send({ problem: problemOf(error, context) });
     const onSlowRead = (): void => void send({ problem: SLOW_READ });
-    await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
+    const follow = async (recovered: () => void): Promise<void> => {
       command = context.renderSuggestions([feed.command(argument, context)])[0] ?? '';
       for await (const data of feed.follow(argument, {
         ...context,
@@ -89,7 +89,8 @@ export class Tab {
         await send({ data, warnings: [...warnings], problem: null });
         warnings.clear();
       }
-    });
+    };
+    await retryUntilAborted({ signal, isOutage: () => true, onOutage, retryDelayMs: feed.retryDelayMs }, follow);
   }
 
   async #connect(signal: AbortSignal): Promise<ConnectedSession> {

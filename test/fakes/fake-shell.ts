@@ -1,7 +1,7 @@
 /** Simulates the shell through which zkd reads from a server. */
 import { posix } from 'node:path';
 import type { AttachedExecOptions } from '../../src/engine/engine.js';
-import type { FakeCommand } from './fake-exec.js';
+import type { FakeProgram } from './fake-exec.js';
 import type { FakeFileSystem } from './fake-files.js';
 
 /** Returns the stdout of a command. */
@@ -11,8 +11,8 @@ export const isServerShell = ({ command, env }: AttachedExecOptions): boolean =>
   command.join(' ') === 'sh' && env?.['LC_ALL'] === 'C';
 
 /** Returns a shell that runs `ls` and `dd` on the files, and passes every other command to `runOther`. */
-export function createFakeShell(files: FakeFileSystem, runOther: RunCommand): FakeCommand {
-  return async ({ input, write }) => {
+export function createFakeShell(files: FakeFileSystem, runOther: RunCommand) {
+  return async ({ input, write }: Pick<FakeProgram, 'input' | 'write'>): Promise<number> => {
     for await (const text of input) {
       const [, command = '', endMarker = ''] = /^(.*)\nprintf (\w+)\n$/s.exec(text.toString()) ?? [];
       const output = readFiles(files, command) ?? (await runOther(command));

@@ -5,7 +5,7 @@ import {
   type Connection,
   type InspectorOptions,
 } from '../../connection/index.js';
-import { ZkdError } from '../../errors.js';
+import { hasCode, ZkdError } from '../../errors.js';
 import { Unavailable } from '../../server-access/index.js';
 import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
 import type { DataSource } from './data-source.js';
@@ -36,7 +36,7 @@ export async function openExternalServers(
   const open = async ({ server, zxid }: ServingServer): Promise<MemberFiles | UnreadServer> => {
     const source = await openServerFiles(await inspector.accessTo(server.address), context);
     if (!(source instanceof Unavailable)) return { source, zxid };
-    return { name: server.name, reason: source.reason, fix: source.fix };
+    return { name: server.name, reason: source.reason, fix: source.fix, isDenied: hasCode(source.cause, 'denied') };
   };
   const results = await Promise.all(survey.serving.map(open));
   signal.throwIfAborted();
@@ -71,7 +71,8 @@ function unreadableError(unread: readonly UnreadServer[], { memberHosts }: Surve
   const summary = "This command requires a server's data files, but zkd cannot read those of any server";
   const fixes = new Set(unread.flatMap(({ fix }) => fix ?? []));
   if (memberHosts) fixes.add(`${describeOmission(memberHosts)}. ${PASS_EACH_SERVER}`);
-  return new ZkdError('usage', [summary, ...listUnread(unread)].join('\n'), {
+  const code = unread.some(({ isDenied }) => isDenied) ? 'denied' : 'usage';
+  return new ZkdError(code, [summary, ...listUnread(unread)].join('\n'), {
     suggestions: [...fixes, USE_OTHER_FILES],
   });
 }

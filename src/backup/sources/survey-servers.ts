@@ -21,6 +21,8 @@ export interface UnreadServer {
   readonly reason: string;
   /** What the user can do to let zkd read the server. */
   readonly fix?: string;
+  /** Whether the platform has rejected the access for a missing permission. */
+  readonly isDenied?: boolean;
 }
 
 export interface Survey {
@@ -117,7 +119,7 @@ export const listUnread = (servers: readonly UnreadServer[]): string[] =>
   servers.map(({ name, reason }) => `  ${name}: ${reason}`);
 
 function noQuorumError(down: readonly UnreadServer[]): ZkdError {
-  const summary = 'No server is serving, so none is known to have all data';
+  const summary = 'zkd cannot reach a server that is part of a quorum, so none is known to have all data';
   return new ZkdError('zookeeper-unavailable', [summary, ...listUnread(down)].join('\n'), {
     suggestions: [cmd`zkd doctor`, 'To read files without a running server, use --backup FILE or --from-dir DIR'],
   });

@@ -39,7 +39,13 @@ const PROGRESS_INTERVAL_MS = 3000;
 const SELECT_TARGET = 'To choose the ZooKeeper that the restore changes, add --cluster, --connect or --kube.';
 
 export default class ZnodeHistory extends SessionCommand<Streamed> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'refused'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'partial',
+    'denied',
+    'refused',
+  ];
   static override summary = 'Show who created, changed and deleted a znode, and when.';
   static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. After a deletion, it ends with who deleted what, and the "znode restore" command that undoes it.
 

@@ -9,6 +9,8 @@ export interface OutagePolicy {
   readonly isOutage?: (error: unknown) => boolean;
   /** Called when an outage starts, and when its cause changes. */
   readonly onOutage?: (error: unknown, isFirst: boolean) => void;
+  /** Returns how much longer than usual to wait after this error. */
+  readonly retryDelayMs?: (error: unknown) => number;
 }
 
 const INITIAL_BACKOFF_MS = 500;
@@ -20,7 +22,7 @@ const MAX_BACKOFF_MS = 1000;
  * outage.
  */
 export async function retryDuringOutage<T>(
-  { signal, isOutage = isUnavailable, onOutage }: OutagePolicy,
+  { signal, isOutage = isUnavailable, onOutage, retryDelayMs }: OutagePolicy,
   work: (onRecovered: () => void) => Promise<T>,
 ): Promise<T> {
   let failures = 0;
@@ -29,6 +31,7 @@ export async function retryDuringOutage<T>(
     failures = 0;
   };
   for (;;) {
+    let delayMs: number;
     try {
       return await work(onRecovered);
     } catch (error) {
@@ -36,9 +39,10 @@ export async function retryDuringOutage<T>(
       if (!isOutage(error)) throw error;
       if (failures === 0 || cause !== messageOf(error)) onOutage?.(error, failures === 0);
       cause = messageOf(error);
+      delayMs = retryDelayMs?.(error) ?? 0;
     }
     failures += 1;
-    await systemClock.sleep(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal);
+    await systemClock.sleep(delayMs + backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal);
   }
 }
 

@@ -23,6 +23,8 @@ export interface Feed<Data> {
   /** Returns the zkd command that prints the same data. */
   readonly command: (argument: string, context: UiContext) => Advice;
   readonly follow: (argument: string, context: FeedContext) => AsyncIterable<Data>;
+  /** Returns how much longer than usual to wait after this error, before the feed starts again. */
+  readonly retryDelayMs?: (error: unknown) => number;
 }
 
 const POLL_INTERVAL_MS = 25;

@@ -1,6 +1,7 @@
 /** The feed for the history of a znode. */
 import { VersionReader, type PastChange, type PastValue } from '../../backup/index.js';
 import { ownerOfChange } from '../../cli/render/history.js';
+import { hasCode } from '../../errors.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -19,6 +20,8 @@ const CHECK_INTERVAL_MS = 500;
 const REFRESH_INTERVAL_MS = 60_000;
 /** The feed pauses this many times as long as it took to read the logs, so that a busy znode causes little load. */
 const PAUSE_FACTOR = 2;
+/** Each read of external servers logs in on all of them. */
+const MIN_EXTERNAL_PAUSE_MS = 5000;
 
 function showChanges(changes: readonly PastChange[], visibility: Visibility) {
   let remainingBytes = MAX_TEXT_BYTES;
@@ -81,8 +84,11 @@ async function readRevision(path: string, context: FeedContext): Promise<string>
 
 export const history = {
   command: (path: string) => cmd`zkd znode history ${path} --recursive --data`,
+  // Files that zkd cannot reach stay so for a while, and repeated logins could get the user locked out.
+  retryDelayMs: (error: unknown) => (hasCode(error, 'usage', 'denied') ? REFRESH_INTERVAL_MS : 0),
   async *follow(path: string, context: FeedContext) {
-    const { signal } = context;
+    const { signal, managedCluster } = context;
+    const minPauseMs = managedCluster ? 0 : MIN_EXTERNAL_PAUSE_MS;
     const { chroot } = await context.connection();
     const reader = new VersionReader(checkPath(path), chroot);
     for (;;) {
@@ -91,7 +97,7 @@ export const history = {
       const data = await readHistory(path, reader, context);
       const durationMs = performance.now() - startedAt;
       yield data;
-      await systemClock.sleep(PAUSE_FACTOR * durationMs, signal);
+      await systemClock.sleep(Math.max(PAUSE_FACTOR * durationMs, minPauseMs), signal);
       const dueAt = performance.now() + Math.max(REFRESH_INTERVAL_MS, 20 * durationMs);
       while (performance.now() < dueAt && revision === (await readRevision(path, context)))
         await systemClock.sleep(CHECK_INTERVAL_MS, signal);

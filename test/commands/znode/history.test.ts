@@ -103,6 +103,41 @@ describe('znode history', () => {
   );
 });
 
+describe('the end of a history from files', () => {
+  const log = logOf(1n, [
+    job.open(),
+    job.create('/lock', '{"zkd":{"host":"runner","pid":7}}', true),
+    app.create('/app/tree', 'root'),
+    app.create('/app/tree/leaf', 'leaf'),
+    job.delete('/app/tree/leaf'),
+    job.delete('/app/tree'),
+  ]);
+  const readEnd = async (...argv: string[]): Promise<string> => {
+    const folder = await writeFolder(inFolder('deleted'), { 'snapshot.0': snapshotOf('old'), 'log.1': log });
+    return (await world.run('history', [...argv, '--from-dir', folder])).stderr;
+  };
+
+  it.each([
+    ['with --recursive', ['--recursive']],
+    ['without --recursive', []],
+    ['for a target with a chroot', ['--connect', `${CONNECT}/app`]],
+  ])('names the client, and a command that undoes the deletion, %s', async (_, flags) => {
+    const stderr = await readEnd('/app/tree', ...flags);
+    expect(stderr).toContain('Session 0xb of runner pid 7 (declared) deleted 2 znodes');
+    const argv = /zkd znode restore (.*)\n$/.exec(stderr)?.[1]?.split(' ') ?? [];
+    expect(await world.run('restore', [...argv, '--yes'])).toMatchObject({ exitCode: 0 });
+    expect(world.znodes.text('/app/tree/leaf')).toBe('leaf');
+  });
+
+  it('has no command for a tree outside the chroot of the target', async () => {
+    expect(await readEnd('/app/tree', '--connect', `${CONNECT}/other`)).not.toContain('znode restore');
+  });
+
+  it('has no command without --recursive if only descendants were deleted', async () => {
+    expect(await readEnd('/app')).not.toContain('znode restore');
+  });
+});
+
 describe('znode restore', () => {
   const restore = (...argv: string[]) => world.run('restore', ['/app', '--before', '0x6', ...from, ...argv]);
   const paths = () => world.znodes.tree.paths.filter((path) => path.startsWith('/app/')).sort();

@@ -95,9 +95,14 @@ describe('a recursive delete', () => {
 });
 
 describe('a read-only web UI on a connection string', () => {
-  it('says why it has no history, and why its buttons are disabled', async () => {
-    const page = await openUi(['ui', '--connect', cluster.connect], viewOf('/zookeeper'));
-    await see(page, 'cannot read through a connection string');
+  it('shows the history below its chroot, and why its buttons are disabled', async () => {
+    await put('/tenant/app/gone');
+    await session.set('/tenant/app', Buffer.from('earlier value'));
+    await session.set('/tenant/app', Buffer.from('new'));
+    await session.delete('/tenant/app/gone');
+    const page = await openUi(['ui', '--connect', `${cluster.connect}/tenant`], viewOf('/app'));
+    await see(page, 'earlier value');
+    await see(page, /\s\/app\/gone/);
     await page.getByRole('button', { name: 'Delete' }).focus();
     await see(page, 'start "zkd ui" with --write');
   });
