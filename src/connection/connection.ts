@@ -31,6 +31,8 @@ import type { IdentifiedServer, IdentityQuery } from './identify-servers.js';
 export interface Access extends Omit<SessionOptions, 'signal' | 'onOutage'> {
   /** The system that runs the servers. Without it, zkd searches the engine for their containers. */
   readonly platform?: Platform;
+  /** The name of servers whose addresses mean nothing outside their tunnel. */
+  readonly name?: string;
 }
 
 interface Network {
@@ -71,6 +73,11 @@ export class Connection {
 
   get tunnel(): Access['tunnel'] {
     return this.#access.tunnel;
+  }
+
+  /** The name of the ZooKeeper in reports. It defaults to the addresses. */
+  get name(): string {
+    return this.#access.name ?? this.servers.map(formatServer).join();
   }
 
   get platform(): Platform | undefined {

@@ -1,4 +1,4 @@
-/** Parses the values of `--kube` and its companions. They become arguments of kubectl, so none may be an option. Pure. */
+/** Parses the values of `--kube` and its companions, none of which may look like an option to kubectl. Pure. */
 import { invalidValue } from '../errors.js';
 
 /** The namespace of a ZooKeeper, and the name of its StatefulSet or Service if the user has specified it. */

@@ -8,7 +8,14 @@ import type { TLSSocket } from 'node:tls';
 import { ZkdError } from '../errors.js';
 import type { ProbeFailure } from '../reasons.js';
 import type { TlsOptions, Tunnel } from './port.js';
-import { describeTlsFailure, endAtResponse, isTunnelFailure, openSocket, setupMsOf } from './server-socket.js';
+import {
+  describeTlsFailure,
+  endAtResponse,
+  isTunnelFailure,
+  openSocket,
+  ServerDownError,
+  setupMsOf,
+} from './server-socket.js';
 import { parseServerLine, type ServerList } from './server-line.js';
 
 /** The start of ClickHouse Keeper's response to `srvr`. */
@@ -66,7 +73,8 @@ const exchange = (
     const server = `${address.host}:${address.port}`;
     const fail = (reason: ProbeFailure, message: string, cause?: unknown, tlsProblem?: string): void => {
       socket.destroy();
-      const details = { reason, address: server, ...(tlsProblem && { tlsProblem }) };
+      const downCause = cause instanceof ServerDownError ? { downCause: cause.message } : {};
+      const details = { reason, address: server, ...(tlsProblem && { tlsProblem }), ...downCause };
       reject(new ZkdError('zookeeper-unavailable', message, { cause, details }));
     };
     const { tls } = address;
@@ -119,6 +127,12 @@ const exchange = (
 export function tlsProblemOf(error: unknown): string | undefined {
   const problem = error instanceof ZkdError ? error.details['tlsProblem'] : undefined;
   return typeof problem === 'string' ? problem : undefined;
+}
+
+/** Returns why the server of a failed four-letter word is down, if its tunnel knows that. */
+export function downCauseOf(error: unknown): string | undefined {
+  const cause = error instanceof ZkdError ? error.details['downCause'] : undefined;
+  return typeof cause === 'string' ? cause : undefined;
 }
 
 export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone';

@@ -11,6 +11,7 @@ export {
   parseServerConfiguration,
   parseServerStatus,
   tlsProblemOf,
+  downCauseOf,
   type Address,
   type FourLetterProbe,
   type ServerStatus,
@@ -104,6 +105,6 @@ export const openSession: OpenSession = async (options) => {
   );
 };
 export { keepSession, type SessionSource } from './keep-session.js';
-export { describeTlsOnly, NO_TLS, secureContextOf } from './server-socket.js';
+export { describeTlsOnly, NO_TLS, secureContextOf, ServerDownError } from './server-socket.js';
 export { RequestError, requiresTls } from './errors.js';
 export type { ServerList, Role, ListedServer } from './server-line.js';

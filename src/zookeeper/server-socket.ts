@@ -23,6 +23,9 @@ export type ServerSocket = Duplex & { unref?(): void };
 /** Returns the time to add to a limit that includes opening a connection. */
 export const setupMsOf = ({ tunnel }: Pick<SocketAddress, 'tunnel'>): number => tunnel?.setupMs ?? 0;
 
+/** The error of a connection whose tunnel knows why the server is down. The message completes "server zk-1: ...". */
+export class ServerDownError extends Error {}
+
 export const isTunnelFailure = (error: unknown): error is ZkdError => hasReason(error, 'tunnel-failed');
 
 /**

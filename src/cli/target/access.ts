@@ -31,6 +31,7 @@ export async function readTargetAccess(
     ...access,
     ...(credentials.length > 0 && { auth: [...credentials, ...(access.auth ?? [])] }),
     platform: target.kind === 'ensemble' ? undefined : await createPlatform(target, context.env),
+    name: target.route?.kind === 'kube' ? target.route.text : undefined,
     chroot: connectStringOf(target)?.chroot ?? undefined,
     origin: { flagPrefix: target.side, addressFixes: suggestAddressFixes(target) },
   };

@@ -57,8 +57,8 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     const connect = remote.connect === undefined ? undefined : parseConnectString(remote.connect);
     return { ...common, remote, connect, chroot: chrootOf(connect, access), access, credentials, tls };
   }
-  // A name or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection string wins,
-  // because it also works without an engine.
+  // A name or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection string
+  // wins, because it also works without an engine.
   const isNameExplicit = argument !== undefined || isExplicit('cluster') || isExplicit('kube');
   const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
   const { access } = flags;

@@ -35,7 +35,7 @@ export interface RemoteTarget extends CommonTarget {
   readonly connect: ConnectTarget;
 }
 
-/** The servers of a connection string, or the pods that `--kube` selects. The former may still belong to an ensemble on the engine. */
+/** The pods that `--kube` selects, or the servers of a connection string, which may still belong to an ensemble. */
 export interface AddressTarget extends CommonTarget {
   readonly kind: 'addresses';
   readonly connect: ConnectTarget;

@@ -3,17 +3,16 @@ import { hasReason, ZkdError } from '../../errors.js';
 import type { Kubectl } from '../../kubernetes/index.js';
 import type { ChildExit } from '../../runtime/process/child-socket.js';
 import { linesOf } from '../../runtime/text/lines.js';
+import { ServerDownError } from '../../zookeeper/index.js';
 import { serverError } from './failures.js';
 
 const RELAY_MESSAGE = /^zkd-relay: (?:line \d+: )?(?:connect: )?(.*)$/;
 const WITHOUT_BASH = /"bash": executable file not found/;
 
-const refusedError = (message: string): Error => Object.assign(new Error(message), { code: 'ECONNREFUSED' });
-
 /** Converts an error of kubectl about a pod that is down to the error of a socket. */
 export function toConnectionError(error: unknown): Error {
-  if (hasReason(error, 'kube-not-found')) return new Error('its pod does not exist');
-  if (hasReason(error, 'kube-not-running')) return new Error('its container is not running');
+  if (hasReason(error, 'kube-not-found')) return new ServerDownError('its pod does not exist');
+  if (hasReason(error, 'kube-not-running')) return new ServerDownError('its container is not running');
   return error as Error;
 }
 
@@ -23,7 +22,7 @@ export function explainRelayExit(exit: ChildExit, kubectl: Kubectl): Error | und
   const [message] = linesOf(exit.stderr).flatMap((line) => RELAY_MESSAGE.exec(line)?.[1] ?? []);
   if (message !== undefined) return serverError(message);
   if (WITHOUT_BASH.test(exit.stderr))
-    return refusedError("nothing listens on the pod's loopback address, and its other address requires bash");
+    return new ServerDownError("nothing listens on the pod's loopback address, and its other address requires bash");
   return toConnectionError(kubectl.toError(exit));
 }
 
@@ -31,7 +30,7 @@ export function explainRelayExit(exit: ChildExit, kubectl: Kubectl): Error | und
 export function withoutEntranceError(execDenial: ZkdError, forwardDenial: ZkdError | undefined): Error {
   if (!forwardDenial) {
     const permission = String(execDenial.details['permission']);
-    return refusedError(
+    return new ServerDownError(
       `nothing listens on the pod's loopback address, and its other address requires "${permission}"`,
     );
   }

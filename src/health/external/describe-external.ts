@@ -54,7 +54,7 @@ export function describeExternal(
   const connect = connection.servers.map(formatServer).join();
   const status: HealthStatus = {
     cluster: {
-      name: connect,
+      name: connection.name,
       size: listed.filter(({ role }) => role === 'participant').length,
       image: '',
       network: '',

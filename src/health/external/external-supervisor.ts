@@ -23,11 +23,11 @@ export const ADDRESSES_ONLY: Supervisor<ServerView> = {
   explainMissingMode: ({ health }) => (health.probeFailure === 'silent' ? TIMEOUT_PROBLEM : NO_MODE_PROBLEM),
 };
 
-function findExternalProbeProblem({ tlsProblem, probeFailure }: MemberHealth): Problem | undefined {
+function findExternalProbeProblem({ tlsProblem, downCause, probeFailure }: MemberHealth): Problem | undefined {
   if (tlsProblem) {
     const problem = createProblem(`it ${tlsProblem}`, 'nothing');
     return probeFailure === 'certificate-expired' ? { ...problem, kind: 'certificate-expired' } : problem;
   }
-  const cause = probeFailure && EXTERNAL_PROBE_CAUSES[probeFailure];
+  const cause = downCause ?? (probeFailure && EXTERNAL_PROBE_CAUSES[probeFailure]);
   return cause ? createProblem(cause, 'nothing') : undefined;
 }

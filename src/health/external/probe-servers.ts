@@ -87,6 +87,9 @@ function withIdentity({ server, health }: ServerReport, identified: IdentifiedSe
 export const listedServers = (servers: readonly ServerReport[]): ServerList =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
+/** Returns whether a host of the configuration is this one, which may be written without its domain. */
+const isSameHost = (listed: string, host: string): boolean => listed === host || listed.startsWith(`${host}.`);
+
 /**
  * Assigns an id to each server. A server that does not report its id gets an unused one: the id of the `server.N` line
  * with the server's host, or else the lowest.
@@ -100,7 +103,8 @@ export function assignIds(probed: readonly ProbedServer[]): NumberedServer[] {
     if (serverId !== null && reported.indexOf(serverId) === index)
       return { server, health, id: serverId, isGuess: false };
     const { host, port } = server.address;
-    const similarity = (line: ListedServer): number => Number(line.host === host) + Number(line.clientPort === port);
+    const similarity = (line: ListedServer): number =>
+      2 * Number(isSameHost(line.host, host)) + Number(line.clientPort === port);
     const [best] = [...serverLines]
       .filter(([id]) => !usedIds.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
@@ -109,7 +113,9 @@ export function assignIds(probed: readonly ProbedServer[]): NumberedServer[] {
     let id = isExtra ? Math.max(probed.length - 1, ...serverLines.keys()) + 1 : (best?.[0] ?? 1);
     while (usedIds.has(id)) id += 1;
     usedIds.add(id);
-    return { server, health, id, isGuess: !server.isBalanced && health.status?.mode !== 'standalone' };
+    // The name of a pod is unique, and so identifies its line.
+    const isNamed = server.address.tunnel?.leadsToPods === true && best !== undefined && isSameHost(best[1].host, host);
+    return { server, health, id, isGuess: !isNamed && !server.isBalanced && health.status?.mode !== 'standalone' };
   };
   return probed.map(identify);
 }

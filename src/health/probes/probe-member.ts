@@ -10,6 +10,7 @@ import {
   parseServerConfiguration,
   parseServerStatus,
   tlsProblemOf,
+  downCauseOf,
   type Address,
   type FourLetterProbe,
   type ServerStatus,
@@ -32,6 +33,8 @@ export interface MemberHealth {
   readonly probeFailure: ProbeFailure | null;
   /** Why the TLS connection failed, if that is known. The text completes "it ...". */
   readonly tlsProblem?: string;
+  /** Why the server is down, if its tunnel knows that. */
+  readonly downCause?: string;
   readonly status: ServerStatus | null;
   readonly epoch: number | null;
   /** The members that the server lists; null if unknown. */
@@ -84,7 +87,7 @@ async function queryStatus(
   probe: FourLetterProbe,
   address: Address,
   options: Omit<ProbeOptions, 'probe'>,
-): Promise<Pick<MemberHealth, 'probeFailure' | 'status' | 'tlsProblem' | 'expiresAt'>> {
+): Promise<Pick<MemberHealth, 'probeFailure' | 'status' | 'tlsProblem' | 'downCause' | 'expiresAt'>> {
   const certificate: { expiresAt?: string } = {};
   const onCertificate = (expiry: Date): void => {
     certificate.expiresAt = expiry.toISOString();
@@ -93,7 +96,13 @@ async function queryStatus(
   try {
     text = await probe(address, 'srvr', { ...options, onCertificate });
   } catch (error) {
-    return { probeFailure: probeFailureOf(error), status: null, tlsProblem: tlsProblemOf(error), ...certificate };
+    return {
+      probeFailure: probeFailureOf(error),
+      status: null,
+      tlsProblem: tlsProblemOf(error),
+      downCause: downCauseOf(error),
+      ...certificate,
+    };
   }
   return { probeFailure: null, status: parseServerStatus(text), ...certificate };
 }

@@ -1,0 +1,60 @@
+/** The main tasks on a real Kubernetes, where nothing was prepared for zkd. The soak run has the faults. */
+// @module-tag kubernetes
+import { join } from 'node:path';
+import { beforeAll, expect, it } from 'vitest';
+import {
+  CONTEXT,
+  deployZooKeeper,
+  startKubernetes,
+  type KubernetesNode,
+} from '../../support/machines/kubernetes/index.js';
+import { useEnsembles } from '../../support/scenario.js';
+import { zkd } from '../../support/zkd.js';
+
+const ensembles = useEnsembles();
+let node: KubernetesNode;
+
+async function succeed(...args: string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await zkd(args, { env: node.env });
+  expect(exitCode, stdout + stderr).toBe(0);
+  return `${stdout}\n${stderr}`;
+}
+
+beforeAll(async () => {
+  node = await startKubernetes(ensembles);
+  await deployZooKeeper(node, { namespace: 'prod', hasSidecar: true });
+}, 300_000);
+
+it('status finds the only ZooKeeper of a namespace, and names the context', async () => {
+  expect(await succeed('cluster', 'status', '--kube', 'prod')).toContain(
+    `prod/zk-zookeeper in context "${CONTEXT}": healthy`,
+  );
+});
+
+it('a deleted tree comes back with the command that history suggests, and a backup has it', async () => {
+  const target = ['--kube', 'prod/zk-zookeeper'];
+  await succeed('znode', 'create', '/app/config', 'blue', '--parents', ...target);
+  await succeed('znode', 'rm', '/app', '--recursive', '--yes', ...target);
+  const history = await succeed('znode', 'history', '/app', '--recursive', ...target);
+  const [, undo = ''] = /zkd (znode restore .*)/.exec(history) ?? [];
+  await succeed(...undo.split(' '), '--yes');
+  expect(await succeed('znode', 'get', '/app/config', ...target)).toContain('blue');
+
+  const file = join(node.folder, 'prod.tar.gz');
+  await succeed('cluster', 'backup', file, '--no-verify', ...target);
+  expect(await succeed('znode', 'history', '/app/config', '--backup', file)).toContain('deleted');
+});
+
+it('the commands have left no process in the pods', async () => {
+  const listProcesses = [
+    'exec',
+    '--namespace=prod',
+    'zk-zookeeper-0',
+    '--container=zookeeper',
+    '--',
+    'ps',
+    '-eo',
+    'comm=',
+  ];
+  await expect.poll(() => node.kubectl(...listProcesses)).toBe('java\nps');
+});
