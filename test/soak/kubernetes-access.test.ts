@@ -1,6 +1,6 @@
 /** How zkd finds and reaches pods on a real Kubernetes: layouts, TLS, permissions, replaced pods and kills. */
 // @module-tag kubernetes
-import { readFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -24,6 +24,17 @@ import { followZkd, startZkd, zkd } from '../support/zkd.js';
 
 const POLL = { timeout: 60_000, interval: 500 };
 
+const SLOW_SERVER = String.raw`
+  $SIG{PIPE} = 'IGNORE';
+  my $server = IO::Socket::INET->new(LocalAddr => '127.0.0.1:2181', Listen => 5) or die;
+  while (my $client = $server->accept) {
+    sysread $client, my $word, 4;
+    syswrite $client, "first\n";
+    sleep 3;
+    syswrite $client, "last\n";
+    close $client;
+  }`;
+
 const ensembles = useEnsembles();
 let node: KubernetesNode;
 
@@ -43,6 +54,17 @@ async function deploy(options: ZooKeeperOptions): Promise<DeployedZooKeeper> {
 const listProcesses = ({ namespace, pods: [pod = ''] }: DeployedZooKeeper): Promise<string> =>
   node.kubectl('exec', `--namespace=${namespace}`, pod, '--', 'ps', '-eo', 'comm=');
 
+/** Returns an environment whose kubectl records its arguments. */
+async function recordKubectl() {
+  const folder = await mkdtemp(join(node.folder, 'recorder-'));
+  const script = `#!/bin/sh\necho "$*" >>${folder}/calls\nPATH='${node.env.PATH}' exec kubectl "$@"\n`;
+  await writeFile(join(folder, 'kubectl'), script, { mode: 0o755 });
+  return {
+    env: { ...node.env, PATH: `${folder}:${node.env.PATH}` },
+    countForwards: async () => (await readFile(join(folder, 'calls'), 'utf8')).split('port-forward').length - 1,
+  };
+}
+
 beforeAll(async () => {
   node = await startKubernetes(ensembles);
 }, 300_000);
@@ -57,7 +79,9 @@ it.each(['bitnami', 'pravega', 'pulsar'] as const)('the layout of %s needs only 
 it('TLS uses the secure port, and verifies the name of the pod', async () => {
   const { tls } = await deploy({ namespace: 'tls', tls: 'only' });
   const target = `--kube tls --tls-ca ${tls.ca} --tls-cert ${tls.cert} --tls-key ${tls.key}`;
-  await succeed(`cluster status ${target}`);
+  const { env, countForwards } = await recordKubectl();
+  await succeed(`doctor ${target}`, env);
+  expect(await countForwards()).toBe(3);
   await succeed(`cluster backup ${join(node.folder, 'tls.tar.gz')} --no-verify ${target}`);
   expect((await run(`znode ls / ${target} --tls-server-name other`)).stderr).toContain('different name');
   expect((await run('znode ls / --kube tls')).stderr).toContain('requires TLS');
@@ -117,11 +141,9 @@ it('a lock names the pod of its holder', async () => {
 
 it('a response that pauses for longer than a port-forward waits is complete', async () => {
   await startClientPod(node, { namespace: 'slow', name: 'server' });
-  const respond =
-    'while :; do rm -f /tmp/in; mkfifo /tmp/in; { head -c 4 >/dev/null; echo first; sleep 3; echo last; } </tmp/in | nc -lN 127.0.0.1 2181 >/tmp/in; done';
   const scope = { context: CONTEXT, namespace: 'slow' };
   const kubectl = new Kubectl(scope, { env: node.env, signal: new AbortController().signal });
-  const listener = kubectl.start(['exec', 'server', '--', 'bash', '-c', respond]);
+  const listener = kubectl.start(['exec', 'server', '--', 'perl', '-MIO::Socket::INET', '-e', SLOW_SERVER]);
   const workload = {
     ...scope,
     name: 'slow',

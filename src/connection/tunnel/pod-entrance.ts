@@ -2,6 +2,7 @@
  * The way into one pod. A port-forward is fast, but reaches only the pod's loopback address and needs a permission of
  * its own. The fallback is a relay through `kubectl exec`, which starts a process for each connection.
  */
+import type { Socket } from 'node:net';
 import { hasReason, type ZkdError } from '../../errors.js';
 import type { Kubectl, ServerPod } from '../../kubernetes/index.js';
 import { ChildSocket, type ChildExit } from '../../runtime/process/child-socket.js';
@@ -9,11 +10,17 @@ import type { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { Channel } from './carrier.js';
 import { explainRelayExit, toConnectionError, withoutEntranceError } from './kube-failures.js';
-import { PortForward } from './port-forward.js';
+import { PortForward, type ForwardEnd } from './port-forward.js';
 import RELAY_SCRIPT from './relay.sh';
 
 /** The hosts that the relay tries for the pod's own server: its loopback address, and its IP address. */
 const OWN_HOSTS = ['127.0.0.1', ''];
+
+/** A lost forward closes its connections like a server does, which must not pass for the end of a response. */
+async function explainForwardEnd(forward: PortForward, socket: Socket, error?: Error): Promise<Error | undefined> {
+  if (socket.bytesRead === 0 || (await forward.explainEnd(socket)) === 'closed') return error;
+  return new Error('the port-forward to its pod was lost');
+}
 
 export class PodEntrance {
   readonly #forwards = new Map<number, PortForward>();
@@ -35,7 +42,11 @@ export class PodEntrance {
     const forward = this.#forwardTo(port);
     try {
       const stream = await forward.connect();
-      return { stream, explainEnd: async (error) => error, reopen: () => this.#reopen(forward, port, mayRetry) };
+      return {
+        stream,
+        explainEnd: (error) => explainForwardEnd(forward, stream, error),
+        reopen: async () => this.#reopen(await forward.explainEnd(stream), port, mayRetry),
+      };
     } catch (error) {
       if (!hasReason(error, 'kube-forbidden')) throw toConnectionError(error);
       this.#forwardDenial = error as ZkdError;
@@ -58,8 +69,7 @@ export class PodEntrance {
     return forward;
   }
 
-  async #reopen(forward: PortForward, port: number, mayRetry: boolean): Promise<Channel | undefined> {
-    const cause = await forward.explainEnd();
+  async #reopen(cause: ForwardEnd, port: number, mayRetry: boolean): Promise<Channel | undefined> {
     if (cause === 'closed' || this.#isClosed) return undefined;
     if (cause === 'broken' && mayRetry) return this.openChannel(port, false);
     const channel = this.#relay(port, OWN_HOSTS);

@@ -9,8 +9,10 @@ const LISTENING = /^Forwarding from 127\.0\.0\.1:(\d+) /m;
 const FAILED_CONNECTION = /error occurred forwarding|error creating .*stream|lost connection to pod/;
 const REFUSED = /connection refused/i;
 /** The message of kubectl can arrive just after the end of the connection. */
-const REPORT_DELAY_MS = 50;
+const REPORT_DELAY_MS = { afterData: 5, withoutData: 50 };
 const MAX_LOG_LENGTH = 4000;
+
+export type ForwardEnd = 'closed' | 'refused' | 'broken';
 
 export class PortForward {
   /** The local port. Rejects with the error of kubectl if it exits before it listens. */
@@ -51,9 +53,9 @@ export class PortForward {
     return createConnection({ host: '127.0.0.1', port: await this.#localPort, allowHalfOpen: true, noDelay: true });
   }
 
-  /** Returns why a connection has ended without data: the server has closed it, or nothing listens, or neither. */
-  async explainEnd(): Promise<'closed' | 'refused' | 'broken'> {
-    await waitAtMost(REPORT_DELAY_MS, this.#broken);
+  /** Returns why a connection has ended: the server has closed it, or nothing listens, or the forward is lost. */
+  async explainEnd({ bytesRead }: Socket): Promise<ForwardEnd> {
+    await waitAtMost(bytesRead > 0 ? REPORT_DELAY_MS.afterData : REPORT_DELAY_MS.withoutData, this.#broken);
     if (!this.#isBroken) return 'closed';
     return REFUSED.test(this.#log) ? 'refused' : 'broken';
   }

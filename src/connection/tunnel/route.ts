@@ -67,7 +67,7 @@ export function parseCommandRoute(text: string, flag: string): CommandRoute {
   // Otherwise different addresses would reach the same server, and zkd would report it as several.
   if (!placeholders.includes('%h') || !placeholders.includes('%p')) {
     throw new ZkdError('usage', `${flag} must contain %h for the server's host and %p for its port`, {
-      suggestions: [`${flag} 'kubectl exec -i zk-0 -- nc %h %p'`],
+      suggestions: [`${flag} 'docker exec -i zk1 nc -v %h %p'`, 'For Kubernetes, use --kube NAMESPACE/NAME instead'],
     });
   }
   return { kind: 'command', text };

@@ -88,7 +88,7 @@ export const listedServers = (servers: readonly ServerReport[]): ServerList =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
 /** Returns whether a host of the configuration is this one, which may be written without its domain. */
-const isSameHost = (listed: string, host: string): boolean => listed === host || listed.startsWith(`${host}.`);
+const isSameHost = (listed: string | undefined, host: string): boolean => `${listed}.`.startsWith(`${host}.`);
 
 /**
  * Assigns an id to each server. A server that does not report its id gets an unused one: the id of the `server.N` line
