@@ -24,6 +24,7 @@ import { warnIfUnprotected } from '../../cli/native-windows.js';
 import { listClusterNames } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { findRemote } from '../../remotes/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -152,13 +153,17 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
   /** Warns about a likely mistake: most other `cluster` commands take the ensemble's name in the place of FILE. */
   async #warnIfEnsembleName(file: string | undefined, flags: EngineFlagValues): Promise<void> {
     if (file === undefined || file === '-' || /[./]/.test(file)) return;
-    const names = await listClusterNames(await this.engine(flags)).catch(
-      ignoreError('The backup itself reports a failure of the engine'),
-    );
-    if (!names?.includes(file)) return;
+    const isRemote = findRemote(file, this.context.env) !== undefined;
+    if (!isRemote && !(await this.#listEnsembles(flags))?.includes(file)) return;
     const command = cmd`zkd cluster backup --cluster ${file}`;
     this.output.printUrgentWarning(
-      advice`"${file}" is the name of an ensemble, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
+      advice`"${file}" is the name of ${isRemote ? 'a remote' : 'an ensemble'}, but this command treats it as the file to write. To back up that ensemble, run: ${command}`,
+    );
+  }
+
+  async #listEnsembles(flags: EngineFlagValues): Promise<string[] | undefined> {
+    return listClusterNames(await this.engine(flags)).catch(
+      ignoreError('The backup itself reports a failure of the engine'),
     );
   }
 

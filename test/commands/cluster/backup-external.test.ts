@@ -95,6 +95,12 @@ describe('a backup of external servers', () => {
     expect((await readBackup(join(servers.backups, name))).cluster).toBe('prod-copy');
   });
 
+  it('warns if the name of a remote is in the place of FILE', async () => {
+    await servers.run('remote:add', ['prod', '--connect', servers.connect]);
+    const { stderr } = await servers.run('cluster:backup', ['prod', '--dry-run']);
+    expect(stderr).toContain('zkd cluster backup --cluster prod');
+  });
+
   it('says how to let zkd reach the files', async () => {
     const args = ['--connect', servers.connect, '--dir', servers.backups];
     const { exitCode, stderr } = await servers.run('cluster:backup', args);

@@ -188,3 +188,16 @@ describe('a backup', () => {
     for (const file of ['./zk', 'other']) expect(await warningsOf(file)).not.toContain('Warning');
   });
 });
+
+describe('--member', () => {
+  it('selects the member that is copied, even the leader', async () => {
+    for (const id of ['1', '2', '3']) {
+      const { stderr } = await runCommand('cluster:backup', ['--dir', folder, '--no-verify', '--member', id], world);
+      expect(stderr).toContain(`the data of member ${id}`);
+    }
+  });
+
+  it('rejects an id that the ensemble does not have', async () => {
+    expect((await runCommand('cluster:backup', ['--dir', folder, '--member', '4'], world)).exitCode).toBe(3);
+  });
+});
