@@ -186,7 +186,9 @@ it('gives a restored parent the ACL that it had', async () => {
 
 it('the help examples of history and restore work', async () => {
   await type('zkd cluster backup zk.tar.gz --no-verify');
-  for (const example of ['znode:history', 'znode:restore'].flatMap(examplesOf))
+  const examples = ['znode:history', 'znode:restore'].flatMap(examplesOf);
+  // kubernetes-history.test.ts covers --kube.
+  for (const example of examples.filter((line) => !line.includes('--kube')))
     await type(example.replace('10m', new Date().toISOString()));
 });
 

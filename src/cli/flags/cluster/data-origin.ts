@@ -55,7 +55,7 @@ export function dataOriginOf(flags: LocationFlagValues & { readonly backup?: str
   return locations.length > 0 ? { places: locations } : undefined;
 }
 
-/** Returns the flags that select the same files in a suggested command. A pipe cannot be read again, so it is `FILE`. */
+/** Returns the flags that select the same files in a suggested command. A pipe is replaced by `FILE`. */
 export function formatOriginFlags(origin: DataOrigin): string[] {
   if ('file' in origin) return ['--backup', PIPE_PATH.test(origin.file) ? 'FILE' : origin.file];
   return 'places' in origin ? origin.places.flatMap(({ kind, name }) => [`--from-${kind}`, name]) : [];
