@@ -97,6 +97,9 @@ export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { generateRunName, withEnsemble } from './actions/run.js';
-export { traceEnsemble, traceFolder } from './logs/trace.js';
+export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
+export type { ServerLogs, ServerLogsRequest } from './logs/server-logs.js';
+/** Loads the reader for the logs of servers that zkd does not manage. */
+export const loadServerLogs = () => import('./logs/server-logs.js');
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { suggestRenewal } from './model/renewal.js';

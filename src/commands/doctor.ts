@@ -111,6 +111,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const facts = await unlessAborted(examine(request), signal);
     progress?.done();
     const ensemble = own?.name ?? connection.servers.map(formatServer).join();
-    return { checks: diagnose(facts), servers: facts.servers, ensemble };
+    // Servers that zkd could not query must not appear as down in the metrics.
+    return { checks: diagnose(facts), servers: facts.portDenial ? [] : facts.servers, ensemble };
   }
 }

@@ -6,16 +6,19 @@ import { checkLog } from './checks/log.js';
 import * as machine from './checks/machine.js';
 import { checkSavedLogs } from './checks/saved-logs.js';
 import * as performance from './checks/performance.js';
+import { checkPersistence } from './checks/persistence.js';
+import { checkPods } from './checks/pods.js';
 import * as tree from './checks/tree.js';
 import * as operations from './checks/operations.js';
 import type { SavedLog } from './examine-saved-logs.js';
 import type { Facts } from './facts.js';
-import { combineFindings, type Check, type Finding, type OptionalCheck } from './finding.js';
+import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 
 /** The checks by id. The ids must not change, because scripts rely on them. */
 const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   quorum: ensemble.checkQuorum,
+  pods: checkPods,
   log: checkLog,
   'one-ensemble': identity.checkOneEnsemble,
   'non-members': ensemble.checkNonMembers,
@@ -24,7 +27,7 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   elections: ensemble.checkElections,
   'catch-up': ensemble.checkCatchUp,
   disk: machine.checkDisk,
-  persistence: machine.checkPersistence,
+  persistence: checkPersistence,
   memory: machine.checkMemory,
   'file-descriptors': machine.checkFileDescriptors,
   'slow-disk': performance.checkSlowDisk,
@@ -43,6 +46,9 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   monitoring: operations.checkMonitoring,
 };
 
+/** The checks that need no connection to the servers. */
+const PLATFORM_CHECKS = ['pods', 'log', 'disk', 'persistence', 'memory'];
+
 export interface CheckResult<Text = Suggestion> extends Finding<Text> {
   readonly id: string;
 }
@@ -50,7 +56,9 @@ export interface CheckResult<Text = Suggestion> extends Finding<Text> {
 export const diagnose = (facts: Facts): CheckResult[] =>
   Object.entries(CHECKS).flatMap(([id, check]) => {
     const finding = check(facts);
-    return finding ? [{ id, ...identity.explainBalancers(id, finding, facts) }] : [];
+    if (!finding) return [];
+    if (facts.portDenial && !PLATFORM_CHECKS.includes(id)) return [{ id, ...unknownBecause(facts.portDenial) }];
+    return [{ id, ...identity.explainBalancers(id, finding, facts) }];
   });
 
 /** Adds saved logs to the check `log`. They replace the logs that could not be read from containers. */

@@ -2,9 +2,8 @@
  * Measures the current activity of a server: two samples a second apart, with a timed write in between. It uses one
  * connection at a time, so that it does not hit the server's connection limit.
  */
-import type { InspectorOptions } from '../connection/index.js';
 import { pause } from '../runtime/async/pause.js';
-import { hostOf, identifyConnection, measureSessions, readClients } from '../sessions/index.js';
+import { findClients, hostOf, identifyConnection, measureSessions, type ClientSearch } from '../sessions/index.js';
 import {
   measureInterval,
   Metrics,
@@ -18,7 +17,7 @@ import type { Activity, BusyClient } from './server-facts.js';
 const SAMPLE_INTERVAL_MS = 1000;
 const MIN_BUSY_REQUESTS_PER_SECOND = 10;
 
-export interface ActivityRequest extends Pick<InspectorOptions, 'queryEngine'> {
+export interface ActivityRequest extends ClientSearch {
   /** Sends a four-letter word, and returns undefined if there is no response. */
   readonly query: (word: string) => Promise<string | undefined>;
   /** Causes a few writes between the samples, so that even an idle server shows its fsyncs. */
@@ -68,19 +67,14 @@ async function readStatus({ query }: ActivityRequest): Promise<ServerStatus | un
   return response === undefined ? undefined : parseServerStatus(response);
 }
 
-async function findBusiestClient(
-  first: Sample,
-  last: Sample,
-  { queryEngine }: ActivityRequest,
-): Promise<BusyClient | undefined> {
+async function findBusiestClient(first: Sample, last: Sample, search: ClientSearch): Promise<BusyClient | undefined> {
   if (!first.connections || !last.connections) return undefined;
   const [busiest] = measureSessions(first.connections, last.connections);
   if (!busiest) return undefined;
   const requestsPerSecond = (1000 * busiest.requests) / (last.takenAtMs - first.takenAtMs);
   if (requestsPerSecond < MIN_BUSY_REQUESTS_PER_SECOND) return undefined;
   const { session, address } = busiest;
-  const clients = await queryEngine((engine) =>
-    readClients(engine, ({ addresses }) => addresses.includes(hostOf(address))),
-  );
-  return { session, address, requestsPerSecond, container: identifyConnection(busiest, clients).container?.name };
+  const { container, pod } = identifyConnection(busiest, await findClients(search, new Set([hostOf(address)])));
+  const podName = pod ? `${pod.namespace}/${pod.name}` : undefined;
+  return { session, address, requestsPerSecond, container: container?.name, pod: podName };
 }

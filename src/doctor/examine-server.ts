@@ -11,19 +11,21 @@ import {
   type ZooKeeperSession,
 } from '../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
-import { examineLog, findKnownState } from './examine-log.js';
+import { examineLog } from './examine-log.js';
 import type { ProbeSessions } from './probe-sessions.js';
 import { MONITORING_WORDS, type Activity, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
-export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine'> {
+export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine' | 'warn'> {
   readonly connection: Connection;
   readonly inspector: ServerInspector;
   readonly probeSessions: ProbeSessions;
   readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
+
+type MemberFacts = Pick<Member, 'address' | 'error' | 'role' | 'sameData' | 'containerId'>;
 
 const PROBE_TIMEOUT_MS = 3000;
 
@@ -39,7 +41,7 @@ export const tryProbe = (
 
 export async function examineServer(
   address: Address,
-  member: Member,
+  member: MemberFacts,
   view: ServerView,
   context: ExaminationContext,
 ): Promise<ServerFacts> {
@@ -52,7 +54,7 @@ export async function examineServer(
   const [{ settings, ...responses }, processPart, logPart] = await Promise.all([
     queryServer(address, view, isExposed, context),
     inspector.readProcessFacts(address),
-    examineLog(access, findKnownState(runtime, view.health), signal),
+    examineLog(access, runtime, view.health, signal),
   ]);
   const processFacts = ifAvailable(processPart);
   const rejectsConnections = probeFailure === 'closed' && showsRejections(responses);
@@ -69,7 +71,9 @@ export async function examineServer(
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
     ...responses,
     settings: new Map([...(processFacts?.settings ?? []), ...settings]),
+    runsIn: access.kind,
     runtime,
+    clientHosts: processFacts?.clientHosts,
     disks: processFacts?.disks,
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
@@ -83,14 +87,14 @@ const reasonOf = (part: unknown): Unavailable | undefined => (part instanceof Un
 /** Returns the access to a server, and the runtime state that shows whether it is the right server. */
 async function findAccess(
   address: Address,
-  member: Member,
+  member: MemberFacts,
   { health }: ServerView,
   { inspector }: ExaminationContext,
 ): Promise<{ readonly access: ServerAccess; readonly runtimePart: ServerRuntime | Unavailable }> {
   const access = await inspector.accessTo(address, member);
   const runtimePart = await access.readRuntime();
   const isNotRunning = !(runtimePart instanceof Unavailable) && runtimePart.state !== 'running';
-  if (!isNotRunning || !health.status) return { access, runtimePart };
+  if (!isNotRunning || !health.status || access.kind === 'pod') return { access, runtimePart };
   // The port responds, so another server has taken it from the stopped container.
   inspector.ignoreContainer(address);
   const noAccess = await inspector.accessTo(address);
@@ -107,7 +111,7 @@ async function queryServer(
   isExposed: boolean | undefined,
   context: ExaminationContext,
 ): Promise<ServerResponses> {
-  const { inspector, probeSessions, queryEngine, signal } = context;
+  const { inspector, probeSessions } = context;
   const canWrite = roundTrip?.outcome === 'done';
   // No word is sent only to learn what the response to an earlier one already shows.
   const responses = new Map<string, string | undefined>();
@@ -119,7 +123,7 @@ async function queryServer(
   const conf = await query('conf');
   const envi = await query('envi');
   const timeOwnSession = async () => (canWrite ? probeSessions.time(address, conf === undefined) : undefined);
-  const activity = await examineActivity({ query, timeOwnSession, queryEngine, signal });
+  const activity = await examineActivity({ ...context, query, timeOwnSession });
   for (const word of MONITORING_WORDS) if (status && !responses.has(word)) await query(word);
   const mayAllowAnonymousWrites = canWrite && isExposed !== false;
   return {
@@ -148,6 +152,7 @@ const serverPortOf = ({ port }: Address, runtime: ServerRuntime | undefined): nu
   runtime?.publishedPorts.find(({ hostPort }) => hostPort === port)?.serverPort ?? port;
 
 function isPortExposed(address: Address, runtime: ServerRuntime | undefined): boolean | undefined {
+  if (runtime?.pod) return true;
   if (runtime?.state !== 'running') return isLoopback(address.host) ? undefined : true;
   const clientPort = serverPortOf(address, runtime);
   return runtime.publishedPorts.some(

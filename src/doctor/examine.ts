@@ -2,11 +2,19 @@
 import { X509Certificate } from 'node:crypto';
 import type { ActionContext } from '../action-context.js';
 import { checkStatus, isInRecord, listUsers, type StatusCheck } from '../cluster/index.js';
-import { checkExternalServers, type Member } from '../health/index.js';
+import { checkExternalServers, unprobedHealth, type Member } from '../health/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
+import { hasReason, ZkdError } from '../errors.js';
 import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { parseConnectString, type Address, type ServerAddress, type ServerProbe } from '../zookeeper/index.js';
+import { Unavailable } from '../server-access/index.js';
+import {
+  formatServer,
+  parseConnectString,
+  type Address,
+  type ServerAddress,
+  type ServerProbe,
+} from '../zookeeper/index.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
@@ -29,10 +37,51 @@ export interface DoctorRequest extends InspectorOptions {
 type ServerCheck = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkExternalServers>>['view']> };
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
-  const { connection, own, probe, signal } = request;
+  const { connection, signal } = request;
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, request);
   const context = { ...request, inspector, probeSessions: new ProbeSessions(connection, signal) };
+  try {
+    return await examineEnsemble(request, context);
+  } catch (error) {
+    const permission = error instanceof ZkdError ? error.details['permission'] : undefined;
+    if (typeof permission !== 'string' || !hasReason(error, 'tunnel-failed')) throw error;
+    const fix = `Ask for a Role with the permission "${permission}"`;
+    return examineWithoutPorts(new Unavailable(`requires the Kubernetes permission "${permission}"`, { fix }), context);
+  }
+}
+
+async function examineWithoutPorts(portDenial: Unavailable, context: ExaminationContext): Promise<Facts> {
+  const examinations = context.connection.addresses.map((address, index) => {
+    const health = unprobedHealth(index + 1, 'participant');
+    const member = {
+      address: formatServer(address),
+      error: null,
+      role: health.role,
+      sameData: null,
+      containerId: null,
+    };
+    return examineServer(address, member, { id: health.id, health }, context);
+  });
+  const servers = await Promise.all(examinations);
+  return {
+    nowMs: Date.now(),
+    servers,
+    portDenial,
+    voters: servers.length,
+    statusFixes: [],
+    ephemeralBytes: undefined,
+    orphans: undefined,
+    tree: undefined,
+    nonMembers: undefined,
+    security: undefined,
+    certificates: undefined,
+  };
+}
+
+async function examineEnsemble(request: DoctorRequest, context: ExaminationContext): Promise<Facts> {
+  const { connection, own, probe, signal } = request;
+  const { inspector } = context;
   const check: ServerCheck = await (own
     ? checkStatus(own.engine, own.name, probe)
     : checkExternalServers(connection, { probe, signal }));

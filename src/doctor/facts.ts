@@ -1,6 +1,7 @@
 /** The facts that the doctor collects. A value is undefined if it could not be read. */
 import type { NonMembers } from '../health/index.js';
 import type { Advice, Suggestion } from '../runtime/text/suggestion.js';
+import type { Unavailable } from '../server-access/index.js';
 import type { ServerFacts } from './server-facts.js';
 
 /** The highest value of a measurement, such as a size or a counter, and the znode that has that value. */
@@ -55,6 +56,8 @@ export interface IdentityFacts {
 export interface Facts {
   readonly nowMs: number;
   readonly servers: readonly ServerFacts[];
+  /** Why zkd may not connect to the servers. Only what their platform knows was read then. */
+  readonly portDenial?: Unavailable;
   /** Which servers belong together. Undefined if zkd manages the ensemble, because its members are then known. */
   readonly identity?: IdentityFacts;
   /** The chroot of the connection. Paths in the facts include it, and paths in suggested commands do not. */

@@ -1,6 +1,7 @@
 /** Defines the result of a check, and the helpers that checks share. Pure. */
 import type { Facts } from './facts.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
+import type { Unavailable } from '../server-access/index.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 
@@ -83,6 +84,8 @@ export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit
   return count && tickMs ? count * tickMs : undefined;
 }
 
+export const IN_POD_TEMPLATE = 'In the pod template, or in the values of its chart or operator';
+
 /** Variables of the official image that hold several settings. */
 const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
 
@@ -91,7 +94,7 @@ const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
  * `ZOO_*` variables if the user provides a zoo.cfg.
  */
 export function appliesVariables({ runtime, settings }: ServerFacts, text: string): boolean {
-  if (!runtime?.env['ZOO_CONF_DIR']) return false;
+  if (!runtime?.env['ZOO_CONF_DIR'] || runtime.pod) return false;
   return !settings.has('provided config') || !text.includes('ZOO_');
 }
 
@@ -106,9 +109,12 @@ export function suggestChange(
   const { runtime } = server;
   const cluster = runtime?.ensemble;
   if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
-  if (variants.variable === undefined || !runtime || !appliesVariables(server, variants.variable))
-    return variants.general;
+  if (variants.variable === undefined || !runtime) return variants.general;
   const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
+  // The image of a pod is unknown, so a variable is suggested only if the pod already has it.
+  if (runtime.pod && name in runtime.env && !LIST_VARIABLES.includes(name))
+    return `${IN_POD_TEMPLATE}, set ${variants.variable}`;
+  if (!appliesVariables(server, variants.variable)) return variants.general;
   // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && runtime.env[name])
     return `Add ${value} to the container's ${name}, and recreate the container`;
@@ -166,11 +172,13 @@ export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
  * Returns the finding of a check that needs the server's runtime state or the facts of its process. `missing` is the
  * message if zkd could read both, but they do not have the required value.
  */
-export function unknownWithoutAccess({ unavailable }: ServerFacts, missing: string): Finding {
-  const part = unavailable.runtime ?? unavailable.process;
-  if (!part) return unknown(missing);
-  return part.fix === undefined ? unknown(part.reason) : unknown(part.reason, part.fix);
+export function unknownWithoutAccess({ unavailable, runsIn }: ServerFacts, missing: string): Finding {
+  const part = runsIn === 'host' ? unavailable.process : (unavailable.runtime ?? unavailable.process);
+  return part ? unknownBecause(part) : unknown(missing);
 }
+
+export const unknownBecause = ({ reason, fix }: Unavailable): Finding =>
+  fix === undefined ? unknown(reason) : unknown(reason, fix);
 
 /** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
 export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {

@@ -1,5 +1,5 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
-import type { Disk, ServerRuntime, Unavailable } from '../server-access/index.js';
+import type { Disk, ServerAccess, ServerRuntime, Unavailable } from '../server-access/index.js';
 import type { LogAnalysis } from '../server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../zookeeper/index.js';
 import type { CauseKind } from '../health/index.js';
@@ -25,6 +25,8 @@ export interface BusyClient {
   readonly session: string;
   readonly address: string;
   readonly container?: string;
+  /** `namespace/name` */
+  readonly pod?: string;
   readonly requestsPerSecond: number;
 }
 
@@ -67,7 +69,10 @@ export interface ServerFacts extends Activity {
   readonly rejectedWords: readonly string[];
   /** The settings from `conf`, `envi` and the server's process. */
   readonly settings: ReadonlyMap<string, string>;
+  readonly runsIn?: ServerAccess['kind'];
   readonly runtime: ServerRuntime | undefined;
+  /** The IP address of each client connection, from the sockets of the server's host. */
+  readonly clientHosts?: readonly string[];
   /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
   readonly log: LogAnalysis | undefined;

@@ -45,3 +45,4 @@ export type { Supervisor } from './supervisor.js';
 export { verifyServers, type VerifyOptions } from './checks/verify-servers.js';
 export type { Dispute } from './problems/data-agreement.js';
 export type { Remedy } from './problems/remedy.js';
+export { numberServers } from './external/number-servers.js';

@@ -3,6 +3,8 @@
 export interface Metadata {
   readonly name: string;
   readonly namespace?: string;
+  readonly uid?: string;
+  readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
@@ -19,19 +21,27 @@ export interface Container {
   readonly name: string;
   readonly image?: string;
   readonly ports?: readonly ContainerPort[];
+  readonly command?: readonly string[];
+  readonly args?: readonly string[];
+  /** A variable from a Secret or a ConfigMap has no value here. */
+  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly resources?: { readonly limits?: { readonly memory?: string } };
+  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
 }
 
 export interface PodSpec {
   readonly containers: readonly Container[];
   readonly hostname?: string;
   readonly subdomain?: string;
+  /** Each volume has one more field, whose name is its type. */
+  readonly volumes?: readonly { readonly name: string }[];
 }
 
 export interface Pod {
   readonly kind: 'Pod';
   readonly metadata: Metadata;
   readonly spec: PodSpec;
-  readonly status?: { readonly phase?: string };
+  readonly status?: PodStatus;
 }
 
 export interface StatefulSet {
@@ -52,4 +62,45 @@ export interface Service {
     readonly selector?: Readonly<Record<string, string>>;
     readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
   };
+}
+
+export interface PodStatus extends Explained {
+  readonly phase?: string;
+  readonly conditions?: readonly PodCondition[];
+  readonly initContainerStatuses?: readonly ContainerStatus[];
+  readonly containerStatuses?: readonly ContainerStatus[];
+}
+
+export interface Explained {
+  readonly reason?: string;
+  readonly message?: string;
+}
+
+export interface PodCondition extends Explained {
+  readonly type: string;
+  readonly status: string;
+  readonly lastTransitionTime?: string;
+}
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly restartCount: number;
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
+}
+
+export interface ContainerState {
+  readonly waiting?: Explained;
+  readonly running?: { readonly startedAt?: string };
+  readonly terminated?: Explained & { readonly exitCode: number; readonly finishedAt?: string | null };
+}
+
+export interface KubeEvent extends Explained {
+  readonly involvedObject: { readonly kind: string; readonly uid?: string; readonly fieldPath?: string };
+  /** The kubelet sets the count and the timestamps. The scheduler sets `eventTime` and `series` instead. */
+  readonly count?: number;
+  readonly firstTimestamp?: string | null;
+  readonly lastTimestamp?: string | null;
+  readonly eventTime?: string | null;
+  readonly series?: { readonly lastObservedTime?: string };
 }

@@ -1,8 +1,18 @@
 /** Reaches a server that runs in a container, through the engine. */
-import { describeState, type AttachedExec, type ContainerDetails, type Engine, type LogLine } from '../engine/index.js';
+import { describeState, type AttachedExec, type ContainerDetails, type Engine } from '../engine/index.js';
 import { messageOf } from '../errors.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import type { DataLocation, LogOptions, ServerAccess, ServerLog, ServerRuntime } from './server-access.js';
+import { collectLog, createLogCursor } from './log-stream.js';
+import type {
+  DataLocation,
+  LogCursor,
+  LogOptions,
+  LogStream,
+  LogStreamOptions,
+  ServerAccess,
+  ServerLog,
+  ServerRuntime,
+} from './server-access.js';
 import { openFilesThroughShell } from './shell-files.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
@@ -38,15 +48,20 @@ export class ContainerAccess implements ServerAccess {
     }
   }
 
-  async readLog({ tail, signal }: LogOptions = {}): Promise<ServerLog | Unavailable> {
-    const lines: LogLine[] = [];
+  async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
+    const lines = await collectLog(this.streamLog(createLogCursor(), options));
+    return lines instanceof Unavailable ? lines : { lines, readClock: () => this.engine.readClock() };
+  }
+
+  async *streamLog({ position }: LogCursor, options: Partial<LogStreamOptions>): LogStream {
+    const since = position.since ?? options.since;
+    position.reopen();
     try {
-      for await (const line of this.engine.logs(this.id, { tail, signal })) lines.push(line);
+      for await (const line of this.engine.logs(this.id, { ...options, since })) if (position.isNew(line)) yield line;
     } catch (error) {
       // For example, some log drivers do not support reading.
-      return new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });
+      yield new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });
     }
-    return { lines, readClock: () => this.engine.readClock() };
   }
 
   async openShell(scope: Scope): Promise<Shell | Unavailable> {

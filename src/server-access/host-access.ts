@@ -2,9 +2,17 @@
 import type { ChildExit } from '../runtime/process/child-socket.js';
 import { GuardedProcess } from '../runtime/process/guarded-process.js';
 import { lastLineOf } from '../runtime/text/lines.js';
-import { readHostLog } from './host-log.js';
+import { readHostLog, streamHostLog } from './host-log.js';
 import { openProgramShell, SHELL_START_TIMEOUT_MS } from './program-shell.js';
-import type { DataLocation, LogOptions, ServerAccess, ServerLog } from './server-access.js';
+import type {
+  DataLocation,
+  LogCursor,
+  LogOptions,
+  LogStream,
+  LogStreamOptions,
+  ServerAccess,
+  ServerLog,
+} from './server-access.js';
 import { openFilesThroughShell } from './shell-files.js';
 import type { Scope, Shell } from './shell.js';
 import { Unavailable } from './unavailable.js';
@@ -13,6 +21,7 @@ const CHECK_COMMAND =
   'The command of --exec-via must run "sh" on the server when zkd appends that word, without a prompt or a terminal';
 
 export class HostAccess implements ServerAccess {
+  readonly kind = 'host';
   readonly #command: string;
   readonly #env: NodeJS.ProcessEnv;
 
@@ -32,6 +41,10 @@ export class HostAccess implements ServerAccess {
 
   readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
     return readHostLog(this, options);
+  }
+
+  streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream {
+    return streamHostLog(this, cursor, options);
   }
 
   openShell(scope: Scope): Promise<Shell | Unavailable> {

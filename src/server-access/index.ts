@@ -5,13 +5,25 @@
 export { ContainerAccess } from './container-access.js';
 export { findContainerAccess } from './find-container.js';
 export { HostAccess } from './host-access.js';
+export { collectLog, createLogCursor, decodeLines } from './log-stream.js';
 export { BEHIND_TUNNEL, NO_CONTAINER, withoutAccess } from './no-access.js';
 export { withOpenShell } from './open-shell-access.js';
 export type { ClientPods, Platform, PodAtAddress } from './platform.js';
+export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } from './pod-state.js';
 export { openProgramShell } from './program-shell.js';
 export { readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
 export { runScript } from './run-script.js';
-export type { DataLocation, Listing, LogOptions, ServerAccess, ServerLog, ServerRuntime } from './server-access.js';
+export type {
+  DataLocation,
+  Listing,
+  LogCursor,
+  LogOptions,
+  LogStream,
+  LogStreamOptions,
+  ServerAccess,
+  ServerLog,
+  ServerRuntime,
+} from './server-access.js';
 export { openFilesThroughShell } from './shell-files.js';
 export type { Scope, Shell } from './shell.js';
 export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';

@@ -11,6 +11,9 @@ export function withoutAccess(reason: Unavailable, withoutLog: Unavailable = rea
   return {
     readRuntime: async () => reason,
     readLog: async () => withoutLog,
+    async *streamLog() {
+      yield withoutLog;
+    },
     openShell: async () => reason,
     openFiles: async () => reason,
   };

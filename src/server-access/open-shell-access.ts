@@ -7,9 +7,11 @@ import type { Shell } from './shell.js';
 export function withOpenShell(server: ServerAccess, shell: Shell): ServerAccess {
   const openShell = async (): Promise<Shell> => shell;
   return {
+    kind: server.kind,
     clientPort: server.clientPort,
     readRuntime: () => server.readRuntime(),
     readLog: (options) => server.readLog(options),
+    streamLog: (cursor, options) => server.streamLog(cursor, options),
     openShell,
     openFiles: (roots, scope) => openFilesThroughShell({ openShell }, roots, scope),
   };

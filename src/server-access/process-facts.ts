@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { KIB } from '../runtime/bytes.js';
 import { parsePairs } from '../zookeeper/index.js';
+import FIND_SERVER_SCRIPT from './find-server.sh';
 import READ_FACTS_SCRIPT from './read-inside.sh';
 import { runScript } from './run-script.js';
 import type { ServerAccess } from './server-access.js';
@@ -16,6 +17,8 @@ export interface ProcessFacts {
   readonly disks: readonly Disk[] | undefined;
   /** The ports that listen on the loopback address. */
   readonly loopbackPorts: readonly number[];
+  /** The IP address of each connection to the client port, or undefined if that port is unknown. */
+  readonly clientHosts: readonly string[] | undefined;
 }
 
 export interface Disk {
@@ -27,7 +30,7 @@ export interface Disk {
 }
 
 export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
-  const output = await runScript(server, READ_FACTS_SCRIPT, [String(server.clientPort ?? 0)]);
+  const output = await runScript(server, FIND_SERVER_SCRIPT + READ_FACTS_SCRIPT, [String(server.clientPort ?? 0)]);
   if (output instanceof Unavailable) return output;
   const pairs = parsePairs(output);
   if (!pairs.has('dataDir'))
@@ -39,6 +42,7 @@ export async function readProcessFacts(server: ServerAccess): Promise<ProcessFac
     dataFolders: findDataFolders(pairs),
     disks: hasAllDisks ? disks : undefined,
     loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
+    clientHosts: pairs.get('client addresses')?.split(' ').filter(Boolean).map(parseKernelAddress),
   };
 }
 
@@ -56,4 +60,12 @@ function selectPairs(pairs: ReadonlyMap<string, string>, prefix: string): [strin
 function parseDisk(folder: string, line: string): Disk {
   const [device = '', , used, free, , mountPoint = ''] = line.split(/\s+/);
   return { folder, device, mountPoint, usedBytes: KIB * Number(used), freeBytes: KIB * Number(free) };
+}
+
+/** Parses an address of /proc/net/tcp or tcp6, which consists of hexadecimal little-endian words. */
+function parseKernelAddress(hex: string): string {
+  const bytes = Buffer.from(hex.replace(/^0{16}FFFF0000/, ''), 'hex').swap32();
+  if (bytes.length === 4) return bytes.join('.');
+  const groups = bytes.toString('hex').match(/.{4}/g) ?? [];
+  return new URL(`http://[${groups.join(':')}]`).hostname;
 }

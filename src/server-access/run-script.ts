@@ -18,9 +18,7 @@ export async function runScript(
   script: string,
   args: readonly string[] = [],
 ): Promise<string | Unavailable> {
-  const words = [script, ...args].map(inShellQuotes).join(' ');
-  // The script must not read the shell's input, which has the next commands.
-  const command = `timeout ${TIMEOUT_SECONDS} bash -c ${words} </dev/null`;
+  const command = toScriptCommand(script, args);
   const finished = new AbortController();
   try {
     const work = runCommand(server, command, finished.signal);
@@ -30,6 +28,13 @@ export async function runScript(
   } finally {
     finished.abort();
   }
+}
+
+/** Returns the command that runs a bash script in an open shell. */
+export function toScriptCommand(script: string, args: readonly string[]): string {
+  const words = [script, ...args].map(inShellQuotes).join(' ');
+  // The script must not read the shell's input, which has the next commands.
+  return `timeout ${TIMEOUT_SECONDS} bash -c ${words} </dev/null`;
 }
 
 function runCommand(server: ServerAccess, command: string, signal: AbortSignal): Promise<string | Unavailable> {

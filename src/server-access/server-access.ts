@@ -1,6 +1,9 @@
 /** The interface to what lies beyond the client port of a server, wherever that server runs. */
+import type { LogLine } from '../engine/index.js';
 import type { Bytes } from '../runtime/streams/tar.js';
+import type { LogPosition } from '../runtime/text/log-position.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
+import type { PodState } from './pod-state.js';
 import type { Scope, Shell } from './shell.js';
 import type { Unavailable } from './unavailable.js';
 
@@ -9,10 +12,14 @@ import type { Unavailable } from './unavailable.js';
  * does not affect the other parts. Once a shell or the files are open, a failure to read from them is an error.
  */
 export interface ServerAccess {
+  /** What runs the server, if that is not a container. It determines the terms of zkd's advice. */
+  readonly kind?: 'pod' | 'host';
   /** The server's client port, which identifies its process if the shell sees several ZooKeeper servers. */
   readonly clientPort?: number;
   readRuntime(): Promise<ServerRuntime | Unavailable>;
   readLog(options?: LogOptions): Promise<ServerLog | Unavailable>;
+  /** Yields the lines that were not yet read with this cursor, without keeping them in memory. */
+  streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream;
   /** Starts a shell that sees the server's processes, files and network. */
   openShell(scope: Scope): Promise<Shell | Unavailable>;
   /** Lists ZooKeeper's data files below `roots`, and possibly other files. A root that does not exist is empty. */
@@ -42,6 +49,7 @@ export interface ServerRuntime {
   readonly ensemble: string | undefined;
   /** The command with which the user can read the end of the log. */
   readonly logCommand: Suggestion;
+  readonly pod?: PodState;
 }
 
 /** A port of the server that is reachable at an address of its host. */
@@ -54,7 +62,34 @@ export interface PublishedPort {
 export interface LogOptions {
   /** The number of lines to read from the end. By default, all lines are read. */
   readonly tail?: number;
+  /** The time of the earliest lines to read, in ISO 8601 format with nanoseconds and in UTC. */
+  readonly since?: string;
   readonly signal?: AbortSignal;
+}
+
+export interface LogStreamOptions extends LogOptions {
+  /** Whether to wait for new lines. The stream may still end, for example when the server stops. */
+  readonly follow?: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** The lines of a log. If the log cannot be read to its end, the last item is the reason. */
+export type LogStream = AsyncIterable<LogLine | Unavailable>;
+
+/** How far a log was read. A stream updates it, so that the next stream continues there. */
+export interface LogCursor {
+  /** The position in a log whose lines were timed when they were collected. */
+  readonly position: LogPosition;
+  file?: FilePosition;
+}
+
+export interface FilePosition {
+  readonly path: string;
+  readonly inode: string;
+  /** The number of bytes that were read. */
+  offset: number;
+  /** The time of the last line, which the next line gets if it has none. */
+  time: string | undefined;
 }
 
 export interface ServerLog {

@@ -8,3 +8,4 @@ export { traceSavedLogs } from './trace/trace-saved.js';
 export { findLoadedDigest, showsMissingTransactions, readStarts, type ServerStart } from './startup.js';
 export { isInformativeLine, parseExpiredSession, isEvidenceLine, parseSnapshotSync } from './single-lines.js';
 export { readUnlistedLearners } from './unlisted-learners.js';
+export { parseLineFields } from './line-fields.js';

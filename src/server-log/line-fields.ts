@@ -1,5 +1,5 @@
 /** Splits a line of a server's log into its fields, in the layouts of the common distributions. Pure. */
-import { TIMESTAMP } from './log-time.js';
+import { TIMESTAMP } from '../runtime/text/log-time.js';
 
 export interface LineFields {
   /** The timestamp as the server wrote it, or an empty string if the layout has none. */

@@ -17,4 +17,4 @@ export const renderLines = (lines: readonly MemberLine[], { style, timestamps }:
 
 /** Formats each log line as a JSON document on one line. */
 export const lineDocuments = (lines: readonly MemberLine[]): string[] =>
-  lines.map(({ time, member, stream, line }) => formatJson({ time, member, stream, line }));
+  lines.map(({ time, member, server, stream, line }) => formatJson({ time, member, server, stream, line }));

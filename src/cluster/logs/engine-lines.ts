@@ -1,5 +1,6 @@
 /** Turns the engine's events for the members into lines that are shown together with their logs. */
 import type { Engine, EngineEvent } from '../../engine/index.js';
+import { toLogTime } from '../../runtime/text/log-time.js';
 import { readPartition } from '../model/fault.js';
 import { containerName, partitionContainerName, LABEL } from '../model/names.js';
 
@@ -31,8 +32,7 @@ export async function* readEngineLines(
 }
 
 /** Returns the engine's current time, in the format of its log timestamps. */
-export const readEngineTime = async (engine: Engine): Promise<string> =>
-  new Date(await engine.readClock()).toISOString().replace('Z', '000000Z');
+export const readEngineTime = async (engine: Engine): Promise<string> => toLogTime(await engine.readClock());
 
 type EventDescription = Omit<EngineLine, 'time'> | undefined;
 

@@ -7,7 +7,7 @@
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, hasReason } from '../../errors.js';
 import type { Clock } from '../../runtime/async/retry-until.js';
-import { LogPosition } from './log-merge.js';
+import { LogPosition } from '../../runtime/text/log-position.js';
 import type { LogQueue } from './log-queue.js';
 import { LABEL } from '../model/names.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';

@@ -6,7 +6,8 @@ import { hasReason } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { checkMembers } from '../observe/find-member.js';
 import { LogFollower } from './follow-logs.js';
-import { inBatches, LogPosition, mergeByTime, type MemberLine } from './log-merge.js';
+import { LogPosition } from '../../runtime/text/log-position.js';
+import { inBatches, mergeByTime, type MemberLine } from './log-merge.js';
 import { LogQueue } from './log-queue.js';
 import { observe, type ObservedMember } from '../observe/observe.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -34,8 +35,8 @@ export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
 }
 
 /** The approximate number of characters in a batch. */
-const BATCH_CHARS = 64 * 1024;
-const QUEUE_CAPACITY = MIB;
+export const BATCH_CHARS = 64 * 1024;
+export const QUEUE_CAPACITY = MIB;
 /** Lines that arrive within this time are sorted. */
 export const MERGE_WINDOW_MS = 100;
 

@@ -1,8 +1,10 @@
 /** `trace`: builds one timeline of elections and Zab phases from the members' logs and the engine's events. */
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { readEngineTime, readEngineLines } from './engine-lines.js';
+import type { MemberLine } from './log-merge.js';
 import { readLogs, type LogsContext } from './logs.js';
 import { readExportedEvents, readExportedLogs } from './read-export.js';
+import type { ServerLogs } from './server-logs.js';
 import { Timeline, type TraceOutput } from '../../server-log/index.js';
 
 export async function traceFolder(folder: string, since: string | undefined, output: TraceOutput): Promise<void> {
@@ -11,6 +13,26 @@ export async function traceFolder(folder: string, since: string | undefined, out
   for (const event of await readExportedEvents(folder, output.warn)) timeline.add(event);
   timeline.warn();
   await timeline.show();
+}
+
+/** Shows the timeline of servers that zkd does not manage. Their logs must be read from the start, too. */
+export async function traceServers(
+  logs: ServerLogs,
+  { since, follow }: Omit<TraceRequest, 'name'>,
+  output: TraceOutput,
+): Promise<void> {
+  const timeline = new Timeline(output, since);
+  for await (const lines of logs.readExisting()) timeline.read(lines);
+  timeline.warn();
+  await timeline.show();
+  if (follow) await showNewLines(logs.follow(), timeline);
+}
+
+async function showNewLines(batches: AsyncIterable<readonly MemberLine[]>, timeline: Timeline): Promise<void> {
+  for await (const lines of batches) {
+    timeline.read(lines);
+    await timeline.show();
+  }
 }
 
 interface TraceRequest {
@@ -40,13 +62,8 @@ export async function traceEnsemble(
   if (!follow) return;
   const finished = new AbortController();
   const followContext = { ...context, signal: AbortSignal.any([signal, finished.signal]) };
-  const followLogs = async (): Promise<void> => {
-    for await (const lines of readLogs({ name, members: [], follow, since: now }, followContext)) {
-      timeline.read(lines);
-      await timeline.show();
-    }
-  };
-  await Promise.race([followLogs(), followEngine(name, now, timeline, followContext)]).finally(() => finished.abort());
+  const followingLogs = showNewLines(readLogs({ name, members: [], follow, since: now }, followContext), timeline);
+  await Promise.race([followingLogs, followEngine(name, now, timeline, followContext)]).finally(() => finished.abort());
 }
 
 async function followEngine(

@@ -1,5 +1,6 @@
 import { boolean, custom, string } from '@oclif/core/flags';
-import { ClusterCommand } from '../../cli/base/cluster-command.js';
+import { LogsCommand } from '../../cli/base/logs-command.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
@@ -13,19 +14,28 @@ import {
   type ExportRequest,
   type ExportResult,
   type LogsRequest,
+  type MemberLine,
 } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { parsePointInTime, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { Streamed } from '../../cli/output/output.js';
 
-export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
+export default class ClusterLogs extends LogsCommand<ExportResult | Streamed> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'refused',
+    'zookeeper-unavailable',
+    'denied',
+    'partial',
+  ];
   static override changes = ['export'];
   static override summary = 'Show the logs of all members, sorted by time.';
-  static override description = 'Includes stopped members. The log of a removed container is lost.';
+  static override description = `Includes stopped members, and the previous container of a pod. The log of a removed container is lost.
+For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. This command ignores ZKD_CONNECT.`;
   static override examples = [
     { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
     {
@@ -60,6 +70,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       summary: 'Save logs, configuration and status in a folder.',
     }),
     ...advanced({ ...dryRunFlag, ...ignoredYesFlag }),
+    ...externalServerFlags,
   };
 
   async run(): Promise<ExportResult | Streamed> {
@@ -68,8 +79,17 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const directory = flags.export;
     if (directory === '') throw new ZkdError('usage', '--export requires the name of a folder');
     if (directory !== undefined && flags.follow) throw new ZkdError('usage', '--export cannot be used with --follow');
-    const name = await this.clusterName(parsed);
-    const selection = { name, members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
+    const target = await this.targets.first();
+    const lines = { members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
+    if (target.kind !== 'ensemble') {
+      if (directory !== undefined) throw externalExportError();
+      const request = { ...lines, follow: flags.follow };
+      const print = (): Promise<void> =>
+        this.withServerLogs(target, request, flags, (logs) => this.#print(logs.read(), flags.timestamps));
+      await (flags.follow ? this.stream(print) : print());
+      return {};
+    }
+    const selection = { name: target.cluster, ...lines };
     if (directory !== undefined) return this.#export({ ...selection, directory, dryRun: this.isDryRun }, parsed.flags);
     await this.#stream({ ...selection, follow: flags.follow }, parsed.flags);
     return {};
@@ -102,8 +122,6 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
 
   async #stream(request: LogsRequest, flags: EngineFlagValues & { readonly timestamps: boolean }): Promise<void> {
     const signal = this.interruption();
-    const isJson = this.output.isJson;
-    const { timestamps } = flags;
     const context = {
       engine: await this.engine(flags),
       signal,
@@ -115,15 +133,21 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
         ),
       onNoContainers: () => this.output.printInfo(`Ensemble "${request.name}" has no containers with a log`),
     };
-    const print = async (): Promise<void> => {
-      for await (const lines of readLogs(request, context)) {
-        const texts = isJson
-          ? lineDocuments(lines)
-          : renderLines(lines, { style: this.output.style.stdout, timestamps });
-        // Stop once the reader has closed stdout.
-        if (!(await this.output.writeLines(...texts))) return;
-      }
-    };
+    const print = (): Promise<void> => this.#print(readLogs(request, context), flags.timestamps);
     await (request.follow ? this.stream(print) : print());
   }
+
+  async #print(batches: AsyncIterable<readonly MemberLine[]>, timestamps: boolean): Promise<void> {
+    const { isJson, style } = this.output;
+    for await (const lines of batches) {
+      const texts = isJson ? lineDocuments(lines) : renderLines(lines, { style: style.stdout, timestamps });
+      // Stop once the reader has closed stdout.
+      if (!(await this.output.writeLines(...texts))) return;
+    }
+  }
 }
+
+const externalExportError = (): ZkdError =>
+  new ZkdError('usage', '--export requires an ensemble that zkd manages', {
+    suggestions: [advice`To save the logs, redirect the output of: ${cmd`zkd cluster logs --timestamps`}`],
+  });

@@ -1,20 +1,33 @@
 import { boolean, custom, string } from '@oclif/core/flags';
-import { ClusterCommand } from '../../cli/base/cluster-command.js';
+import { LogsCommand } from '../../cli/base/logs-command.js';
+import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
+import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderTraceEvent, TRACE_HEADER } from '../../cli/render/drill.js';
-import { traceEnsemble, traceFolder } from '../../cluster/index.js';
-import { traceSavedLogs, type TraceEvent } from '../../server-log/index.js';
+import { traceEnsemble, traceFolder, traceServers } from '../../cluster/index.js';
+import { traceSavedLogs, type TraceEvent, type TraceOutput } from '../../server-log/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parsePointInTime } from '../../runtime/text/quantities.js';
 import type { Streamed } from '../../cli/output/output.js';
 
-export default class ClusterTrace extends ClusterCommand<Streamed> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
+interface TraceFlags extends EngineFlagValues {
+  readonly since: string | undefined;
+  readonly follow: boolean;
+}
+
+export default class ClusterTrace extends LogsCommand<Streamed> {
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'refused',
+    'zookeeper-unavailable',
+    'denied',
+    'partial',
+  ];
   static override summary = 'Show the leader elections of an ensemble on one timeline.';
   static override description = `Merges the logs of all members, and shows who lost the leader, how each member voted and why, and how the followers caught up. The AFTER column is the time since the last kill, pause or partition.
-With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`;
+For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. With --log it reads saved logs, and needs no engine or server.`;
   static override examples = [
     {
       description: 'Show the elections of the last ten minutes',
@@ -45,6 +58,7 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
       exclusive: ['follow'],
       summary: 'Read a folder that "cluster logs --export" wrote.',
     }),
+    ...externalServerFlags,
   };
   protected override isStream = true;
   #hasEvents = false;
@@ -57,13 +71,13 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
       warn: (text: string) => this.output.printWarning(text),
     };
     const files = repeatedValues(parsed.flags.log);
+    const flag = folder === undefined ? '--log' : '--from-dir';
+    const serverFlag = Object.keys(externalServerFlags).find(this.invocation.isExplicit);
     if (folder === undefined && files.length === 0) {
-      const request = { name: await this.clusterName(parsed), since, follow };
-      const trace = async (signal: AbortSignal) =>
-        traceEnsemble(request, { engine: await this.engine(parsed.flags), signal }, output);
-      await (follow ? this.stream(trace) : trace(this.interruption()));
+      await this.#traceTarget({ ...parsed.flags, since }, output);
+    } else if (serverFlag !== undefined) {
+      throw new ZkdError('usage', `${flag} cannot be used with --${serverFlag}`);
     } else if (parsed.args.name !== undefined || this.invocation.isExplicit('cluster')) {
-      const flag = folder === undefined ? '--log' : '--from-dir';
       throw new ZkdError('usage', `${flag} cannot be used with an ensemble name`);
     } else if (folder === undefined) {
       await traceSavedLogs({ files, since, stdin: this.context.stdin }, output);
@@ -72,6 +86,21 @@ With --log it reads saved logs of any ZooKeeper, and needs no engine or server.`
     }
     if (!this.#hasEvents && !follow) this.output.printInfo('The logs show no election in this period');
     return {};
+  }
+
+  async #traceTarget(flags: TraceFlags, output: TraceOutput): Promise<void> {
+    const { since, follow } = flags;
+    const target = await this.targets.first();
+    const trace = async (signal: AbortSignal): Promise<void> => {
+      if (target.kind === 'ensemble')
+        return traceEnsemble(
+          { name: target.cluster, since, follow },
+          { engine: await this.engine(flags), signal },
+          output,
+        );
+      return this.withServerLogs(target, { members: [], follow }, flags, (logs) => traceServers(logs, flags, output));
+    };
+    await (follow ? this.stream(trace) : trace(this.interruption()));
   }
 
   async #show(events: readonly TraceEvent[]): Promise<void> {

@@ -14,21 +14,27 @@ import {
   warn,
   type Check,
 } from '../finding.js';
+import type { ServerFacts } from '../server-facts.js';
 import { hostOf } from '../../sessions/index.js';
 import { bufferLimit, suggestLargerBuffer } from './tree.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 const MAX_USUAL_WATCHES = 10_000;
+const DEFAULT_CONNECTION_LIMIT = 60;
+/** A transaction has the length of each path before that path. */
+const PATH_OVERHEAD_BYTES = 4;
+/** ZooKeeper counts the characters of paths, and each of them takes up to three bytes. */
+const MAX_CHARACTER_BYTES = 3;
 
 export const checkConnections = checkEachServer((server) => {
   if (server.isKeeper) return pass('Keeper has no connection limit per address');
   if (!server.status && !server.isAtLimit) return NO_RESPONSE;
-  const limit = numericSetting(server, 'maxClientCnxns');
-  if (!server.connections || limit === undefined)
-    return unknownWithoutWord(server, server.connections ? 'conf' : 'cons');
+  const hosts = server.connections?.map(({ address }) => hostOf(address)) ?? server.clientHosts;
+  // The sockets are read together with zoo.cfg, so a limit that is still unknown is the default.
+  const limit = numericSetting(server, 'maxClientCnxns') ?? (server.clientHosts && DEFAULT_CONNECTION_LIMIT);
+  if (!hosts || limit === undefined) return unknownWithoutWord(server, hosts ? 'conf' : 'cons');
   const counts = new Map<string, number>();
-  for (const host of server.connections.map(({ address }) => hostOf(address)))
-    counts.set(host, (counts.get(host) ?? 0) + 1);
+  for (const host of hosts) counts.set(host, (counts.get(host) ?? 0) + 1);
   const [host, maxCount = 0] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? [];
   const fixes = [
     'Look for a client that does not close its sessions, or:',
@@ -77,13 +83,22 @@ export const checkSessionTimeouts = checkEachServer((server, { servers }) => {
   return warn(`${sessions} got ${longest}, and may have requested a longer one${effect}`, fix);
 });
 
+/** Returns an upper bound for the size of all ephemeral paths, from the metrics. The size of the tree includes them. */
+function boundEphemeralBytes(server: ServerFacts): number {
+  const count = metricOf(server, 'ephemerals_count') ?? Infinity;
+  const treeSize = metricOf(server, 'approximate_data_size') ?? Infinity;
+  return count === 0 ? 0 : MAX_CHARACTER_BYTES * treeSize + PATH_OVERHEAD_BYTES * count;
+}
+
 /** Checks the total size of each session's ephemeral paths, which must fit into the one transaction that closes it. */
 export const checkEphemerals: Check = (facts) => {
   const bytesBySession = facts.ephemeralBytes ?? facts.tree?.ephemeralBytes;
   const [session, bytes = 0] = [...(bytesBySession ?? [])].sort(([, a], [, b]) => b - a)[0] ?? [];
   const limit = bufferLimit(facts);
   if (bytes <= limit / 2)
-    return facts.ephemeralBytes || facts.tree?.isComplete
+    return facts.ephemeralBytes ||
+      facts.tree?.isComplete ||
+      facts.servers.some((server) => boundEphemeralBytes(server) <= limit / 2)
       ? pass(`no session has more than ${formatSize(limit / 2)} of ephemeral paths`)
       : unknownWithoutTree(facts, 'no server responds to "dump"');
   const message = `session ${session} has ${formatSize(bytes)} of ephemeral paths: if they exceed jute.maxbuffer, closing it can stop all servers`;

@@ -23,6 +23,7 @@ import {
   type Finding,
 } from '../finding.js';
 import { explainOutage, type Explanation } from './log.js';
+import { explainPodOutage } from './pods.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 const RECENT_ELECTION_MS = 300_000;
@@ -57,8 +58,10 @@ function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts):
   };
 }
 
-/** Returns the cause that the probes found, refined with the server's log or its AdminServer. */
+/** Returns the cause that the probes found, refined with the server's pod, its log or its AdminServer. */
 function explainFailure(server: ServerFacts, facts: Facts): Explanation {
+  const podOutage = explainPodOutage(server, facts);
+  if (podOutage) return podOutage;
   const probedCause = server.cause ?? 'no write succeeds';
   const logged = explainOutage(server, facts);
   if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };
@@ -82,7 +85,9 @@ export const checkQuorum: Check = (facts) => {
   const unavailable = servers
     .filter(({ hasCommitted, isAtLimit }) => !hasCommitted && !isAtLimit)
     .map((server) => ({ ...server, cause: explainFailure(server, facts).cause }));
-  const hasTimeouts = unavailable.some((server) => server.hasTimedOut && !explainOutage(server, facts));
+  const hasTimeouts = unavailable.some(
+    (server) => server.hasTimedOut && !explainOutage(server, facts) && !explainPodOutage(server, facts),
+  );
   const fixes = [...(hasTimeouts ? [RAISE_TIMEOUT] : []), ...suggestRepairs(facts, unavailable)];
   if (unavailable.length === servers.length)
     return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${describeCauses(unavailable)}`, ...fixes);

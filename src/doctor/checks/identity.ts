@@ -5,6 +5,7 @@ import type { Facts } from '../facts.js';
 import {
   fail,
   isLeader,
+  metricOf,
   unknownWithoutWord,
   pass,
   combineFindings,
@@ -86,7 +87,8 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
       suggestRemoval(orphan, chroot),
     );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');
-  return orphans
+  const hasNoEphemerals = servers.every((server) => metricOf(server, 'ephemerals_count') === 0);
+  return orphans || hasNoEphemerals
     ? pass("no member's data differs, and each ephemeral znode belongs to a live session")
     : combineFindings(servers.map((server) => unknownWithoutWord(server, 'dump')));
 };

@@ -10,6 +10,7 @@ import {
   appliesVariables,
   combineFindings,
   unknown,
+  unknownBecause,
   warn,
   type Finding,
 } from '../finding.js';
@@ -29,11 +30,13 @@ export const checkLog = checkEachServer((server, facts) => {
     evaluate(logFinding, suggestFixes(logFinding, server, facts)),
   );
   if (findings.length > 0) return combineFindings(findings);
-  return server.hasCommitted ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
+  const seemsHealthy = facts.portDenial ? server.runtime?.state === 'running' : server.hasCommitted;
+  return seemsHealthy ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
 });
 
-function unknownWithoutLog({ unavailable }: ServerFacts): Finding {
+function unknownWithoutLog({ unavailable, runsIn }: ServerFacts): Finding {
   const { reason = "requires the server's log", fix } = unavailable.log ?? {};
+  if (runsIn !== undefined && unavailable.log) return unknownBecause(unavailable.log);
   if (fix === undefined) return unknown(reason, 'Save the log to a file, and pass it with --log');
   return unknown(reason, `${fix}, or save the log to a file and pass it with --log`);
 }

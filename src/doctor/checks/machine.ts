@@ -2,12 +2,12 @@
 import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Disk } from '../../server-access/index.js';
 import type { ServerFacts } from '../server-facts.js';
 import {
   suggestChange,
   checkEachServer,
   fail,
+  IN_POD_TEMPLATE,
   metricOf,
   unknownWithoutAccess,
   unknownWithoutWord,
@@ -16,14 +16,19 @@ import {
   suggestSetting,
   combineFindings,
   warn,
+  type Finding,
 } from '../finding.js';
 import { reportsFullDisk, reportsFullHeap } from './log.js';
+import { findRecentExit } from './pods.js';
 import { MIB } from '../../runtime/bytes.js';
 
-const NO_DISKS = 'the disks of its data folders are unknown';
+export const NO_DISKS = 'the disks of its data folders are unknown';
 
 export const checkDisk = checkEachServer((server) => {
-  const freeSpaceFix = 'Free up space on the disk that holds the data';
+  const freeSpaceFix =
+    server.runsIn === 'pod'
+      ? 'Free up space on the volume that holds the data, or expand its PersistentVolumeClaim'
+      : 'Free up space on the disk that holds the data';
   if (!server.hasCommitted && reportsFullDisk(server))
     return fail('its log says "No space left on device"', freeSpaceFix);
   if (!server.disks) return unknownWithoutAccess(server, NO_DISKS);
@@ -40,27 +45,6 @@ export const checkDisk = checkEachServer((server) => {
       ? pass('old files are purged')
       : warn('old snapshots and logs are never purged', purge),
   ]);
-});
-
-export const checkPersistence = checkEachServer((server, { statusFixes }) => {
-  const { cause, causeKind, disks, runtime } = server;
-  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...statusFixes);
-  if (!disks || !runtime) return unknownWithoutAccess(server, NO_DISKS);
-  const describeVolatileStorage = ({ device, mountPoint }: Disk): string | undefined => {
-    if (device === 'tmpfs') return 'in memory';
-    if (mountPoint === '/') return 'in the container itself';
-    return runtime.anonymousVolumes.includes(mountPoint) ? 'on an anonymous volume' : undefined;
-  };
-  const volatileDisks = disks.filter(describeVolatileStorage);
-  if (volatileDisks.length === 0) return pass('the data outlives the container');
-  const volumes = volatileDisks.map(({ folder }) => `--volume NAME:${folder}`).join(' ');
-  const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
-  return warn(
-    `recreating the container would lose data: ${locations.join(', ')}`,
-    runtime.ensemble
-      ? 'Restore a backup into an ensemble without --ephemeral'
-      : `Copy the files to named volumes, and create the container with ${volumes}`,
-  );
 });
 
 /** Parses a size as it appears in `-Xmx256m` or `os.memory.max=256MB`. */
@@ -82,21 +66,23 @@ function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggesti
 
 function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes = 0): Suggestion {
   const mib = Math.ceil(Math.max(2 * limitBytes, 1.5 * heapBytes) / MIB);
+  if (server.runsIn === 'pod') return `${IN_POD_TEMPLATE}, set resources.limits.memory to ${mib}Mi, or reduce the heap`;
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
     general: `Create the container with --memory ${mib}m, or with a smaller heap`,
   });
 }
 
-export const checkMemory = checkEachServer((server) => {
+export const checkMemory = checkEachServer((server, facts) => {
   const { runtime, settings } = server;
   const maxHeap = parseBytes(settings.get('os.memory.max'));
-  const heap = parseBytes(settings.get('heap')) ?? maxHeap;
+  const heap = parseBytes(settings.get('heap')) ?? maxHeap ?? parseBytes(runtime?.pod?.heap);
   const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
   const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
   const limit = runtime?.memoryLimitBytes ?? 0;
   const largerHeap = suggestLargerHeap(server, heap);
   const largerLimit = suggestLargerLimit(server, limit, heap);
+  if (findRecentExit(server, facts)?.isOutOfMemory) return reportKilledPod(server, limit, heap);
   if (runtime?.isOutOfMemory)
     return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
   if (reportsFullHeap(server)) {
@@ -105,12 +91,37 @@ export const checkMemory = checkEachServer((server) => {
   }
   if (maxHeap && usedHeap > 0.8 * maxHeap)
     return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
+  const hostMemory = server.runsIn === 'host' ? parseBytes(settings.get('host memory')) : undefined;
+  if (heap !== undefined && hostMemory !== undefined) return checkHostMemory(heap, hostMemory);
   if (!runtime || heap === undefined) return unknownWithoutAccess(server, 'the size of its heap is unknown');
   const limitText = limit === 0 ? 'no memory limit' : `a memory limit of ${formatSize(limit)}`;
   const message = `it has a heap of ${formatSize(heap)} and ${limitText}`;
-  const isLimitTight = limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES;
-  return isLimitTight ? warn(`${message}: the engine may kill it`, largerLimit) : pass(message);
+  const killer = runtime.pod ? 'Kubernetes' : 'the engine';
+  return isTight(limit, heap) ? warn(`${message}: ${killer} may kill it`, largerLimit) : pass(message);
 });
+
+const isTight = (limitBytes: number, heapBytes: number): boolean =>
+  limitBytes > 0 && heapBytes > 0.75 * limitBytes && limitBytes - heapBytes < NON_HEAP_MEMORY_BYTES;
+
+function reportKilledPod(server: ServerFacts, limitBytes: number, heapBytes: number | undefined): Finding {
+  const report = server.hasCommitted ? warn : fail;
+  const heap = heapBytes === undefined ? '' : `, with a heap of ${formatSize(heapBytes)}`;
+  if (limitBytes === 0)
+    return report(
+      `it was killed because its node ran out of memory (OOMKilled)${heap}`,
+      `${IN_POD_TEMPLATE}, set resources.requests.memory to more than the heap`,
+    );
+  return report(
+    `it was killed (OOMKilled) under a memory limit of ${formatSize(limitBytes)}${heap}`,
+    suggestLargerLimit(server, limitBytes, heapBytes),
+  );
+}
+
+function checkHostMemory(heapBytes: number, memoryBytes: number): Finding {
+  const message = `it has a heap of ${formatSize(heapBytes)} on a host with ${formatSize(memoryBytes)} of memory`;
+  if (!isTight(memoryBytes, heapBytes)) return pass(message);
+  return warn(`${message}: the host may swap, or kill it`, 'Give the host more memory, or reduce the heap (-Xmx)');
+}
 
 export const checkFileDescriptors = checkEachServer((server) => {
   const open = metricOf(server, 'open_file_descriptor_count');
@@ -122,8 +133,12 @@ export const checkFileDescriptors = checkEachServer((server) => {
   return report(
     `${open} of ${limit} file descriptors are in use; at the limit the server can neither accept clients nor write snapshots`,
     cmd`zkd session ls`,
-    server.runtime
-      ? `Unless a client leaks connections, raise the limit of the container or its engine: --ulimit nofile=${higherLimit}`
-      : `Unless a client leaks connections, raise the limit: ulimit -n ${higherLimit}, or LimitNOFILE=${higherLimit} for systemd`,
+    `Unless a client leaks connections, ${adviseFileLimit(server, higherLimit)}`,
   );
 });
+
+function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): string {
+  if (runsIn === 'pod') return `raise the limit of the nodes' container runtime: LimitNOFILE=${limit} for systemd`;
+  if (runtime) return `raise the limit of the container or its engine: --ulimit nofile=${limit}`;
+  return `raise the limit: ulimit -n ${limit}, or LimitNOFILE=${limit} for systemd`;
+}

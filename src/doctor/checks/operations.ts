@@ -19,6 +19,7 @@ import {
 import type { ServerFacts } from '../server-facts.js';
 import type { Certificate } from '../facts.js';
 
+const OPEN_PORT = 'every machine that reaches its port can write, without credentials';
 const EXPIRY_WARNING_MS = 30 * 24 * 3600_000;
 
 export const checkOpenAccess = checkEachServer((server) => {
@@ -31,12 +32,16 @@ export const checkOpenAccess = checkEachServer((server) => {
       'any client can write, and it is unknown whether other machines reach it',
       "Pass the server's network address to --connect",
     );
+  if (server.runsIn === 'pod')
+    return warn(
+      'every pod that reaches its port can write, without credentials',
+      'Unless a NetworkPolicy admits only its clients, add one, or require TLS with client certificates',
+    );
+  if (server.runsIn === 'host')
+    return warn(OPEN_PORT, 'Close the port with a firewall, or require TLS with client certificates');
   const general =
     'Publish the port on 127.0.0.1 only, close it with a firewall, or require TLS with client certificates';
-  return warn(
-    'every machine that reaches its port can write, without credentials',
-    suggestChange(server, { flags: ['--secure'], general }),
-  );
+  return warn(OPEN_PORT, suggestChange(server, { flags: ['--secure'], general }));
 });
 
 /** Checks whether a server that was reached without TLS has a second port with a certificate. */

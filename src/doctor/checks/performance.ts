@@ -113,7 +113,8 @@ function measureLatency(interval: MetricsInterval): number | undefined {
 
 function describeBusiestClient({ busiestClient: client }: ServerFacts): string {
   if (!client) return '';
-  const origin = client.container === undefined ? client.address : `container ${client.container} at ${client.address}`;
+  const owner = client.pod === undefined ? client.container && `container ${client.container}` : `pod ${client.pod}`;
+  const origin = owner === undefined ? client.address : `${owner} at ${client.address}`;
   const rate = Math.round(client.requestsPerSecond);
   return `; the busiest client is ${origin} (session ${client.session}) with ${rate} requests per second`;
 }

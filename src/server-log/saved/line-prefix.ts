@@ -1,6 +1,6 @@
 /** Removes what Docker, Kubernetes and the journal put around the lines of a log. Pure. */
 import { stripVTControlCharacters } from 'node:util';
-import { TIMESTAMP } from '../log-time.js';
+import { TIMESTAMP } from '../../runtime/text/log-time.js';
 
 export interface UnwrappedLine {
   /** The pod, container or unit, if the line names one. */

@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { openInput, type InputChunks } from '../../runtime/streams/open-input.js';
 import { unwrapLine } from './line-prefix.js';
 import { isServerLine, parseLineFields, type LineFields } from '../line-fields.js';
-import { chooseTime, parseLogTime } from '../log-time.js';
+import { chooseTime, parseLogTime } from '../../runtime/text/log-time.js';
 import { readTextLines } from './saved-text.js';
 import { MIB } from '../../runtime/bytes.js';
 

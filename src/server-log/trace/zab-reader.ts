@@ -151,7 +151,7 @@ export class ZabReader {
    * member 1 ...".
    */
   describeGap(): string | undefined {
-    if (!this.#hasKnownLayout) return 'has no lines in a layout that zkd recognizes';
+    if (!this.#hasKnownLayout) return 'has no lines in a layout that zkd recognizes, or its log level hides them';
     return this.#hasInfo ? undefined : 'has no INFO lines, so its log level may hide elections';
   }
 

@@ -97,7 +97,6 @@ describe('a remote', () => {
     ['cluster:run', 'prod'],
     ['cluster:down', 'prod --volumes'],
     ['cluster:stop', '--cluster prod'],
-    ['cluster:logs', 'prod'],
     ['cluster:env', 'prod'],
     ['cluster:fault', 'kill 1 --cluster prod'],
     ['cluster:restore', '--from-cluster zk prod'],

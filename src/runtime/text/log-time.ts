@@ -43,3 +43,6 @@ export function chooseTime(collected: LogTime | undefined, logged: LogTime | und
 }
 
 const formatSeconds = (ms: number): string => new Date(ms).toISOString().slice(0, 19);
+
+/** Formats Unix milliseconds like the times of the engine's logs. */
+export const toLogTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000000Z');

@@ -1,0 +1,176 @@
+/** Reads and merges the logs of servers that zkd does not manage, wherever they run. */
+import type { ActionContext } from '../../action-context.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../../connection/index.js';
+import { hasCode, ZkdError } from '../../errors.js';
+import { numberServers } from '../../health/index.js';
+import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
+import { markHandled } from '../../runtime/ignore-error.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import {
+  createLogCursor,
+  ifAvailable,
+  Unavailable,
+  type LogCursor,
+  type LogStreamOptions,
+  type ServerAccess,
+} from '../../server-access/index.js';
+import { parseLineFields } from '../../server-log/index.js';
+import type { Address } from '../../zookeeper/index.js';
+import { inBatches, mergeByTime, type MemberLine } from './log-merge.js';
+import { LogQueue } from './log-queue.js';
+import { BATCH_CHARS, MERGE_WINDOW_MS, QUEUE_CAPACITY, type LogsRequest } from './logs.js';
+
+export type ServerLogsRequest = Omit<LogsRequest, 'name'>;
+
+export interface ServerLogsContext
+  extends Pick<ActionContext, 'probe' | 'signal'>, Omit<InspectorOptions, 'adminUrls'> {
+  readonly connection: Connection;
+}
+
+export interface LogSource {
+  readonly member: number;
+  /** `host:port` */
+  readonly name: string;
+  /** Finds the server anew, because its container may have been replaced. */
+  readonly findAccess: () => Promise<ServerAccess>;
+}
+
+interface Reader extends LogSource {
+  readonly cursor: LogCursor;
+  /** Why the last attempt could not read the log. */
+  failure: Unavailable | undefined;
+}
+
+/** The number of lines at the end of a log that are searched for the server's id. */
+const ID_SEARCH_LINES = 1000;
+/** The time before a log that has ended is opened again. */
+const REOPEN_INTERVAL_MS = 2000;
+
+/** Finds the selected servers. Rejects with `not-found` if a member does not exist. */
+export async function openServerLogs(request: ServerLogsRequest, context: ServerLogsContext): Promise<ServerLogs> {
+  const { connection, probe, signal } = context;
+  const { ServerInspector } = await loadServerInspector();
+  const findAccess = (address: Address): Promise<ServerAccess> =>
+    new ServerInspector(connection, { ...context, adminUrls: [] }).accessTo(address);
+  const findId = async (address: Address): Promise<number | undefined> =>
+    readLoggedId(await findAccess(address), signal);
+  const servers = await numberServers(connection, { probe, signal, findId });
+  const ids = servers.map(({ id }) => id);
+  const missing = request.members.filter((id) => !ids.includes(id));
+  if (missing.length > 0)
+    throw new ZkdError(
+      'not-found',
+      `The servers do not include ${formatMemberIds(missing)}, only ${formatMemberIds(ids)}`,
+    );
+  const selected = servers.filter(({ id }) => request.members.length === 0 || request.members.includes(id));
+  const guessed = selected.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
+  if (guessed.length > 0 && servers.length > 1)
+    context.warn(`zkd guessed the id of servers that neither report nor log it: ${guessed.join(', ')}`);
+  const sources = selected.map(({ id, server }) => ({
+    member: id,
+    name: server.name,
+    findAccess: () => findAccess(server.address),
+  }));
+  return new ServerLogs(sources, request, context);
+}
+
+async function readLoggedId(access: ServerAccess, signal: AbortSignal): Promise<number | undefined> {
+  const log = ifAvailable(await access.readLog({ tail: ID_SEARCH_LINES, signal }));
+  return log?.lines.map(({ line }) => parseLineFields(line)?.memberId).findLast((id) => id !== undefined);
+}
+
+export class ServerLogs {
+  readonly #readers: readonly Reader[];
+
+  constructor(
+    readonly sources: readonly LogSource[],
+    private readonly request: ServerLogsRequest,
+    private readonly context: Pick<ServerLogsContext, 'signal' | 'warn'> & { readonly clock?: Clock },
+  ) {
+    this.#readers = sources.map((source) => ({ ...source, cursor: createLogCursor(), failure: undefined }));
+  }
+
+  /** Whether a log could not be read. */
+  get isPartial(): boolean {
+    return this.#readers.some(({ failure }) => failure);
+  }
+
+  /** Yields the existing lines, and then the new ones if that was requested. */
+  async *read(): AsyncGenerator<readonly MemberLine[], void, undefined> {
+    yield* this.readExisting();
+    if (this.request.follow) yield* this.follow();
+  }
+
+  /** Yields the existing lines in batches, sorted by time. Rejects if no log can be read, unless waiting can help. */
+  async *readExisting(): AsyncGenerator<readonly MemberLine[], void, undefined> {
+    const { tail, since, follow } = this.request;
+    const { signal } = this.context;
+    // With `tail` 0, the last line is read but not shown, because following continues from there.
+    const options = { tail: tail === 0 ? 1 : tail, since, signal };
+    const logs = this.#readers.map((reader) => readLines(reader, options));
+    for await (const lines of inBatches(mergeByTime(logs), BATCH_CHARS)) if (tail !== 0) yield lines;
+    signal.throwIfAborted();
+    const isHopeless = ({ failure }: Reader): boolean =>
+      failure !== undefined && (!follow || failure.fix !== undefined);
+    if (this.#readers.every(isHopeless)) throw unreadableError(this.#readers);
+    for (const reader of this.#readers) this.#reportFailure(reader);
+  }
+
+  /** Yields new lines until the signal aborts. A server that is down or unreachable is read again when it is back. */
+  async *follow(): AsyncGenerator<readonly MemberLine[], void, undefined> {
+    const { clock = systemClock } = this.context;
+    const queue = new LogQueue({ clock, windowMs: MERGE_WINDOW_MS, capacity: QUEUE_CAPACITY });
+    const finished = new AbortController();
+    const signal = AbortSignal.any([this.context.signal, finished.signal]);
+    const followers = this.#readers.map((reader) => this.#followServer(reader, queue, clock, signal));
+    const following = Promise.all(followers).finally(() => queue.close());
+    void markHandled(following);
+    try {
+      yield* queue.windows();
+    } finally {
+      finished.abort();
+      queue.close();
+      await Promise.allSettled(followers);
+    }
+    this.context.signal.throwIfAborted();
+    await following;
+  }
+
+  async #followServer(reader: Reader, queue: LogQueue, clock: Clock, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const reported = reader.failure?.reason;
+      for await (const line of readLines(reader, { since: this.request.since, follow: true, signal }))
+        await queue.put(line);
+      signal.throwIfAborted();
+      if (reader.failure?.reason !== reported) this.#reportFailure(reader);
+      await clock.sleep(REOPEN_INTERVAL_MS, signal);
+    }
+  }
+
+  #reportFailure({ member, name, failure }: Reader): void {
+    if (!failure) return;
+    const fix = failure.fix === undefined ? '' : `. ${failure.fix}`;
+    this.context.warn(`The log of member ${member} (${name}) cannot be read: ${failure.reason}${fix}`);
+  }
+}
+
+async function* readLines(reader: Reader, options: LogStreamOptions): AsyncGenerator<MemberLine, void, undefined> {
+  const access = await reader.findAccess();
+  reader.failure = undefined;
+  for await (const item of access.streamLog(reader.cursor, options)) {
+    if (item instanceof Unavailable) reader.failure = item;
+    else yield { time: item.time, stream: item.stream, line: item.line, member: reader.member, server: reader.name };
+  }
+}
+
+function unreadableError(readers: readonly Reader[]): ZkdError {
+  const failures = readers.flatMap(({ failure }) => failure ?? []);
+  const causes = [...new Set(failures.map(({ reason }) => reason))].map((reason) => {
+    const names = readers.filter(({ failure }) => failure?.reason === reason).map(({ name }) => name);
+    return `${names.join(', ')}: ${reason}`;
+  });
+  const isDenied = failures.every(({ cause }) => hasCode(cause, 'denied'));
+  return new ZkdError(isDenied ? 'denied' : 'zookeeper-unavailable', `No log can be read. ${causes.join('; ')}`, {
+    suggestions: [...new Set(failures.flatMap(({ fix }) => fix ?? []))],
+  });
+}
