@@ -51,6 +51,8 @@ export class History {
   /** The first and the last transaction of the logs, once they are read. */
   first: TransactionStamp | undefined;
   last: TransactionStamp | undefined;
+  /** The sessions of the listed changes that the logs do not show to be closed. */
+  readonly openSessions = new Set<string>();
   readonly #declared = new Map<bigint, DeclaredOwner>();
   /** The ephemeral znodes in the requested tree, by session. The logs of ZooKeeper 3.5 do not record their removal. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
@@ -131,9 +133,12 @@ export class History {
       const isListed = !this.#isBeforePeriod(transaction);
       if (separatesTrees && change.type === 'created' && change.path === path) this.#tracker?.endDeletions();
       this.#tracker?.recordChange(transaction, change, isListed);
-      if (isListed && (recursive || change.path === path)) entries.push(this.#toEntry(transaction, change));
+      if (!isListed || (!recursive && change.path !== path)) continue;
+      entries.push(this.#toEntry(transaction, change));
+      if (session !== 0n) this.openSessions.add(formatHex(session));
     }
     if (type !== OP.close) return;
+    this.openSessions.delete(formatHex(session));
     this.#declared.delete(session);
     this.#ephemerals.delete(session);
   }

@@ -89,9 +89,10 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       openEngine: () => this.engine(flags),
     };
     await withCleanUp(async (defer) => {
+      const ownerWarnings = new Set<string>();
       const [{ source }, owners] = await Promise.all([
         openData(origin, ['datalog'], { ...context, defer }),
-        files ? undefined : this.#readOwners(flags),
+        files ? undefined : this.#readOwners(flags, (text) => void ownerWarnings.add(text)),
       ]);
       (await this.output.progress()).close();
       const deleters = new Map<string, Owner>();
@@ -103,7 +104,11 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       };
       const trackedSource = withProgress(source, signal, this.#createProgressPrinter());
       const isComplete = await this.#printHistory(history, trackedSource, describe);
-      if (isComplete) this.#suggestUndo(history, { path: args.path, files, deleters });
+      if (!isComplete) return;
+      // The client of a closed session is unknown in any case.
+      const hasUnknownClient = [...history.openSessions].some((session) => !owners?.view.connections.has(session));
+      if (hasUnknownClient) for (const text of ownerWarnings) this.output.printWarning(text);
+      this.#suggestUndo(history, { path: args.path, files, deleters });
     });
     return {};
   }
@@ -114,11 +119,11 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return liveOrigin(cluster, () => this.connection(flags), inspectorOptions);
   }
 
-  async #readOwners(flags: Flags): Promise<Owners | undefined> {
+  async #readOwners(flags: Flags, warn: (text: string) => void): Promise<Owners | undefined> {
     const { execVia } = await this.targets.first();
     // The clients of servers on other hosts are not containers of this engine, which need not even exist.
     const withoutEngine = execVia === undefined ? {} : { queryEngine: async () => undefined };
-    return this.withLookup(flags, (lookup) => readOwners({ ...lookup, ...withoutEngine }, [])).catch(
+    return this.withLookup(flags, (lookup) => readOwners({ ...lookup, ...withoutEngine, warn }, [])).catch(
       ignoreError('The history can be listed without the owners of the sessions'),
     );
   }

@@ -10,18 +10,24 @@ const ensembles = useEnsembles();
 let servers: PlainServers;
 
 beforeAll(async () => {
-  servers = await runPlainServers(ensembles, 2);
+  servers = await runPlainServers(ensembles, 2, '--env', 'ZOO_ADMINSERVER_ENABLED=false');
 });
 
 describe('a deletion on plain containers', () => {
   it('is undone by the suggested command, below a chroot', async () => {
     await succeed(['znode', 'create', '/tenant', '--connect', servers.connect]);
     const stderr = await deleteAndUndo('/app', ['--connect', `${servers.connect}/tenant`]);
-    expect(stderr).not.toContain('are not read');
+    expect(stderr).not.toContain('Warning');
   });
 
   it('is undone through one member, with a warning about the other', async () => {
     expect(await deleteAndUndo('/one', ['--connect', servers.addresses[0] ?? ''])).toContain('has 2 members');
+  });
+
+  it('warns that "cons" is not allowed if its session is still open', async () => {
+    const session = await servers.open();
+    await session.delete(await session.create('/open', Buffer.alloc(0)));
+    expect((await zkd(['znode', 'history', '/open', '--connect', servers.connect])).stderr).toContain('"cons"');
   });
 
   it('is undone from the files of a container', async () => {
