@@ -32,7 +32,7 @@ export class Protection {
       });
     }
     this.#name = name;
-    const place = access.kube === undefined ? '' : ` (${access.kube} in context "${access['kube-context'] ?? ''}")`;
+    const place = access.kube === undefined ? '' : ` at ${access.kube} in context "${access['kube-context'] ?? ''}"`;
     this.#description = `protected remote "${name}"${place}`;
     this.#command = command;
   }

@@ -37,7 +37,7 @@ export async function resolveTarget(selection: Selection, context: TargetContext
   if (kubeRequest) {
     const pods = await context.findKubeServers(kubeRequest, selection.chroot);
     if (!remote) return { ...common, ...pods, kind: 'addresses', namedCluster: undefined };
-    return { ...common, ...pods, kind: 'remote', remote, name: `remote "${remote.name}" (${pods.name})` };
+    return { ...common, ...pods, kind: 'remote', remote, name: `remote "${remote.name}" at ${pods.name}` };
   }
   if (connect) checkExecVia(access, connect);
   if (remote && connect) return { ...common, kind: 'remote', remote, connect, name: `remote "${remote.name}"` };

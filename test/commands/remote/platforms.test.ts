@@ -56,7 +56,7 @@ describe('a remote on Kubernetes', () => {
     const { run, platformFile, env, readCalls } = await createWorld();
     await writeFile(platformFile, VERSION_1);
     const { stdout, stderr, sessions } = await run('znode:create', '/new --cluster prod --chroot / --yes', { env });
-    expect(stdout + stderr).toContain('remote "prod" (prod/zk in context "us-2")');
+    expect(stdout + stderr).toContain('remote "prod" at prod/zk in context "us-2"');
     expect(sessions[0]?.servers.map(({ host }) => host)).toEqual(['zk-0', 'zk-1', 'zk-2']);
     expect(await readCalls()).toEqual([expect.stringMatching(/^--context=us-2 /)]);
   });
