@@ -236,7 +236,7 @@ it(
       FILE_LOGGING,
     );
     // The first server keeps running, so only the port selects the process.
-    await docker('exec', host.container, 'sh', '-c', 'echo dataDir=/tmp/second >>/conf/zoo.cfg');
+    await docker('exec', host.container, 'sed', '-i', 's|^dataDir=.*|dataDir=/tmp/second|', '/conf/zoo.cfg');
     await host.startServer();
     const command = ['cluster', 'logs', '--connect', `${host.address}:2182`, '--exec-via', vms.execViaRoot];
     await expect.poll(async () => (await zkd(command)).stdout, POLL).toContain('INFO in the file');
