@@ -79,7 +79,7 @@ function hasPreviousLog({ state, lastState }: ContainerStatus, since: string | u
 
 type LogItems = LogStream | Iterable<LogLine | Unavailable>;
 
-/** The node may have removed the previous container. If the current one has exited meanwhile, both logs are the same. */
+/** The node may have removed the previous container. If the current one has just exited, both logs are the same. */
 async function* joinLogs(previous: LogItems, current: LogItems): LogStream {
   let previousEnd = '';
   for await (const item of previous) {

@@ -2,7 +2,7 @@
  * The sessions of ZooKeeper, with their clients' addresses and containers. Commands and other modules import only from
  * this file.
  */
-export { findClients, readClients, type ClientContainer, type ClientSearch, type Clients } from './clients.js';
+export { findClients, type ClientContainer, type ClientSearch, type Clients } from './clients.js';
 export {
   declareSelf,
   newerDeclarationError,

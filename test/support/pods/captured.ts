@@ -1,4 +1,4 @@
-/** Pods in Bitnami's layout and their warnings, from Kubernetes 1.34. The fields that zkd does not read are left out. */
+/** Pods in Bitnami's layout and their warnings, from Kubernetes 1.34. Most fields are left out. */
 import { readFileSync } from 'node:fs';
 import type { KubeEvent, Pod } from '../../../src/kubernetes/objects.js';
 
