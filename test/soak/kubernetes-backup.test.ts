@@ -7,6 +7,7 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { BackupOutcome } from '../../src/backup/index.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import {
+  createServiceAccount,
   deployZooKeeper,
   forwardPort,
   startKubernetes,
@@ -48,7 +49,8 @@ async function backUpUnderWrites(connect: string, args: string[], options?: ZkdO
   const writer = await startWriter(connect);
   await expect.poll(() => writer.done.length, { timeout: 60_000 }).toBeGreaterThan(300);
   const acknowledged = writer.done.map((path) => path.slice(1));
-  const outcome = await backUp([file, ...args], options).finally(() => writer.end());
+  const outcome = await backUp([file, ...args], options);
+  await writer.end();
   expect(writer.done.length).toBeGreaterThan(acknowledged.length);
   expect(await restoreLocally()).toEqual(expect.arrayContaining(acknowledged));
   return outcome;
@@ -75,6 +77,16 @@ describe('a backup on Kubernetes', { tags: ['kubernetes'] }, () => {
     expect(backup).toMatchObject({ znodes: null, external: { skippedCheck: { check: 'load' } } });
     const history = await zkd(['znode', 'history', '/', '--recursive', '--backup', file], { env });
     expect(history).toMatchObject({ exitCode: 0 });
+  });
+
+  it('names the permission that a limited Role is missing', async () => {
+    const rules = [
+      { apiGroups: ['apps'], resources: ['statefulsets'], verbs: ['get', 'list'] },
+      { apiGroups: [''], resources: ['pods', 'pods/portforward'], verbs: ['get', 'create'] },
+    ];
+    const env = await createServiceAccount(node, { namespace: 'prod', name: 'without-exec', rules });
+    const expected = { exitCode: 11, code: 'denied', messageParts: ['pods/exec'] };
+    await expectFailure(['cluster', 'backup', file, '--kube', 'prod'], expected, { env });
   });
 
   it('continues with another pod if its source is deleted', async () => {

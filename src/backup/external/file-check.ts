@@ -15,6 +15,7 @@ import {
   type Transaction,
 } from '../../zookeeper/files/index.js';
 import { formatHex } from '../../zookeeper/index.js';
+import { OP } from '../../zookeeper/jute/index.js';
 import type { CopyInspector, DataCopy } from '../archive.js';
 import { DataRequirements } from '../required-settings.js';
 import { OldestCreations } from './oldest-creations.js';
@@ -22,13 +23,18 @@ import { OldestCreations } from './oldest-creations.js';
 export class FileCheck implements CopyInspector {
   readonly requirements = new DataRequirements();
   readonly #session: bigint;
+  readonly #readsAllChanges: boolean;
   #hasSeenSession = false;
   #creations = new OldestCreations();
   /** The newest intact snapshot, which a server would load. */
   #snapshot: (Snapshot & { readonly start: bigint }) | undefined;
 
-  /** `session` is that of the test write, which a quorum has committed after the start of the backup. */
-  constructor(session: bigint) {
+  /**
+   * `session` is that of the test write, which a quorum has committed after the start of the backup. Without
+   * `readsAllChanges`, most transactions are not decoded, so `requirements` may miss some names and sizes.
+   */
+  constructor(session: bigint, { readsAllChanges }: { readonly readsAllChanges: boolean }) {
+    this.#readsAllChanges = readsAllChanges;
     this.#session = BigInt.asUintN(64, session);
   }
 
@@ -54,8 +60,8 @@ export class FileCheck implements CopyInspector {
       }
       pipe.end();
       const snapshot = await reading.catch(catchDamage);
-      if (snapshot instanceof DamageError) return checkIsUnfinished(name, lastBytes, snapshot);
-      if (this.#snapshot) return;
+      if (snapshot instanceof DamageError) checkIsUnfinished(name, lastBytes, snapshot);
+      if (snapshot instanceof DamageError || this.#snapshot) return;
       this.#snapshot = { ...snapshot, start: zxidIn(name) };
       this.#creations = creations;
     } finally {
@@ -64,9 +70,11 @@ export class FileCheck implements CopyInspector {
   }
 
   addTransaction(transaction: Transaction): void {
-    const { session, zxid, timeMs } = transaction;
+    const { session, zxid, timeMs, type } = transaction;
     this.#hasSeenSession ||= session === this.#session;
     if (!this.#snapshot || zxid <= this.#snapshot.start) return;
+    const isNeeded = this.#readsAllChanges || type === OP.createTtl || this.#creations.isOldEnough(zxid);
+    if (!isNeeded) return;
     for (const change of changesOf(transaction)) {
       this.requirements.visit(change);
       if (change.type === 'created' && change.kind === 'persistent') this.#creations.addCreation(zxid, timeMs);

@@ -15,18 +15,19 @@ export class OldestCreations {
   add(_path: string, _data: Uint8Array, stat: Uint8Array): void {
     const fields = new DataView(stat.buffer, stat.byteOffset, stat.length);
     const zxid = fields.getBigInt64(0);
-    if (!this.#isOldEnough(zxid) || fields.getBigInt64(OWNER_OFFSET) !== 0n) return;
+    if (!this.isOldEnough(zxid) || fields.getBigInt64(OWNER_OFFSET) !== 0n) return;
     this.addCreation(zxid, Number(fields.getBigInt64(CTIME_OFFSET)));
   }
 
   addCreation(zxid: bigint, timeMs: number): void {
     const isBuiltIn = zxid === 0n;
-    if (isBuiltIn || !this.#isOldEnough(zxid) || this.#creations.some((other) => other.zxid === zxid)) return;
+    if (isBuiltIn || !this.isOldEnough(zxid) || this.#creations.some((other) => other.zxid === zxid)) return;
     const sorted = [...this.#creations, { zxid, timeMs }].sort((a, b) => compare(a.zxid, b.zxid));
     this.#creations = sorted.slice(0, MAX_CREATIONS);
   }
 
-  #isOldEnough(zxid: bigint): boolean {
+  /** Returns whether a creation with this zxid would be one of the oldest. */
+  isOldEnough(zxid: bigint): boolean {
     const newest = this.#creations[MAX_CREATIONS - 1];
     return newest === undefined || zxid < newest.zxid;
   }

@@ -2,7 +2,6 @@
 import type { Settings } from '../../cluster/index.js';
 import type { ServerInspector } from '../../connection/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
 import { Unavailable, type Scope } from '../../server-access/index.js';
 import { formatServer, type Address, type ServerStatus } from '../../zookeeper/index.js';
 import type { DataCopy } from '../archive.js';
@@ -51,13 +50,15 @@ export function externalSource(address: Address, options: SourceOptions): Backup
 async function openSource(address: Address, options: SourceOptions, scope: Scope): Promise<OpenedSource> {
   const { names, inspector, isPreview, signal } = options;
   const opening = inspector.accessTo(address).then((access) => findServerProcess(access, scope));
-  // The shell must not open after the end of its scope.
-  const settled = opening.catch(ignoreError('A failed test write is reported first'));
-  const { status, session } = await sendTestWrite(address, options).finally(() => settled);
+  const writing = sendTestWrite(address, options);
+  // Even if the write fails, the shell must not open after the end of its scope.
+  await Promise.allSettled([writing, opening]);
+  const { status, session } = await writing;
   const server = requireFiles(await opening);
   const verifier = verifierFor(status.version, await options.verifier);
   const settings = toEnsembleSettings(server.facts.settings, status);
-  const check = new FileCheck(session);
+  // The names matter only if a temporary server finds a wrong digest.
+  const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
   return {
     files: withStallLimit(requireFiles(await server.listFiles())),
     // If the server has started a snapshot since the test write, only an older log has that write.

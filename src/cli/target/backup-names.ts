@@ -1,4 +1,4 @@
-/** Says how backups name a ZooKeeper that zkd does not manage. A chroot is ignored, because a backup ignores it. Pure. */
+/** Names a ZooKeeper that zkd does not manage for its backups. The names have no chroot, like the backups. Pure. */
 import type { ExternalNames } from '../../backup/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { AddressTarget, RemoteTarget } from './target.js';

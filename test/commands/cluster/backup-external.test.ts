@@ -185,7 +185,8 @@ describe('--keep', () => {
   it('keeps the last backup that a server has loaded, until another one is loaded', async () => {
     const withoutEngine = servers.engine;
     await useEngine();
-    const [older, newer] = [await backUpIn(2001), await backUpIn(2002)];
+    const older = await backUpIn(2001);
+    const newer = await backUpIn(2002);
     servers.engine = withoutEngine;
     await expectRetention([older], [[newer, 'no later backup has been loaded']]);
     await useEngine();
@@ -193,7 +194,8 @@ describe('--keep', () => {
   });
 
   it('keeps the last backup before a rebuild, even if the zxid and the number of znodes have caught up', async () => {
-    const [older, newer] = [await backUpIn(2001), await backUpIn(2002)];
+    const older = await backUpIn(2001);
+    const newer = await backUpIn(2002);
     await servers.setFiles(filesWith([...creationsOf('/a', '/b'), ...TEST_WRITES], 0x2_0000_0001n));
     await expectRetention([older], [[newer, 'oldest znodes disappeared']]);
   });
