@@ -47,7 +47,9 @@ async function succeed(line: string, env = node.env): Promise<string> {
 }
 
 async function deploy(options: ZooKeeperOptions): Promise<DeployedZooKeeper> {
-  onTestFinished(async () => void (await node.kubectl('delete', 'namespace', options.namespace, '--wait=false')));
+  onTestFinished(async () => {
+    await node.kubectl('delete', 'namespace', options.namespace, '--wait=false');
+  });
   return deployZooKeeper(node, options);
 }
 
@@ -153,7 +155,9 @@ it('a response that pauses for longer than a port-forward waits is complete', as
     { kind: 'kube', text: 'slow', workload, kubectl },
     { env: node.env, canPrompt: false },
   );
-  onTestFinished(async () => void (await Promise.all([tunnel.close(), listener.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([tunnel.close(), listener.stop()]);
+  });
   const query = () => sendFourLetterWord({ host: 'server', port: 2181, tunnel }, 'mntr', { timeoutMs: 20_000 });
   expect(await node.retry(query)).toBe('first\nlast\n');
 });
