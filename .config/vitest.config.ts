@@ -23,8 +23,7 @@ const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp'
 const userFolders = {
   XDG_CONFIG_HOME: `${root}node_modules/.cache/zkd-config`,
   XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state`,
-  // This file does not exist. kubectl then has no context, and does not fall back to ~/.kube/config.
-  KUBECONFIG: `${root}node_modules/.cache/zkd-kube/no-config`,
+  KUBECONFIG: `${root}test/support/run/kubeconfig.yaml`,
   KUBECACHEDIR: `${root}node_modules/.cache/zkd-kube/cache`,
   KUBERC: 'off',
   // Inside a pod, kubectl would use this variable to reach the cluster that runs the tests.

@@ -1,6 +1,6 @@
 /**
- * The format of both remotes files. Each is a JSON object with `version` and `remotes`, which maps each name to the values
- * of the flags of `remote add`. Pure.
+ * The format of both remotes files. Each is a JSON object with `version` and `remotes`, which maps each name to the
+ * values of the flags of `remote add`. Pure.
  */
 import { isAbsolute } from 'node:path';
 import { ZkdError } from '../errors.js';

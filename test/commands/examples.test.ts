@@ -35,7 +35,9 @@ const examples = [...(await loadCommands())]
   .filter(([id]) => !/^(znode|config|containers|lb|lock|leader|remote|session):|^cluster:(fault|drill)|^ui/.test(id))
   .flatMap(([id, { examples: list = [] }]) =>
     list.map((example) => [id, (example as { command: string }).command] as const),
-  );
+  )
+  // test/e2e/kubernetes runs these commands on a real cluster.
+  .filter(([, text]) => !text.includes('--kube'));
 
 it.each(examples)('%s: %s', async (id, text) => {
   const commandLine =

@@ -59,7 +59,7 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
 
 /**
  * Returns a contender's declared name in quotes, or an empty string. The name is shown for election candidates, and for
- * lock contenders whose container or pod is unknown. The leader's name is left out, because it is already in the heading.
+ * lock contenders whose container or pod is unknown. The leader's name is left out, because the heading has it.
  */
 function quotedName(contender: Contender, isFirst: boolean): string {
   const isShown = contender.mode === 'leader' ? !isFirst : (contender.owner.container ?? contender.owner.pod) === null;

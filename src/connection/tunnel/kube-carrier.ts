@@ -5,7 +5,7 @@ import type { Carrier, Channel } from './carrier.js';
 import { PodEntrance } from './pod-entrance.js';
 import type { KubeRoute } from './route.js';
 
-/** After the end of a request, containerd forwards the response for one more second, and CRI-O for half of that. */
+/** After the end of a request, container runtimes forward the response for another 500 to 1000 ms. */
 const CUTOFF_MS = 400;
 
 export class KubeCarrier implements Carrier {
