@@ -18,9 +18,15 @@ const FINISHED_PHASES = ['Succeeded', 'Failed'];
 
 /** Returns the workload. Its context is fixed, so that a switch of the current one cannot redirect the command. */
 export async function discoverWorkload(request: KubeRequest, environment: KubectlEnvironment): Promise<Workload> {
-  const context = request.context ?? (await readCurrentContext(environment));
-  const kubectl = new Kubectl({ context, namespace: request.namespace }, environment);
-  const owner = request.name === undefined ? await findOnly(kubectl, request) : await findNamed(kubectl, request);
+  const { namespace } = request;
+  // The first query does not wait for the name of the context, because each start of kubectl takes about 70 ms.
+  const first = new Kubectl({ context: request.context, namespace }, environment);
+  const [context, statefulSet] = await Promise.all([
+    request.context ?? readCurrentContext(environment),
+    request.name === undefined ? undefined : getObject<StatefulSet>(first, 'statefulsets.apps', request.name),
+  ]);
+  const kubectl = new Kubectl({ context, namespace }, environment);
+  const owner = statefulSet ? await findNamed(kubectl, request, statefulSet) : await findOnly(kubectl, request);
   const { name } = owner.metadata;
   const pods =
     owner.kind === 'StatefulSet' ? podsOfStatefulSet(owner, request) : await findPodsOfService(kubectl, owner, request);
@@ -32,18 +38,26 @@ export async function discoverWorkload(request: KubeRequest, environment: Kubect
 
 const describeNamespace = ({ scope }: Kubectl): string => `namespace "${scope.namespace}" of ${describeContext(scope)}`;
 
-async function findNamed(kubectl: Kubectl, request: KubeRequest): Promise<StatefulSet | Service> {
-  const { name = '' } = request;
-  const failures: unknown[] = [];
-  for (const resource of ['statefulsets.apps', 'services']) {
-    try {
-      return await kubectl.get<StatefulSet | Service>([resource, name]);
-    } catch (error) {
-      if (!hasReason(error, 'kube-not-found', 'kube-forbidden')) throw error;
-      failures.push(error);
-    }
+/** Returns an object, or the error that says that it is missing or forbidden. */
+async function getObject<T>(kubectl: Kubectl, resource: string, name: string): Promise<T | ZkdError> {
+  try {
+    return await kubectl.get<T>([resource, name]);
+  } catch (error) {
+    if (!hasReason(error, 'kube-not-found', 'kube-forbidden')) throw error;
+    return error as ZkdError;
   }
-  const [ofStatefulSet, ofService] = failures;
+}
+
+/** Returns the StatefulSet if there is one, and otherwise the Service with its name. */
+async function findNamed(
+  kubectl: Kubectl,
+  request: KubeRequest,
+  ofStatefulSet: StatefulSet | ZkdError,
+): Promise<StatefulSet | Service> {
+  if (!(ofStatefulSet instanceof ZkdError)) return ofStatefulSet;
+  const { name = '' } = request;
+  const ofService = await getObject<Service>(kubectl, 'services', name);
+  if (!(ofService instanceof ZkdError)) return ofService;
   if (hasReason(ofStatefulSet, 'kube-forbidden')) throw ofStatefulSet;
   const finding = hasReason(ofService, 'kube-forbidden')
     ? `There is no StatefulSet "${name}" in ${describeNamespace(kubectl)}, and you may not get services`

@@ -52,10 +52,16 @@ export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
     });
   }
   if (MISSING_CONTEXT.test(stderr)) {
-    return new ZkdError('usage', `kubectl has no context "${scope.context ?? ''}"`, {
-      suggestions: [cmd`kubectl config get-contexts`],
-      details: { reason: 'tunnel-failed' },
-    });
+    return new ZkdError(
+      'usage',
+      scope.context === undefined
+        ? 'The current context of kubectl does not exist'
+        : `kubectl has no context "${scope.context}"`,
+      {
+        suggestions: [cmd`kubectl config get-contexts`],
+        details: { reason: 'tunnel-failed' },
+      },
+    );
   }
   const { verb, resource } = FORBIDDEN.exec(stderr)?.groups ?? {};
   if (verb !== undefined && resource !== undefined) return forbiddenError(verb, resource, stderr, scope);

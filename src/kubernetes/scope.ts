@@ -2,7 +2,7 @@
 import { cmd, type Advice } from '../runtime/text/suggestion.js';
 
 export interface KubeScope {
-  /** Undefined if kubectl has no current context, as in a pod with a service account. */
+  /** Undefined selects the current context. In a pod with a service account, that has no name. */
   readonly context: string | undefined;
   readonly namespace: string;
 }
@@ -14,7 +14,7 @@ export function scopeOptions({ context, namespace }: KubeScope): string[] {
 }
 
 export const describeContext = ({ context }: Pick<KubeScope, 'context'>): string =>
-  context === undefined ? 'the default context' : `context "${context}"`;
+  context === undefined ? 'the current context' : `context "${context}"`;
 
 /** Returns a kubectl command for the user, which works whatever the current context is. */
 export const suggestKubectl = (scope: KubeScope, args: readonly string[]): Advice =>

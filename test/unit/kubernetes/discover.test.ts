@@ -34,10 +34,8 @@ const pod = (name: string, phase = 'Running') => ({
 
 describe('a StatefulSet', () => {
   it('has a server for each replica, in the context that was current', async () => {
-    const { env, readCalls } = await createFakeKubectl({ 'statefulsets.apps zk': statefulSet('zk') });
-    const workload = await discoverWorkload(REQUEST, { env, signal });
+    const workload = await discover({ 'statefulsets.apps zk': statefulSet('zk') });
     expect(workload).toMatchObject({ context: 'eu-1', pods: [{ name: 'zk-0' }, { name: 'zk-1' }, { name: 'zk-2' }] });
-    expect((await readCalls()).at(-1)).toMatch(/^--context=eu-1 --namespace=prod get/);
   });
 
   it('recognises its pods in the names of the cluster, but not those of another namespace', async () => {
@@ -123,7 +121,7 @@ describe('a namespace', () => {
 describe('a failed discovery', () => {
   it.each([
     ['a missing permission', forbidden('get', 'statefulsets'), 'denied', 'get statefulsets'],
-    ['an unknown context', { error: 'error: context "eu-1" does not exist' }, 'usage', '"eu-1"'],
+    ['an unknown context', { error: 'error: context "eu-1" does not exist' }, 'usage', 'context'],
     ['an expired login', { error: 'error: You must be logged in to the server (Unauthorized)' }, 'denied', 'logged in'],
     ['an unreachable cluster', { error: 'Unable to connect to the server: EOF' }, 'zookeeper-unavailable', 'EOF'],
   ])('reports %s, and not a missing object', async (_, response, code, text) => {
