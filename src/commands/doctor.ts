@@ -16,7 +16,6 @@ import {
 import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
-import { formatServer } from '../zookeeper/index.js';
 
 interface DoctorResult {
   readonly checks: readonly CheckResult<string>[];
@@ -33,7 +32,13 @@ interface Diagnosis {
 type DoctorFlags = InferredFlags<typeof Doctor.flags & typeof Doctor.baseFlags>;
 
 export default class Doctor extends SessionCommand<DoctorResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'negative',
+    'denied',
+    'refused',
+  ];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
   static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and suggests a fix for each finding. It changes no znode, and queries only the servers that you name. Exits with 10 if a check fails.
 A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect or --cluster.`;
@@ -110,7 +115,8 @@ A check that needs more access is reported as "unknown", with a way to enable it
     };
     const facts = await unlessAborted(examine(request), signal);
     progress?.done();
-    const ensemble = own?.name ?? connection.servers.map(formatServer).join();
+    const ensemble = own?.name ?? connection.name;
+    if (facts.portDenial) this.setExitCode('denied');
     // Servers that zkd could not query must not appear as down in the metrics.
     return { checks: diagnose(facts), servers: facts.portDenial ? [] : facts.servers, ensemble };
   }

@@ -21,6 +21,7 @@ import type { Kubectl } from './kubectl.js';
 import { streamPodLog } from './pod-log.js';
 import type { PodReader } from './pod-reader.js';
 import { toPodRuntime } from './pod-runtime.js';
+import SHELL_SCRIPT from './pod-shell.sh';
 import { toUnavailable } from './unavailable.js';
 import type { ServerPod } from './workload.js';
 
@@ -63,7 +64,8 @@ export class PodAccess implements ServerAccess {
 
   openShell(scope: Scope): Promise<Shell | Unavailable> {
     const { name, container } = this.pod;
-    const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', 'sh']);
+    const command = ['bash', '-c', SHELL_SCRIPT, 'zkd-shell'];
+    const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
     const explainFailure = (exit: ChildExit | undefined): Unavailable =>
       exit ? toUnavailable(this.kubectl.toError(exit)) : new Unavailable('kubectl exec did not respond');
     return openProgramShell({ program, description: `the shell in pod ${name}`, explainFailure }, scope);

@@ -20,6 +20,8 @@ sed -nE 's/^data(Log)?Dir=//p' <<<"$settings" | while read -r folder; do
 done
 # The entrypoint of the official image writes zoo.cfg only if neither a mount nor the image provides one.
 config=${found[-1]}
+dynamic=$(sed -nE 's/^\s*dynamicConfigFile\s*[=:]\s*(\S+).*/\1/p' "$config")
+echo "listed servers=$(grep -cE '^\s*server\.[0-9]+\s*[=:]' "${dynamic:-$config}")"
 if [[ $config -ot /.dockerenv ]] || cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF -e "$config" -e "${config%/*}"; then
   echo "provided config=$config"
 fi

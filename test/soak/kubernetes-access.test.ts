@@ -7,6 +7,9 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { ProgramTunnel } from '../../src/connection/tunnel/program-tunnel.js';
 import { Kubectl } from '../../src/kubernetes/kubectl.js';
+import { createKubePlatform } from '../../src/kubernetes/platform.js';
+import { withCleanUp } from '../../src/runtime/async/clean-up.js';
+import { requireAvailable } from '../../src/server-access/index.js';
 import { sendFourLetterWord } from '../../src/zookeeper/four-letter-words.js';
 import type { ZooKeeperOptions } from '../support/machines/kubernetes/chart.js';
 import type { RoleRule } from '../support/machines/kubernetes/clients.js';
@@ -106,6 +109,29 @@ it.each([
   await expect.poll(() => listProcesses(zooKeeper), POLL).toBe('java\nps');
 });
 
+it('a shell whose output is no longer read ends with its kubectl', async () => {
+  const zooKeeper = await deploy({ namespace: 'unread', size: 1 });
+  await withCleanUp(async (defer) => {
+    const scope = { signal: new AbortController().signal, defer };
+    const kubectl = new Kubectl({ context: CONTEXT, namespace: 'unread' }, { env: node.env, signal: scope.signal });
+    const pod = { name: 'zk-zookeeper-0', container: 'zookeeper', port: 2181, dnsName: undefined };
+    const platform = createKubePlatform(kubectl, { ...kubectl.scope, name: 'zk-zookeeper', pods: [pod] });
+    const shell = requireAvailable(await platform.accessTo({ host: pod.name, port: pod.port }).openShell(scope));
+    await shell.run('dd if=/dev/zero bs=1M').next();
+    expect(await listProcesses(zooKeeper)).toContain('dd');
+  });
+  await expect.poll(() => listProcesses(zooKeeper), POLL).toBe('java\nps');
+});
+
+it('the doctor finds the members that a StatefulSet has lost by scaling', async () => {
+  await deploy({ namespace: 'scaled' });
+  const diagnose = async () => (await run('doctor --kube scaled')).stdout.replaceAll(/\s+/g, ' ');
+  await node.kubectl('scale', 'statefulset', 'zk-zookeeper', '--namespace=scaled', '--replicas=2');
+  await expect.poll(diagnose, POLL).toMatch(/zk-zookeeper-2\S*: its pod does not exist/);
+  await node.kubectl('scale', 'statefulset', 'zk-zookeeper', '--namespace=scaled', '--replicas=1');
+  await expect.poll(diagnose, POLL).toContain('lists 3 servers, but this ZooKeeper has only 1 pod');
+});
+
 it('a watch follows a pod that is replaced', async () => {
   const zooKeeper = await deploy({ namespace: 'replaced', size: 1 });
   await succeed('znode create /app --kube replaced');
@@ -199,12 +225,13 @@ describe('the Role of the manual', () => {
 
   it('without both names the permission, and does not call the servers unhealthy', async () => {
     const env = await withoutResources('no-way-in', 'pods/exec', 'pods/portforward');
-    for (const line of ['cluster status', 'znode ls /']) {
+    for (const line of ['cluster status', 'znode ls /', 'znode history /app']) {
       const result = await run(`${line} --kube roles`, env);
       expect(result).toMatchObject({
         exitCode: 11,
         stderr: expect.stringContaining('create pods/portforward') as string,
       });
     }
+    expect((await run('doctor --kube roles', env)).exitCode).toBe(11);
   });
 });

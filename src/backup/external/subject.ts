@@ -95,6 +95,8 @@ async function findMember(addresses: readonly Address[], id: number, options: Wr
   });
 }
 
+const COPY_FOLDERS = 'To save the files anyway, copy the data folder of each server with kubectl cp, docker cp or scp';
+
 function noSourceError({ description }: ExternalNames, failures: readonly SourceFailure[]): ZkdError {
   const lines = failures.map(({ source, error }) => `  ${source.name}: ${error.message}`);
   const cause = failures.findLast(({ error }) => error.code !== 'zookeeper-unavailable')?.error;
@@ -108,6 +110,6 @@ function noSourceError({ description }: ExternalNames, failures: readonly Source
     });
   const summary = `No server of ${description} got a write committed, so zkd cannot know which one has all acknowledged writes`;
   return new ZkdError('zookeeper-unavailable', [summary, ...lines].join('\n'), {
-    suggestions: [...suggestions, cmd`zkd doctor`],
+    suggestions: [...suggestions, cmd`zkd doctor`, COPY_FOLDERS],
   });
 }

@@ -1,8 +1,9 @@
 /** Finds out, through the client port, which external servers serve and how far their ensemble has got. */
 import type { Connection, DistinctServer } from '../../connection/index.js';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
+  formatServer,
   parseServerConfiguration,
   parseServerStatus,
   type ServerList,
@@ -99,8 +100,9 @@ async function readProgress(
     return { server, zxid, isLeading: mode === 'leader' || mode === 'standalone' };
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof ZkdError)) throw error;
-    return { name, reason: messageOf(error) };
+    // A broken tunnel says nothing about the servers.
+    if (!(error instanceof ZkdError) || hasReason(error, 'tunnel-failed')) throw error;
+    return { name, reason: messageOf(error).replace(`${formatServer(address)} `, 'it ') };
   }
 }
 

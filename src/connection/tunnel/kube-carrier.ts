@@ -1,5 +1,5 @@
 /** Carries the connections to a ZooKeeper on Kubernetes. Each pod has its own way in, so that any pod may be down. */
-import { findPodOfHost, type ServerPod } from '../../kubernetes/index.js';
+import { findPodOfHost } from '../../kubernetes/index.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { PodEntrance } from './pod-entrance.js';
@@ -12,13 +12,11 @@ export class KubeCarrier implements Carrier {
   /** kubectl may start twice for one connection, and runs the user's login plugin each time. */
   readonly setupMs = 5000;
   readonly cutoffMs = CUTOFF_MS;
-  readonly #entrances: ReadonlyMap<ServerPod, PodEntrance>;
+  readonly #entrances = new Map<string, PodEntrance>();
   /** The pod that has responded last, from which zkd reaches the members that are not pods of the workload. */
   #runningPod: PodEntrance | undefined;
 
-  constructor(private readonly route: KubeRoute) {
-    this.#entrances = new Map(route.workload.pods.map((pod) => [pod, new PodEntrance(route.kubectl, pod)]));
-  }
+  constructor(private readonly route: KubeRoute) {}
 
   prepare(): Promise<void> {
     return Promise.resolve();
@@ -26,8 +24,9 @@ export class KubeCarrier implements Carrier {
 
   async openChannel(server: ServerAddress): Promise<Channel> {
     const pod = findPodOfHost(this.route.workload, server.host);
-    const entrance = pod && this.#entrances.get(pod);
-    if (!entrance) return this.#openChannelFromPod(server);
+    if (!pod) return this.#openChannelFromPod(server);
+    const entrance = this.#entrances.get(pod.name) ?? new PodEntrance(this.route.kubectl, pod);
+    this.#entrances.set(pod.name, entrance);
     const channel = await entrance.openChannel(server.port);
     channel.stream.once('end', () => {
       this.#runningPod = entrance;

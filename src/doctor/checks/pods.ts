@@ -83,6 +83,13 @@ function checkPod(server: ServerFacts, facts: Facts): Finding {
     const report = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) ? warn : fail;
     return report(outage.cause, ...outage.fixes);
   }
+  const listedCount = Number(server.settings.get('listed servers'));
+  // With a quorum, the servers report the other members, and each missing pod has its own finding.
+  if (!server.hasCommitted && listedCount > facts.servers.length) {
+    const podCount = formatCount(facts.servers.length, 'pod');
+    const fix = `Scale the StatefulSet to ${listedCount} replicas, unless the other servers run elsewhere`;
+    return fail(`its configuration lists ${listedCount} servers, but this ZooKeeper has only ${podCount}`, fix);
+  }
   const exit = findRecentExit(server, facts);
   const probes = selectProbeFailures(pod, facts).filter(
     (failure) => keepsFailing(failure, pod) || (exit && restartsContainer(failure)),

@@ -50,6 +50,11 @@ describe('a StatefulSet', () => {
     ]);
   });
 
+  it('has a missing pod for a member beyond its replicas', async () => {
+    const workload = await discover({ 'statefulsets.apps zk': statefulSet('zk') });
+    expect(findPodOfHost(workload, 'zk-4.headless.prod.svc.cluster.local')).toMatchObject({ name: 'zk-4', port: 2181 });
+  });
+
   it('is unavailable without replicas', async () => {
     const discovery = discover({ 'statefulsets.apps zk': statefulSet('zk', 0) });
     await expect(discovery).rejects.toMatchObject({ code: 'zookeeper-unavailable' });
