@@ -76,7 +76,8 @@ export async function copyFirstUsable<Source extends BackupSource>(
     try {
       return { manifest: await openAndCopy(source), source };
     } catch (error) {
-      if (signal.aborted || !isCausedByServer(error)) throw error;
+      signal.throwIfAborted();
+      if (!isCausedByServer(error)) throw error;
       failures.push({ source, error });
       const hasStartedCopy = reportedCount !== undefined;
       if (hasStartedCopy && !request.isRepeatable) break;

@@ -2,6 +2,7 @@
 import type { ChildExit } from '../runtime/process/child-socket.js';
 import { GuardedProcess } from '../runtime/process/guarded-process.js';
 import { lastLineOf } from '../runtime/text/lines.js';
+import type { ServerAddress } from '../zookeeper/index.js';
 import { readHostLog, streamHostLog } from './host-log.js';
 import { openProgramShell, SHELL_START_TIMEOUT_MS } from './program-shell.js';
 import type {
@@ -22,15 +23,15 @@ const CHECK_COMMAND =
 
 export class HostAccess implements ServerAccess {
   readonly kind = 'host';
+  readonly clientPort: number;
+  readonly #host: string;
   readonly #command: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  /** `command` is a shell command that runs its arguments on the server. `clientPort` selects the server's process. */
-  constructor(
-    command: string,
-    readonly clientPort: number,
-    env: NodeJS.ProcessEnv,
-  ) {
+  /** `command` is a shell command that runs its arguments on the server. */
+  constructor(command: string, server: ServerAddress, env: NodeJS.ProcessEnv) {
+    this.clientPort = server.port;
+    this.#host = server.host;
     this.#command = command;
     this.#env = env;
   }
@@ -49,7 +50,10 @@ export class HostAccess implements ServerAccess {
 
   openShell(scope: Scope): Promise<Shell | Unavailable> {
     const program = new GuardedProcess(['/bin/sh', '-c', `${this.#command} sh`], { env: this.#env });
-    return openProgramShell({ program, description: 'the command of --exec-via', explainFailure }, scope);
+    return openProgramShell(
+      { program, description: `the command of --exec-via for ${this.#host}`, explainFailure },
+      scope,
+    );
   }
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {

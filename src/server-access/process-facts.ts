@@ -34,7 +34,9 @@ export async function readProcessFacts(server: ServerAccess): Promise<ProcessFac
   if (output instanceof Unavailable) return output;
   const pairs = parsePairs(output);
   if (!pairs.has('dataDir'))
-    return new Unavailable('requires bash, and exactly one ZooKeeper process with a readable zoo.cfg');
+    return new Unavailable(
+      'requires bash, and a ZooKeeper process that listens on its port and has a readable zoo.cfg',
+    );
   const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
   const hasAllDisks = disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0);
   return {

@@ -4,10 +4,16 @@ import { logIgnoredError } from '../runtime/ignore-error.js';
 import { ChildSocket, type ChildExit } from '../runtime/process/child-socket.js';
 import type { GuardedProcess } from '../runtime/process/guarded-process.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
-import type { Unavailable } from './unavailable.js';
+import { Unavailable } from './unavailable.js';
 
 /** How long a program may take to log in and start the shell. */
 export const SHELL_START_TIMEOUT_MS = 20_000;
+
+const FIRST_COMMAND = 'export LC_ALL=C';
+/** Only a terminal echoes a command. */
+const HAS_TERMINAL = new Unavailable('its shell has a terminal, which would alter the data', {
+  fix: 'Remove -t from the command of --exec-via',
+});
 
 export interface ShellProgram {
   /** The program, which runs `sh` with its own stdin and stdout. */
@@ -35,7 +41,8 @@ export async function openProgramShell(options: ShellProgram, scope: Scope): Pro
   const shell = new Shell(shellProcess, scope);
   try {
     // This also discards what a login script has printed.
-    const output = await waitAtMost(SHELL_START_TIMEOUT_MS, shell.readText('export LC_ALL=C'));
+    const output = await waitAtMost(SHELL_START_TIMEOUT_MS, shell.readText(FIRST_COMMAND));
+    if (output?.includes(FIRST_COMMAND)) return HAS_TERMINAL;
     if (output !== undefined) return shell;
   } catch (error) {
     scope.signal.throwIfAborted();

@@ -20,6 +20,7 @@ export async function openFilesThroughShell(
   try {
     return await listFiles(shell, roots);
   } catch (error) {
+    scope.signal.throwIfAborted();
     return new Unavailable(`its files are unavailable: ${messageOf(error)}`, { cause: error });
   }
 }

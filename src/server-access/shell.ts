@@ -7,6 +7,8 @@ import { ZkdError } from '../errors.js';
 import type { Defer } from '../runtime/async/clean-up.js';
 
 const END_MARKER_BYTES = 32;
+/** If a host is lost, ssh and kubectl may wait for hours. */
+const STALL_TIMEOUT_SECONDS = 60;
 
 /** A running `sh` with `LC_ALL=C`, which reads its commands from stdin. */
 export interface ShellProcess {
@@ -64,9 +66,27 @@ export class Shell {
     return Buffer.concat(chunks).toString();
   }
 
+  /** Uses a plain timer, because the abort signal of `waitAtMost` is too slow for thousands of chunks. */
+  #nextOutput(): Promise<IteratorResult<Buffer>> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        reject(this.#readError(`has sent nothing for ${STALL_TIMEOUT_SECONDS}s`));
+        this.#process.close();
+      }, 1000 * STALL_TIMEOUT_SECONDS);
+      this.#output
+        .next()
+        .finally(() => clearTimeout(timer))
+        .then(resolve, reject);
+    });
+  }
+
+  #readError(event: string): ZkdError {
+    return new ZkdError('failure', `The data cannot be read: ${this.#process.description} ${event}`);
+  }
+
   async #read(): Promise<readonly Uint8Array[]> {
-    const next = await this.#output.next().finally(() => this.#signal.throwIfAborted());
-    if (next.done) throw new ZkdError('failure', `The data cannot be read: ${this.#process.description} exited`);
+    const next = await this.#nextOutput().finally(() => this.#signal.throwIfAborted());
+    if (next.done) throw this.#readError('exited');
     const data = next.value;
     const isShort = data.length < END_MARKER_BYTES;
     const before = isShort ? [] : [this.#tail];

@@ -128,6 +128,29 @@ describe('a deletion on hosts with sshd', { tags: ['sshd', 'root'] }, () => {
     expect(stderr).toContain('sudo -n -u zookeeper');
   });
 
+  it('is not undone from the files of another ZooKeeper', async () => {
+    const other = await startSshHosts(ensembles, { size: 1 });
+    await succeed(['znode', 'create', '/foreign', '--connect', other.connect], { env });
+    const execVia = `${other.execVia.replace('%h', other.hosts[0]?.address ?? '')} env HOST=%h`;
+    const restore = ['znode', 'restore', '/foreign', '--before', '0x3', '--yes', ...targetWith(execVia)];
+    expect(await zkd(restore, { env })).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('another ZooKeeper') as string,
+    });
+  });
+
+  it('is not read through a terminal', async () => {
+    const target = targetWith(servers.execVia.replace('%h', '-tt %h'));
+    const history = await zkd(['znode', 'history', '/app', ...target], { env });
+    expect(history).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('terminal') as string });
+  });
+
+  it('does not take the only server of a host for one that is down on another port', async () => {
+    const target = ['--connect', `${servers.hosts[0]?.address}:2182`, '--exec-via', servers.execVia];
+    const { exitCode, stdout } = await zkd(['cluster', 'logs', ...target], { env });
+    expect([exitCode, stdout]).toEqual([6, '']);
+  });
+
   it('is undone while a server is stopped, which the history names', async () => {
     const [stopped] = servers.hosts;
     await stopped?.stopServer();

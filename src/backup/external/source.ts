@@ -14,7 +14,6 @@ import { unloadableError, VerificationServer, type LoadedData } from '../verific
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
 import { toEnsembleSettings } from './server-settings.js';
-import { withStallLimit } from './stall-limit.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
 import { verifierFor, type Verifier } from './verifier.js';
 
@@ -60,7 +59,7 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
   // The names matter only if a temporary server finds a wrong digest.
   const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
   return {
-    files: withStallLimit(requireFiles(await server.listFiles())),
+    files: requireFiles(await server.listFiles()),
     // If the server has started a snapshot since the test write, only an older log has that write.
     since: status.zxid ?? undefined,
     inspector: check,

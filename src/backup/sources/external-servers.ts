@@ -5,13 +5,21 @@ import {
   type Connection,
   type InspectorOptions,
 } from '../../connection/index.js';
-import { hasCode, ZkdError } from '../../errors.js';
+import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { Unavailable } from '../../server-access/index.js';
 import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
+import { readLogFiles } from './log-files.js';
 import { openServerFiles } from './member-files.js';
-import { listUnread, surveyServers, type ServingServer, type Survey, type UnreadServer } from './survey-servers.js';
+import {
+  listUnread,
+  surveyServers,
+  type Marker,
+  type ServingServer,
+  type Survey,
+  type UnreadServer,
+} from './survey-servers.js';
 
 export interface ExternalServers {
   readonly connection: Connection;
@@ -34,7 +42,10 @@ export async function openExternalServers(
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, inspectorOptions);
   const open = async ({ server, zxid }: ServingServer): Promise<MemberFiles | UnreadServer> => {
-    const source = await openServerFiles(await inspector.accessTo(server.address), context);
+    const access = await inspector.accessTo(server.address);
+    const files = await openServerFiles(access, context);
+    // A pod or a container is the server by construction, but the user's command may lead anywhere.
+    const source = access.kind === 'host' ? await verifyOrigin(files, survey.marker) : files;
     if (!(source instanceof Unavailable)) return { source, zxid };
     return { name: server.name, reason: source.reason, fix: source.fix, isDenied: hasCode(source.cause, 'denied') };
   };
@@ -46,6 +57,28 @@ export async function openExternalServers(
   for (const warning of listWarnings(unread, survey)) observer.warn(warning);
   const sources = sortByOldestLog(members).map(({ source }) => source);
   return combineMembers(sources, { timeMs, zxid: survey.zxid }, describeUnread(unread, survey));
+}
+
+/** Returns the files if their logs have the marker. Restoring from the files of another ZooKeeper would import its data. */
+async function verifyOrigin(
+  files: DataSource | Unavailable,
+  marker: Marker | undefined,
+): Promise<DataSource | Unavailable> {
+  if (files instanceof Unavailable || !marker) return files;
+  try {
+    for await (const event of readLogFiles(files, marker.since)) {
+      if ('transactions' in event && event.transactions.some(({ session }) => session === marker.session)) return files;
+    }
+  } catch (error) {
+    if (!hasCode(error, 'failure')) throw error;
+    return new Unavailable(messageOf(error), { cause: error });
+  }
+  return new Unavailable(
+    "its logs do not contain zkd's test write, so it lags or they are those of another ZooKeeper",
+    {
+      fix: 'Check that --exec-via leads to the host of this server',
+    },
+  );
 }
 
 const describeOmission = (hosts: readonly string[]): string =>

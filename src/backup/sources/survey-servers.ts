@@ -1,14 +1,9 @@
 /** Finds out, through the client port, which external servers serve and how far their ensemble has got. */
 import type { Connection, DistinctServer } from '../../connection/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import {
-  formatServer,
-  parseServerConfiguration,
-  parseServerStatus,
-  type ServerList,
-  type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+import { formatServer, parseServerConfiguration, parseServerStatus, type ServerList } from '../../zookeeper/index.js';
 
 export interface ServingServer {
   readonly server: DistinctServer;
@@ -35,6 +30,14 @@ export interface Survey {
   readonly zxid: bigint;
   /** Whether that zxid is known to include every write that was acknowledged before the survey. */
   readonly isCurrent: boolean;
+  /** The write of the survey, which only the logs of this ensemble can have. */
+  readonly marker: Marker | undefined;
+}
+
+export interface Marker {
+  readonly session: bigint;
+  /** A zxid before the write. */
+  readonly since: bigint;
 }
 
 const TIMEOUT_MS = 5000;
@@ -47,8 +50,7 @@ export async function surveyServers(connection: Connection, signal: AbortSignal)
   const servers = await connection.findServers(signal);
   const witness = servers.find(({ states }) => states.some((state) => SERVING_STATES.includes(state)));
   // Opening a session is a write, so the server has afterwards applied all earlier writes.
-  const members =
-    witness && (await connection.withProbeSession(witness.address, { timeoutMs: TIMEOUT_MS, signal }, readMembers));
+  const { members, marker } = (witness && (await queryWitness(witness, connection, signal))) ?? {};
   const results = await Promise.all(servers.map((server) => queryServer(server, connection, signal)));
   const serving = results.filter((result) => 'zxid' in result);
   const down = results.filter((result) => 'reason' in result);
@@ -63,13 +65,26 @@ export async function surveyServers(connection: Connection, signal: AbortSignal)
     down: areAllServing ? down.filter(({ name }) => !unusedNames.includes(name)) : down,
     memberHosts: isPartial ? Array.from(members, ([id, { host }]) => host ?? `member ${id}`) : undefined,
     zxid: serving.reduce((highest, { zxid }) => (zxid > highest ? zxid : highest), 0n),
+    marker,
     isCurrent: hasWitness || serving.some(({ isLeading }) => isLeading),
   };
 }
 
-async function readMembers(session: ZooKeeperSession): Promise<ServerList> {
-  const { data } = await session.get('/zookeeper/config');
-  return parseServerConfiguration(data.toString()).servers;
+async function queryWitness(
+  witness: DistinctServer,
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<{ readonly members: ServerList; readonly marker: Marker } | undefined> {
+  const before = await readProgress(witness, connection, signal);
+  return connection.withProbeSession(witness.address, { timeoutMs: TIMEOUT_MS, signal }, async (session) => {
+    // The start of a local session is not logged, but this empty transaction is.
+    const [{ data }] = await Promise.all([
+      session.get('/zookeeper/config'),
+      session.transact([{ kind: 'check', path: '/' }]).catch(ignoreError('A rejected transaction is logged, too')),
+    ]);
+    const marker = { session: BigInt(session.id), since: 'zxid' in before ? before.zxid : 0n };
+    return { members: parseServerConfiguration(data.toString()).servers, marker };
+  });
 }
 
 async function queryServer(

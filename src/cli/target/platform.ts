@@ -19,7 +19,7 @@ export async function createPlatform(
   return {
     accessTo(server) {
       checkHost(server.host);
-      return new HostAccess(expandCommand(execVia, server), server.port, env);
+      return new HostAccess(expandCommand(execVia, server), server, env);
     },
   };
 }

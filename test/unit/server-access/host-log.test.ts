@@ -21,7 +21,7 @@ async function createHost(content: string | undefined) {
   const facts = ['process=found', 'unit=zk.service', 'now=0', 'zone=+0200', content === undefined ? '' : `log=${path}`];
   await writeFile(join(folder, 'timeout'), `#!/bin/sh\ncat <<"EOF"\n${facts.join('\n')}\nEOF\n`, { mode: 0o755 });
   await writeFile(path, content ?? '');
-  const server = new HostAccess('env', 2181, { PATH: `${folder}:/usr/bin:/bin` });
+  const server = new HostAccess('env', { host: 'zk1', port: 2181 }, { PATH: `${folder}:/usr/bin:/bin` });
   const cursor = createLogCursor();
   const read = async (options: LogOptions = {}) =>
     requireAvailable(await collectLog(server.streamLog(cursor, { ...options, signal: new AbortController().signal })));
