@@ -112,14 +112,18 @@ async function copyServer(
   const files = withProgress(opened.files, signal, (note) => observer.update(stepName, note));
   const copy = new DataCopy(files, opened.inspector);
   let manifest: BackupManifest | undefined;
-  let isCopied = false;
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const bytes of copy.parts(opened.since)) {
-      await verifier?.write(bytes);
-      yield bytes;
+    try {
+      for await (const bytes of copy.parts(opened.since)) {
+        await verifier?.write(bytes);
+        yield bytes;
+      }
+      opened.checkCopy(copy);
+    } catch (error) {
+      // Otherwise the step would still report progress while the next server is copied.
+      if (!signal.aborted) observer.end(stepName, 'failed');
+      throw error;
     }
-    opened.checkCopy(copy);
-    isCopied = true;
     observer.end(stepName, 'done');
     const loaded = await verifier?.load({ zxid: copy.zxid, hasDisputedDigests: opened.hasDisputedDigests }, observer);
     const content = formatManifest({ createdAt, ...opened.describe(copy, loaded), ...describeCopy(copy) });
@@ -127,13 +131,7 @@ async function copyServer(
     yield* endArchive({ name: MANIFEST_NAME, content });
   }
   observer.start(stepName);
-  try {
-    await write(gzip(archive()));
-  } catch (error) {
-    // Otherwise the step would still report progress while the next server is copied.
-    if (!isCopied && !signal.aborted) observer.end(stepName, 'failed');
-    throw error;
-  }
+  await write(gzip(archive()));
   if (!manifest) throw new ZkdError('failure', 'The backup is incomplete: its output was closed early');
   return manifest;
 }

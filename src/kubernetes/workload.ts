@@ -23,8 +23,8 @@ export interface Workload extends KubeScope {
 export const addressOfPod = ({ name, port }: ServerPod): ServerAddress => ({ host: name, port });
 
 /**
- * Returns the pod that a host names. The servers' own configuration has names such as POD.SERVICE.NAMESPACE.svc, and may
- * still list a pod that is beyond the replicas of its StatefulSet.
+ * Returns the pod that a host names. The servers' own configuration has names such as POD.SERVICE.NAMESPACE.svc, and
+ * may still list a pod that is beyond the replicas of its StatefulSet.
  */
 export function findPodOfHost({ pods }: Workload, host: string): ServerPod | undefined {
   // The domain after "svc" differs between clusters.

@@ -59,7 +59,7 @@ export async function openExternalServers(
   return combineMembers(sources, { timeMs, zxid: survey.zxid }, describeUnread(unread, survey));
 }
 
-/** Returns the files if their logs have the marker. Restoring from the files of another ZooKeeper would import its data. */
+/** Returns the files if their logs have the marker. Otherwise a restore could import another ZooKeeper's data. */
 async function verifyOrigin(
   files: DataSource | Unavailable,
   marker: Marker | undefined,
