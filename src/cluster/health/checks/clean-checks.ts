@@ -2,7 +2,7 @@
  * Remembers the last full check of each ensemble's files, if it has found no problem. The entries are on this machine,
  * because reading a file from a container costs as much as the check itself. Without a usable entry, zkd checks again.
  */
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
@@ -38,9 +38,8 @@ function readChecks(): CleanChecks {
   const file = locateFile();
   try {
     if (!existsSync(file)) return new Map();
-    // An entry that cannot be removed may have been disproved by a later check.
-    accessSync(file, constants.W_OK);
-    const entries = Object.entries(parseStoredObject(readFileSync(file)) ?? {});
+    // The file must be writable, because an entry that cannot be removed may have been disproved by a later check.
+    const entries = Object.entries(parseStoredObject(readFileSync(file, { flag: 'r+' })) ?? {});
     return new Map(entries.filter((entry): entry is [string, CleanCheck] => isCurrent(entry[1])));
   } catch (error) {
     logIgnoredError("The members' files are checked in full", error);

@@ -1,6 +1,6 @@
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, posix } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { checkStatus } from '../../../../src/cluster/index.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../../../src/cluster/model/data-names.js';
@@ -14,7 +14,7 @@ import { createWorld, type World } from '../../../support/worlds/ensemble-world.
 const OWNER = { mode: 0o644, uid: 1000, gid: 1000 };
 /** A second log, because the fake servers write their own one again with each transaction. */
 const LOG = `${LOG_FOLDER}/log.100000001`;
-const isRoot = process.getuid?.() === 0;
+const NOBODY = 65534;
 
 let world: World;
 let stateFolder = '';
@@ -64,6 +64,7 @@ beforeEach(async () => {
 afterEach(() => {
   vi.useRealTimers();
   vi.unstubAllEnvs();
+  vi.restoreAllMocks();
   rmSync(stateFolder, { recursive: true });
 });
 
@@ -122,15 +123,25 @@ describe('status after a check that has found all files', () => {
     expect([await runStatus(), await runStatus()]).toEqual([CHECKED, CHECKED]);
   });
 
-  it.skipIf(isRoot)('does not rely on a read-only file of the checks', async () => {
-    chmodSync(stateFile(), 0o400);
-    expect(await runStatus()).toEqual(CHECKED);
+  it('does not rely on a read-only file of the checks', async () => {
+    // Root can write to every file, so the test continues as another user.
+    if (process.getuid?.() === 0) {
+      for (const path of [stateFolder, dirname(stateFile()), stateFile()]) chownSync(path, NOBODY, NOBODY);
+      process.seteuid?.(NOBODY);
+    }
+    try {
+      expect(await runStatus()).toEqual(SKIPPED);
+      chmodSync(stateFile(), 0o400);
+      expect(await runStatus()).toEqual(CHECKED);
+    } finally {
+      process.seteuid?.(Number(process.getuid?.()));
+    }
   });
 
-  it.runIf(isRoot)('creates nothing in the home folder of another user', async () => {
+  it('creates nothing in the home folder of another user', async () => {
     const home = join(stateFolder, 'home');
     mkdirSync(home);
-    chownSync(home, 1000, 1000);
+    vi.spyOn(process, 'getuid').mockReturnValue(statSync(home).uid + 1);
     vi.stubEnv('XDG_STATE_HOME', join(home, 'state'));
     expect(await runStatus()).toEqual(CHECKED);
     expect(readdirSync(home)).toEqual([]);
