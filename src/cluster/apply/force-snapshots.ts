@@ -64,6 +64,7 @@ async function triggerSnapshots(
       check.containers.includes(observed.members.get(id)?.container.id ?? '');
     remaining = [...check.unsaved, ...unsaved.filter((member) => !wasChecked(member))];
     if (remaining.length === 0) return check;
+    await setDamagedLogsAside(engine, observed, check.unsaved);
     const note = `waiting for a snapshot of ${formatMemberIds(remaining.map(({ id }) => id))}`;
     observer.update(formatSaving(unsaved), note);
     await sendEmptyWrites(view, context);
@@ -72,6 +73,20 @@ async function triggerSnapshots(
   const check = await retryUntil(attempt, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (!check) throw dataNotSavedError(name, remaining, timeoutMs);
   return { observed, check };
+}
+
+/**
+ * Renames the damaged logs, which would keep a server from starting even after a snapshot. Unlike `mv`, a link and a
+ * removal show an open log as deleted, so that later checks still notice it.
+ */
+async function setDamagedLogsAside(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  unsaved: readonly UnsavedMember[],
+): Promise<void> {
+  const script = `cd ${LOG_FOLDER} && for log; do ln -f "$log" "damaged-$log" && rm "$log"; done`;
+  for (const member of unsaved.filter(({ damagedLogs }) => damagedLogs.length > 0))
+    await execInMembers(engine, observed, [member], ['sh', '-c', script, 'sh', ...member.damagedLogs]);
 }
 
 /** Runs a command in each of the members that is running. */

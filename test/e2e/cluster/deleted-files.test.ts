@@ -144,6 +144,59 @@ itInSoak('members save their in-memory data after the files of one member, and t
   await expectZnodes('first');
 });
 
+const EMPTY_LOGS = 'truncate -s 0 /datalog/version-2/log.*';
+
+for (const [change, script] of Object.entries({
+  'emptied logs': EMPTY_LOGS,
+  'truncated snapshots': 'truncate -s 100 /data/version-2/snapshot.*',
+}))
+  for (const [size, ids] of [
+    [1, [1]],
+    [3, ALL],
+  ] as const)
+    itInSoak(`${size} servers that keep writing save their data after ${change}`, async () => {
+      const created = await start('--size', String(size), '--set', 'snapCount=1000');
+      await execInMembers(ids, script);
+      await createZnode(created, '/second', 'precious');
+      for (const verb of ['stop', 'down']) await expectRejected(verb, 'only in memory');
+      await expectSuggestedFix(name, /only in memory/, `zkd cluster up ${name}`);
+      await cluster('down');
+      await cluster('up');
+      await expectZnodes('first', 'second');
+    });
+
+itInSoak('an emptied log of one member is found without a record or another write, and repaired', async () => {
+  await start();
+  await execInMembers(ALL, REMOVE_PROGRESS);
+  await execInMembers([1], EMPTY_LOGS);
+  await expectSuggestedFix(name, /damaged: log.100000001/, `zkd cluster up ${name}`);
+  await cluster('down');
+  await cluster('up');
+  await expectZnodes('first');
+});
+
+itInSoak('a server that needs no transaction from a damaged log is still not stopped with it', async () => {
+  await start('--size', '1');
+  await cluster('restart');
+  await execInMembers([1], 'dd if=/dev/zero of=/datalog/version-2/log.1 bs=16 count=1 conv=notrunc');
+  await expectRejected('stop', 'log.1');
+  await expectSuggestedFix(name, /damaged: log.1/, `zkd cluster up ${name}`);
+  await cluster('restart');
+  await expectZnodes('first');
+});
+
+itInSoak('a backup finds logs that were cut in the middle, and its advice saves the data', async () => {
+  const created = await start();
+  await execInMembers(ALL, 'truncate -s 200 /datalog/version-2/log.*');
+  await createZnode(created, '/second', 'precious');
+  const { stderr } = await zkd(['cluster', 'backup', '/dev/null', '--cluster', name, '--member', '1']);
+  expect(stderr).toContain(`zkd cluster up ${name} --rebuild 1`);
+  for (const id of ALL) await cluster('up', '--rebuild', String(id));
+  await cluster('down');
+  await cluster('up');
+  await expectZnodes('first', 'second');
+});
+
 itInSoak('the last running member passes on data that is only in its memory', async () => {
   await start();
   await execInMembers(ALL, REMOVE_LOGS);

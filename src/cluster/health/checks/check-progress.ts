@@ -32,11 +32,13 @@ import { readFileSignature } from './file-signature.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
-/** A member whose data is complete only in its server's memory, because some of its files are missing. */
+/** A member whose data is complete only in its server's memory, because some of its files are missing or damaged. */
 export interface UnsavedMember {
   readonly id: number;
   readonly isLeader: boolean;
   readonly missing: readonly string[];
+  /** See `RunningFiles.damagedLogs`. */
+  readonly damagedLogs: readonly string[];
 }
 
 export interface ProgressCheck {
@@ -215,10 +217,11 @@ function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: b
   if (hasGap) return [];
   // A new leader may write its newest snapshot again, under the same name.
   const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
-  const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
+  const hasData = zxidOf(view) !== undefined || hasServed || files.lostOpenLogs.length > 0;
   if (!hasData) return [];
   const missing = missingFiles(files, isLost ? undefined : recorded);
-  return missing.length > 0 ? [{ id: view.id, isLeader: view.health.status?.mode === 'leader', missing }] : [];
+  const isLeader = view.health.status?.mode === 'leader';
+  return missing.length > 0 ? [{ id: view.id, isLeader, missing, damagedLogs: files.damagedLogs }] : [];
 }
 
 /** Returns the next revision of the progress record. After a data loss, the recorded zxids no longer advance. Pure. */

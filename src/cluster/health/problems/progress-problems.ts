@@ -6,7 +6,7 @@ import type { ProgressCheck, UnsavedMember } from '../checks/check-progress.js';
 import type { MemberCause } from '../../../health/index.js';
 
 export const describeUnsaved = ({ missing }: UnsavedMember): string =>
-  `its files are incomplete, so its data is only in memory (missing: ${missing.join(', ')})`;
+  `its files are incomplete, so its data is only in memory (missing or damaged: ${missing.join(', ')})`;
 
 export const describeProgress = (progress: Progress): string =>
   `the ensemble had committed ${formatHex(committedZxid(progress))} by ${progress.recordedAt}`;

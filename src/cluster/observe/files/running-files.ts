@@ -1,9 +1,10 @@
 /**
- * Finds data files that were deleted while a server was running. Without these files, the server's data exists only in
- * memory.
+ * Finds data files that were deleted or damaged while a server was running. Without these files, the server's data
+ * exists only in memory.
  */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
+import { isSealed, logsSince } from '../../../zookeeper/files/index.js';
 import { filesOfKind, isGap, logsBetween, zxidOfFile } from '../../model/data-names.js';
 import type { MemberProgress } from '../../model/progress.js';
 import LIST_FILES from './list-files.sh';
@@ -15,9 +16,14 @@ export interface RunningFiles {
   /** The newest snapshot that has been written completely. */
   readonly snapshot: string | null;
   readonly isWritingSnapshot: boolean;
+  /** Whether the newest snapshot that the server has closed is incomplete. */
+  readonly isNewestSnapshotTruncated: boolean;
+  /** The logs that can be read. */
   readonly logs: readonly string[];
-  /** Logs that no longer exist, although the server writes to them. */
-  readonly deletedLogs: readonly string[];
+  /** Logs that exist, but have lost their header. A server that has to open one of them does not start. */
+  readonly damagedLogs: readonly string[];
+  /** Logs that are deleted or damaged, although the server writes to them. */
+  readonly lostOpenLogs: readonly string[];
   /** The member's copy of the progress record. */
   readonly progress: string;
 }
@@ -28,10 +34,23 @@ export interface RunningFiles {
  */
 const OPEN_FILE = /^l.w.* -> (\/data(?:log)?\/version-2\/\S+)( \(deleted\))?$/gm;
 
+const LOG_MAGIC = 'ZKLG';
+
+/** Matches the first bytes of a log, or the last bytes of a snapshot. */
+const EXCERPT = /^==> \S+\/(\S+) <==\n(.{0,5}?)(?=\n==> )/gms;
+
 /** Lists the data files of a running member. Returns undefined if its container cannot run the script. */
 export async function listRunningFiles(engine: Engine, container: string): Promise<RunningFiles | undefined> {
-  const { stdout } = await engine.exec(container, { command: ['sh', '-c', LIST_FILES] });
-  const text = stdout.toString('utf8');
+  const list = async (): Promise<RunningFiles | undefined> =>
+    parseRunningFiles((await engine.exec(container, { command: ['sh', '-c', LIST_FILES] })).stdout);
+  const files = await list();
+  // The server may have finished the snapshot after the script read it, and before it listed the open files.
+  return files?.isNewestSnapshotTruncated ? list() : files;
+}
+
+/** Parses the output of the script. A damaged file counts as missing. Pure. */
+function parseRunningFiles(output: Buffer): RunningFiles | undefined {
+  const text = output.toString('utf8');
   const values = (key: string): string[] =>
     text.split('\n').flatMap((line) => (line.startsWith(`${key} `) ? [line.slice(key.length + 1)] : []));
   const [process] = values('process');
@@ -41,17 +60,40 @@ export async function listRunningFiles(engine: Engine, container: string): Promi
     name: posix.basename(path),
     isDeleted: deleted !== undefined,
   }));
-  const finished = values('file').filter((file) => openFiles.every(({ name }) => name !== file));
-  const deleted = openFiles.filter(({ isDeleted }) => isDeleted).map(({ name }) => name);
+  const isOpen = (file: string): boolean => openFiles.some(({ name }) => name === file);
+  const damaged = [...findDamagedFiles(output), ...values('emptied')];
+  const usable = values('file').filter((file) => !damaged.includes(file));
+  const closed = [...usable, ...damaged].filter((file) => !isOpen(file));
+  const snapshots = filesOfKind('snapshot', closed);
+  const lost = openFiles.filter(({ name, isDeleted }) => isDeleted || damaged.includes(name)).map(({ name }) => name);
   return {
     process,
     listedAt: new Date(seconds * 1000).toISOString(),
-    snapshot: filesOfKind('snapshot', finished).at(-1) ?? null,
+    snapshot: snapshots.findLast((file) => usable.includes(file)) ?? null,
     isWritingSnapshot: openFiles.some(({ name }) => name.startsWith('snapshot.')),
-    logs: filesOfKind('log', values('file')),
-    deletedLogs: filesOfKind('log', deleted),
+    isNewestSnapshotTruncated: damaged.includes(snapshots.at(-1) ?? ''),
+    logs: filesOfKind('log', usable),
+    damagedLogs: filesOfKind('log', damaged),
+    lostOpenLogs: filesOfKind('log', lost),
     progress: values('progress')[0] ?? '',
   };
+}
+
+/**
+ * Returns the files that ZooKeeper would reject at first sight: logs without their header, and snapshots without their
+ * end marker. A file that the script could not read is not among them.
+ */
+function findDamagedFiles(output: Buffer): string[] {
+  const matches = output.toString('latin1').matchAll(EXCERPT);
+  const excerpts = new Map(Array.from(matches, ([, name = '', bytes = '']) => [name, bytes]));
+  const names = [...excerpts.keys()];
+  const logs = filesOfKind('log', names);
+  // The server writes the header just after it has created a log.
+  if (excerpts.get(logs.at(-1) ?? '') === '') logs.pop();
+  const isTruncated = (name: string): boolean =>
+    isSealed(name, Buffer.from(excerpts.get(name) ?? '', 'latin1')) === false;
+  const hasNoHeader = (name: string): boolean => excerpts.get(name) !== LOG_MAGIC;
+  return [...filesOfKind('snapshot', names).filter(isTruncated), ...logs.filter(hasNoHeader)];
 }
 
 export type NeededFiles = Pick<MemberProgress, 'snapshot' | 'logs'>;
@@ -64,14 +106,18 @@ export function neededFiles(files: RunningFiles, recorded: MemberProgress | unde
   const snapshots = [files.snapshot, recorded?.snapshot].flatMap((name) => name ?? []);
   const snapshot = filesOfKind('snapshot', snapshots).at(-1) ?? null;
   const recordedLogs = recorded?.logs ?? [];
-  const logs = logsBetween([...files.logs, ...files.deletedLogs, ...recordedLogs], zxidOfFile(snapshot), zxid);
+  const known = [...files.logs, ...files.damagedLogs, ...files.lostOpenLogs, ...recordedLogs];
+  const logs = logsBetween(known, zxidOfFile(snapshot), zxid);
   return { snapshot, logs: filesOfKind('log', snapshot === recorded?.snapshot ? [...recordedLogs, ...logs] : logs) };
 }
 
-/** Returns the files that would be missing at the server's next startup. Pure. */
+/** Returns the files that would be missing or damaged at the server's next startup. Pure. */
 export function missingFiles(files: RunningFiles, recorded: MemberProgress | undefined): string[] {
   const needed = neededFiles(files, recorded, BigInt(recorded?.zxid ?? 0));
-  const logs = filesOfKind('log', [...needed.logs.filter((name) => !files.logs.includes(name)), ...files.deletedLogs]);
+  // A server also opens the last log before its snapshot, even if it needs no transaction from it.
+  const opened = logsSince([...files.logs, ...files.damagedLogs], zxidOfFile(files.snapshot));
+  const unusable = [...needed.logs, ...opened].filter((name) => !files.logs.includes(name));
+  const logs = filesOfKind('log', [...unusable, ...files.lostOpenLogs]);
   if (files.snapshot === null) return ['all snapshots', ...logs];
   if (zxidOfFile(needed.snapshot) > zxidOfFile(files.snapshot)) return [String(needed.snapshot), ...logs];
   const [oldest] = files.logs;

@@ -30,7 +30,15 @@ describe('the first progress record', () => {
   it('shows that the first log is missing, unless a snapshot from the leader has replaced it', async () => {
     const recorded = readRecord(await createEnsemble(), 1).members[1];
     const findMissing = (snapshot: string, log: string): string[] => {
-      const files = { process: 'a', listedAt: '', isWritingSnapshot: false, deletedLogs: [], progress: '' };
+      const files = {
+        process: 'a',
+        listedAt: '',
+        isWritingSnapshot: false,
+        isNewestSnapshotTruncated: false,
+        damagedLogs: [],
+        lostOpenLogs: [],
+        progress: '',
+      };
       return missingFiles({ ...files, snapshot, logs: [log] } satisfies RunningFiles, recorded);
     };
     expect(findMissing('snapshot.0', 'log.100000001')).toEqual([]);

@@ -43,7 +43,9 @@ describe('the files of a running server', () => {
     isWritingSnapshot: false,
     snapshot: 'snapshot.0',
     logs: [],
-    deletedLogs: [],
+    isNewestSnapshotTruncated: false,
+    damagedLogs: [],
+    lostOpenLogs: [],
     progress: '',
   };
 
@@ -52,7 +54,7 @@ describe('the files of a running server', () => {
     ['were purged', { snapshot: 'snapshot.200000007', logs: ['log.200000001'] }, []],
     ['are a snapshot from the leader', { snapshot: 'snapshot.200000000' }, []],
     ['are missing an earlier log', { logs: ['log.200000001'] }, ['log.100000001']],
-    ['are missing the open log', { logs: ['log.100000001'], deletedLogs: ['log.200000001'] }, ['log.200000001']],
+    ['are missing the open log', { logs: ['log.100000001'], lostOpenLogs: ['log.200000001'] }, ['log.200000001']],
     ['are missing all snapshots', { snapshot: null, logs: ['log.100000001'] }, ['all snapshots']],
     [
       'have a gap after the snapshot',
