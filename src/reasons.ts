@@ -90,7 +90,14 @@ type RecipeReason =
   | 'same-number'
   | 'several-ensembles'
   | 'unguarded';
-type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' | 'unloadable' | 'no-key';
+type DataReason =
+  | 'damaged-files'
+  | 'newer-format'
+  | 'invalid-export'
+  | 'other-kind'
+  | 'vanished'
+  | 'unloadable'
+  | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
 type DeliveryReason = 'gone' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;

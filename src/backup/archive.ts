@@ -81,10 +81,7 @@ export class DataCopy {
       if (hasCompleteSnapshot && isOldEnough) break;
     }
     const oldest = completeZxids.at(-1);
-    if (oldest === undefined)
-      throw new ZkdError('failure', 'The server has not finished writing a snapshot yet', {
-        suggestions: ['Try again in a minute'],
-      });
+    if (oldest === undefined) throw noSnapshotError(snapshotsIn([...data.keys()]));
     this.#chain = new LogChain(completeZxids[0], []);
     for (const name of logsSince([...datalog.keys()], oldest)) yield* this.#copyFile('datalog', name);
   }
@@ -140,8 +137,19 @@ export class DataCopy {
   }
 }
 
-const incompleteBackupError = ({ message }: LogFault): ZkdError =>
-  new ZkdError('failure', `The backup would be incomplete: ${message}`);
+const incompleteBackupError = ({ message }: Pick<LogFault, 'message'>): ZkdError =>
+  new ZkdError('failure', `The backup would be incomplete: ${message}`, {
+    suggestions: [
+      'If the error repeats, do not restart the server, because its data may be only in memory',
+      'Save the znodes with "zkd znode export"',
+    ],
+    details: { reason: 'damaged-files' },
+  });
+
+function noSnapshotError([newest]: readonly string[]): ZkdError {
+  if (newest === undefined) return incompleteBackupError({ message: 'the server has no snapshot' });
+  return incompleteBackupError({ message: `${newest} is truncated, or the server is still writing it` });
+}
 
 /** Yields the chunks unchanged, and calls `onChunk` with each. */
 export async function* tapChunks(

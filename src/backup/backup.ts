@@ -9,7 +9,7 @@ import {
   type BackupSources,
   type UnacceptedLoss,
 } from '../cluster/index.js';
-import { ZkdError } from '../errors.js';
+import { hasReason, ZkdError } from '../errors.js';
 import type { Scope } from '../server-access/index.js';
 import { isTransaction, formatHex } from '../zookeeper/index.js';
 import type { DataCopy } from './archive.js';
@@ -30,7 +30,8 @@ import type { DataSource } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
 import { openMemberFiles } from './sources/member-files.js';
 import { removeAbandonedContainers } from './sources/temporary-containers.js';
-import { advice, cmd } from '../runtime/text/suggestion.js';
+import { formatMemberIds } from '../runtime/text/member-ids.js';
+import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import type { ActionContext } from '../action-context.js';
 
 export interface BackupRequest extends Pick<CopyRequest, 'isRepeatable'> {
@@ -121,9 +122,24 @@ async function backUpSources(
   await removeAbandonedContainers(context.engine);
   const chosen = request.since === undefined ? members : [await findCoveringMember(members, request.since, context)];
   const sources = chosen.map((member) => toSource({ ...request, member, unacceptedLoss, checkFiles }, context));
-  const toError = (failures: readonly SourceFailure[]): ZkdError => (failures.at(-1) as SourceFailure).error;
+  const toError = (failures: readonly SourceFailure[]): ZkdError => {
+    const { error } = failures.at(-1) as SourceFailure;
+    const damaged = chosen.filter((_, index) => hasReason(failures[index]?.error, 'damaged-files'));
+    return hasReason(error, 'damaged-files') ? error.suggesting(suggestRepair(damaged, members[0])) : error;
+  };
   const { manifest, source } = await copyFirstUsable({ sources, toError }, request, context);
   return { manifest, member: source.member };
+}
+
+/** Returns the commands that save the data of members whose files are damaged. */
+function suggestRepair(damaged: readonly BackupMember[], { record }: BackupMember): Suggestion[] {
+  const { cluster, settings } = record;
+  const ids = damaged.map(({ id }) => id);
+  const warning = `If the error repeats, do not restart ${formatMemberIds(ids)}, whose data may be only in memory`;
+  const canRebuild = settings.size >= 3;
+  if (!canRebuild) return [warning, 'Save the znodes:', cmd`zkd znode export / ${cluster}.jsonl --cluster ${cluster}`];
+  const rebuilds = ids.map((id) => cmd`zkd cluster up ${cluster} --rebuild ${id}`);
+  return [warning, 'Replace the damaged files with the data of the other members:', ...rebuilds];
 }
 
 /** Returns what is known about a backup of these members before any file is copied. */
@@ -207,7 +223,7 @@ function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
     'failure',
     `Member ${member.id} has not logged its latest changes yet: its logs end at ${reached}, not ${known}`,
     {
-      suggestions: ['Run the backup again'],
+      suggestions: ['Run the backup again', ...suggestRepair([member], member)],
     },
   );
 }

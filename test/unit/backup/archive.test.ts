@@ -5,6 +5,7 @@ import type { DataSource } from '../../../src/backup/sources/data-source.js';
 import { unpackArchive } from '../../../src/engine/docker/archive.js';
 import { END_OF_TAR } from '../../../src/runtime/streams/tar.js';
 import { flipped, logOf, snapshotOf, sourceWith } from '../../support/data-files.js';
+import { failureOf } from '../../support/failure-of.js';
 
 const unpack = (bytes: Buffer) => unpackArchive(Readable.from([bytes]));
 
@@ -42,4 +43,15 @@ it('fails if an older log was removed or is damaged', async () => {
   await expect(copy(sourceWith({ ...files, 'log.1': flipped(LOG, 400) }))).rejects.toThrow(
     'log.1 is damaged at byte 16',
   );
+});
+
+it.each([
+  ['the server has no snapshot', { 'log.1': LOG }],
+  ['snapshot.0 is truncated', { 'snapshot.0': SNAPSHOT.subarray(0, -1), 'log.1': LOG }],
+  ['log.1 is damaged at byte 0', { 'snapshot.0': SNAPSHOT, 'log.1': flipped(LOG, 0), 'log.8': logOf(8n, 2) }],
+])('warns against a restart if %s', async (message, files) => {
+  const failure = await failureOf(copy(sourceWith(files)));
+  expect(failure.message).toContain(message);
+  expect(failure.details).toEqual({ reason: 'damaged-files' });
+  expect(failure.suggestions.join()).toContain('do not restart');
 });

@@ -65,6 +65,17 @@ describe('a backup', () => {
     expect(world.progressLines.join()).toContain('Member 1 cannot be backed up, so zkd tries member 2');
   });
 
+  it('suggests a rebuild of each member whose files are damaged', async () => {
+    for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.0', 'cut short');
+    const request = { name: 'zk', verify: false, isRepeatable: true };
+    const failure = await failureOf(
+      backUp(request, (bytes) => writeBackupFile(inFolder('none'), bytes), world.context),
+    );
+    expect(failure.suggestions.slice(2).map(String)).toEqual(
+      [1, 2, 3].map((id) => `zkd cluster up zk --rebuild ${id}`),
+    );
+  });
+
   it('fails instead of hanging if the engine stops accepting the data for the verification', async () => {
     const full = await createBackupWorld((engine) =>
       interceptEngine(engine, async ({ method }) => {
