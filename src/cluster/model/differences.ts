@@ -41,7 +41,10 @@ function formatCurrentValue(key: keyof Settings, record: EnsembleRecord): string
 function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set']): SettingDifference[] {
   return Object.entries(explicit).flatMap(([key, desired]): SettingDifference[] => {
     const is = Object.hasOwn(current, key) ? current[key] : undefined;
-    return is === desired ? [] : [{ setting: `${SETTINGS.set.flag} ${key}`, is: is ?? 'none', wanted: desired }];
+    // An empty value removes the key.
+    return (is ?? '') === desired
+      ? []
+      : [{ setting: `${SETTINGS.set.flag} ${key}`, is: is ?? 'none', wanted: desired }];
   });
 }
 
