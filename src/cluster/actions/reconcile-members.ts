@@ -42,7 +42,8 @@ export async function reconcileMembers(
   const startGate = createWatchedStartGate(run, context);
   const waits = createDataWaits(run, context);
   try {
-    const hooks = { waits, rollingSteps, startGate };
+    const onRecordSaved = (): void => upRun.noteSavedSettings(plan);
+    const hooks = { waits, rollingSteps, startGate, onRecordSaved };
     await applyPlan({ engine, plan, observed, observer, signal, created, probe, ...hooks, ...(data && { data }) });
     const cluster = awaited
       ? await awaitReadyCluster(awaited, run, context)

@@ -10,6 +10,7 @@ import type { Outage } from '../apply/roll.js';
 import type { EarlierChoices } from '../gather/up-context.js';
 import type { Consequence } from '../model/consequence.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
+import type { Plan } from '../plan/plan.js';
 import { withoutOneTimeOptions, type Stage } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -62,6 +63,8 @@ export class UpRun implements EarlierChoices {
   readonly recoveryLock: RecoveryLock;
   readonly refusedPorts = new Set<number>();
   readonly outages: Outage[] = [];
+  /** The names of the settings for which this run has saved new values. */
+  readonly savedSettings: string[] = [];
   /** The consequences that the user has confirmed. It is set once the run has started to make changes. */
   confirmed: readonly Consequence[] | undefined;
   image: ImageChoice | undefined;
@@ -92,6 +95,10 @@ export class UpRun implements EarlierChoices {
   /** Adds consequences about which later rounds do not ask. */
   accept(consequences: readonly Consequence[]): void {
     this.confirmed = [...(this.confirmed ?? []), ...consequences];
+  }
+
+  noteSavedSettings({ differences }: Plan): void {
+    this.savedSettings.push(...differences.map(({ setting }) => setting));
   }
 
   /** Adds lines to the plan in the result. */

@@ -6,6 +6,7 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { recordAfterUp } from './save-data.js';
+import { refuseOverwrittenSettings, withSavedSettings } from './up-conflicts.js';
 import { confirmRound, observeRound, planRound, previewRound } from './up-round.js';
 import { UpRun, type NextRound, type UpOutcome, type UpStart } from './up-run.js';
 import { applyStages } from './up-stages.js';
@@ -49,17 +50,21 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
   // A rebuild has a request and a run of its own, like the command `up --rebuild`.
   const rebuild = (id: number): Promise<unknown> =>
     complete(new UpRun({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id] }, { rebuild }, context));
+  const saved = new Set<string>();
   for (let attempt = 1; ; attempt += 1) {
+    const run = new UpRun(request, { ...start, rebuild }, context);
     try {
-      const run = new UpRun(request, { ...start, rebuild }, context);
       const outcome = await complete(run);
       if (!dryRun && outcome.changed) await recordAfterUp(run, context);
       return { ...outcome, dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
+      for (const setting of run.savedSettings) saved.add(setting);
+      await refuseOverwrittenSettings(error, request, [...saved], context.engine);
       // Start over if another zkd process is working on the same name, or if a member has not reloaded its users.
       // `run` and a restore fail instead, because they must create a new ensemble.
       const isNew = request.mode === 'run' || start.data !== undefined;
-      if (isNew || attempt === MAX_ATTEMPTS || !hasReason(error, 'claimed', 'not-reloaded')) throw error;
+      const mayStartOver = !isNew && attempt < MAX_ATTEMPTS && hasReason(error, 'claimed', 'not-reloaded');
+      if (!mayStartOver) throw withSavedSettings(error, name, [...saved]);
       logIgnoredError('The next attempt plans again from the new state', error);
     }
   }

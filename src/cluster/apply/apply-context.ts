@@ -56,6 +56,8 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
   readonly rollingSteps?: RollingSteps;
   /** Waits for members that join or leave. Required only for plans that add or remove members. */
   readonly resizeWaits?: JoinWaits & ServerListWaits;
+  /** Called when the plan's changed record has been saved. */
+  readonly onRecordSaved?: () => void;
 }
 
 export interface DataWaits {

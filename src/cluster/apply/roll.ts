@@ -15,6 +15,7 @@ import { concurrentChangeError, createContainer } from './name-reservation.js';
 import { rollContainerName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { refuseOutdated } from './save-record.js';
 import { stopImmediately } from './stop-container.js';
 import type { ActionContext } from '../../action-context.js';
 
@@ -175,6 +176,8 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
     ]);
     // A member that was restarted in an earlier step may have come back with different data.
     await context.refuseDispute(id, view);
+    // A process with older settings must give way, or it would keep the one with the stored settings from finishing.
+    await refuseOutdated(engine, record);
     if (mustAwaitSync) await request.prepare();
     signal.throwIfAborted();
     const [reservation, oldContainer] = await Promise.all([

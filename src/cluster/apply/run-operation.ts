@@ -52,7 +52,8 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
     case 'start-member':
       return configureAndStart(operation.member, context, shared);
     case 'record-change':
-      return saveRecord(engine, operation.record);
+      await saveRecord(engine, operation.record);
+      return context.onRecordSaved?.();
     case 'join-member':
       return runJoin(operation.member, containerOf(operation.member, shared), context, shared.secrets);
     case 'change-servers':
