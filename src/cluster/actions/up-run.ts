@@ -9,11 +9,11 @@ import { RecoveryLock } from '../apply/process-lock.js';
 import type { Outage } from '../apply/roll.js';
 import type { EarlierChoices } from '../gather/up-context.js';
 import type { Consequence } from '../model/consequence.js';
+import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Plan } from '../plan/plan.js';
 import { withoutOneTimeOptions, type Stage } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
-import type { EnsembleRecord } from '../model/record.js';
 
 /** Says what the next round has to plan: everything, the stages after the preparation, or only the resize. */
 export type NextRound =

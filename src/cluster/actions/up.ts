@@ -47,7 +47,8 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
   const context = { ...baseContext, observer: warnOnce(baseContext.observer) };
   const complete = (run: UpRun): Promise<UpOutcome> =>
     runThenCleanUp(() => runRounds(run, context), run.recoveryLock.release);
-  // A rebuild has a request and a run of its own, like the command `up --rebuild`.
+  // A rebuild is a run of its own, because it must apply only the stored settings while data is only in memory, and
+  // its caller continues if it is rejected.
   const rebuild = (id: number): Promise<unknown> =>
     complete(new UpRun({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id] }, { rebuild }, context));
   const saved = new Set<string>();

@@ -171,6 +171,24 @@ describe('after a check that has found all files', () => {
     expect((await world.up({ dryRun: true })).plan).toEqual(['write the data in the memory of member 2 to disk']);
   });
 
+  it('an up with new settings first rebuilds the member with a deleted file, with the stored settings', async () => {
+    filesOf(1).delete(SNAPSHOT);
+    world.progressLines.length = 0;
+    const { plan } = await world.up({ explicitSettings: { heapBytes: 300 * 2 ** 20 }, timeoutMs: 5000 });
+    expect(plan.slice(0, 2)).toEqual([
+      'write the data in the memory of member 1 to disk',
+      'save the new settings (revision 2)',
+    ]);
+    const steps = world.progressLines.flatMap(
+      (line) => /^start: (create member \d|save the new settings|replace member \d)/.exec(line)?.[1] ?? [],
+    );
+    expect(steps).toEqual([
+      'create member 1',
+      'save the new settings',
+      ...[1, 2, 3].map((id) => `replace member ${id}`),
+    ]);
+  });
+
   it('an up that replaces members lists the files first', async () => {
     hideFiles();
     expect((await world.up({ dryRun: true })).plan).toEqual([]);
