@@ -1,8 +1,11 @@
 /** Reads and changes JSON that another program has written, without rounding its numbers. Pure. */
 import { isJsonText, readJsonTokens } from './format-json-text.js';
 
-/** A number with more digits than a double is sure to keep, or with an exponent that may be out of its range. */
-const LONG_NUMBER = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+/**
+ * A number with more digits than a double is sure to keep, or with an exponent that may be out of its range. It must
+ * start where a value can start, because most hexadecimal ids contain such digits too.
+ */
+const LONG_NUMBER = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})/;
 
 const isRounded = (token: string): boolean =>
   /^[-\d]/.test(token) && LONG_NUMBER.test(token) && String(Number(token)) !== token;

@@ -40,6 +40,13 @@ describe('changing JSON', () => {
     expect(quoteLongNumbers(json)).toBe('["9007199254740993",9007199254740991,1.50,"1e400","12345678901234567890"]');
   });
 
+  it.each(['N', '[N]', '[0,N]', '{"a":N}', '{"a":\n\tN}'])('finds a single long number in %j', (template) => {
+    for (const number of ['-9007199254740993', '0.12345678901234567891', '-1.5E+400']) {
+      const quoted = quoteLongNumbers(template.replace('N', number));
+      expect(JSON.parse(quoted)).toEqual(JSON.parse(template.replace('N', `"${number}"`)));
+    }
+  });
+
   it('adds, replaces and removes a field, and keeps the others as they are written', () => {
     const added = setJsonField(FRAGILE, ['x', 'y'], true);
     expect(added).toBe(`${FRAGILE.slice(0, -1)},"x":{"y":true}}`);
