@@ -1,8 +1,8 @@
 /** Creates, updates and removes an agent's records in ZooKeeper, so that they match the desired ones. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
-import { readRegistry, type Instance } from '../records/read-registry.js';
-import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
+import { instanceOf, readRegistry, type Instance } from '../records/read-registry.js';
+import { formatRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import type { DesiredRecord } from '../records/desired-records.js';
 import { dryRunWriter, pathTakenError, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -29,6 +29,8 @@ export interface ReconcilerOptions {
   /** Whether to report the changes of one pass without making them. */
   readonly dryRun?: boolean;
   readonly engineId: string;
+  /** Records that the caller has just read. They are not read again, so this suits only a single pass. */
+  readonly existing?: readonly Instance[];
   readonly onChange: (change: RecordChange) => void;
 }
 
@@ -37,11 +39,13 @@ export class RecordReconciler {
   readonly #writer: RecordWriter;
   readonly #options: ReconcilerOptions;
   readonly #held = new Map<string, HeldRecord>();
+  readonly #existing: ReadonlyMap<string, Instance>;
 
   constructor(session: ZooKeeperSession, options: ReconcilerOptions) {
     this.#session = session;
     this.#writer = options.dryRun ? dryRunWriter() : sessionWriter(session);
     this.#options = options;
+    this.#existing = new Map(options.existing?.map((instance) => [instance.path, instance]));
   }
 
   get size(): number {
@@ -144,12 +148,12 @@ export class RecordReconciler {
   }
 
   async #register(containerId: string, path: string, record: ZkdRecord): Promise<void> {
-    const data = Buffer.from(formatRecord(record));
     // Persistent records usually exist already, and reading first is cheaper than a create that fails. A dry run has to
     // read first, because its creates never reach the server.
     const readsFirst = this.#options.mode === 'persistent' || this.#options.dryRun;
-    const before = readsFirst ? await this.#read(path) : undefined;
+    const before = this.#existing.get(path) ?? (readsFirst ? await this.#read(path) : undefined);
     if (before) return this.#takeOver(containerId, path, record, before);
+    const data = Buffer.from(formatRecord(record));
     try {
       await this.#create(path, data);
     } catch (error) {
@@ -165,8 +169,8 @@ export class RecordReconciler {
    * Takes over a record of the same container, or one written by an agent of this engine. A node that belongs to
    * another session is recreated, because it would disappear when that session ends.
    */
-  async #takeOver(containerId: string, path: string, record: ZkdRecord, before: NodeData): Promise<void> {
-    const found = parseRecord(path, before.data);
+  async #takeOver(containerId: string, path: string, record: ZkdRecord, before: Instance): Promise<void> {
+    const found = before.record;
     if (found.newer) throw found.newer;
     const isFromLocalAgent = found.isAgentManaged && found.engineId === this.#options.engineId;
     const canTakeOver = found.containerId === containerId || isFromLocalAgent;
@@ -190,8 +194,9 @@ export class RecordReconciler {
     this.#remember(containerId, path, next, isSame ? 'registered' : 'changed');
   }
 
-  #read(path: string): Promise<NodeData | undefined> {
-    return this.#session.get(path).catch(ignoreMissingRecord);
+  async #read(path: string): Promise<Instance | undefined> {
+    const node = await this.#session.get(path).catch(ignoreMissingRecord);
+    return node && instanceOf(path, node);
   }
 
   #hasExpectedOwner({ stat }: NodeData): boolean {

@@ -81,6 +81,7 @@ async function reconcileOnce(
   const reconciler = new RecordReconciler(session, {
     ...options,
     engineId: identity.id,
+    existing: records,
     onChange: (change) => changes.push(change),
   });
   const problems: { container: string; problem: string }[] = [];

@@ -1,17 +1,16 @@
 /** Reads the instances of one service, or of all services, from their znodes. */
 import { hasReason } from '../../errors.js';
 import { isOneLine } from '../../runtime/text/encode-text.js';
-import { joinPath, type NodeData, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { parseRecord, type ServiceRecord } from './records.js';
 import { decodeName, isServiceNode, servicePath } from './registry-paths.js';
 import { compare } from '../../runtime/compare.js';
 
-export interface Instance {
+export interface Instance extends NodeData {
   readonly service: string;
   readonly id: string;
   readonly path: string;
   readonly record: ServiceRecord;
-  readonly stat: Stat;
 }
 
 export interface RegistryView {
@@ -74,6 +73,7 @@ export function instanceOf(path: string, { data, stat }: NodeData): Instance {
     id,
     path,
     record: hasValidName ? record : { ...record, problem: record.problem ?? 'has control characters in its name' },
+    data,
     stat,
   };
 }

@@ -33,6 +33,7 @@ const instance = (data: string): Instance => ({
   id: '1',
   path: '/docker/web/1',
   record: parseRecord('/docker/web/1', Buffer.from(data)),
+  data: Buffer.from(data),
   stat,
 });
 const own = (given: object = {}) =>
