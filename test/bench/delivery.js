@@ -16,8 +16,10 @@ const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
 const CONTAINER = 'zkdbench-delivery';
 const FILE = '/tmp/app.env';
 const PROGRAM = `trap "cat ${FILE}" HUP; sleep infinity & while :; do wait; done`;
+const SYNC = ['config', 'sync', 'bench', '--target', `${CONTAINER}:${FILE}`, '--signal', 'HUP', '--watch'];
 const CHANGES = 25;
 const LIMIT = 2;
+const RELOAD_TIMEOUT_MS = 30_000;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
 /** Returns the benchmark of `config sync --watch`. benches.js describes the parameter. */
@@ -35,7 +37,8 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
         log = spawn('docker', ['logs', '--follow', CONTAINER], { stdio: ['ignore', 'pipe', 'ignore'] });
         const logLines = createInterface({ input: log.stdout });
         const waitForColor = async (value) => {
-          for (;;) if ((await once(logLines, 'line'))[0] === `COLOR=${value}`) return;
+          const signal = AbortSignal.timeout(RELOAD_TIMEOUT_MS);
+          for (;;) if ((await once(logLines, 'line', { signal }))[0] === `COLOR=${value}`) return;
         };
         const set = (value) =>
           changeKeys(session, {
@@ -49,20 +52,25 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
           await Promise.all([act(), reloaded]);
           return performance.now() - startedAt;
         };
-        await set('first');
-        const argv = ['config', 'sync', 'bench', '--target', `${CONTAINER}:${FILE}`, '--signal', 'HUP', '--watch'];
-        const firstReload = waitForColor('first');
-        watch = spawn(process.execPath, [zkdScript, ...argv], { env: { ...process.env, ...env }, stdio: 'ignore' });
-        await firstReload;
+        const timeDeliveries = async (label, flags) => {
+          await set(label);
+          const firstReload = waitForColor(label);
+          const options = { env: { ...process.env, ...env }, stdio: 'ignore' };
+          watch = spawn(process.execPath, [zkdScript, ...SYNC, ...flags], options);
+          await firstReload;
+          const times = [];
+          for (let round = 0; round < rounds(CHANGES); round += 1) {
+            // zkd monitors the container for a second after each delivery.
+            await sleep(1500);
+            times.push(await time(`${label}${round}`, () => set(`${label}${round}`)));
+          }
+          watch.kill('SIGINT');
+          await once(watch, 'exit');
+          return times;
+        };
+        const byZkd = await timeDeliveries('zkd', []);
+        const withoutSettling = await timeDeliveries('prompt', ['--settle', '1ms']);
         const byHand = [];
-        const byZkd = [];
-        for (let round = 0; round < rounds(CHANGES); round += 1) {
-          // zkd monitors the container for a second after each delivery.
-          await sleep(1500);
-          byZkd.push(await time(`zkd${round}`, () => set(`zkd${round}`)));
-        }
-        watch.kill('SIGINT');
-        await once(watch, 'exit');
         for (let round = 0; round < rounds(CHANGES); round += 1) {
           const file = join(folder, 'app.env');
           writeFileSync(file, `COLOR=hand${round}\n`);
@@ -72,7 +80,11 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
           };
           byHand.push(await time(`hand${round}`, copyAndSignal));
         }
-        return [summarize('median', median, byHand, byZkd, LIMIT), summarize('slowest', slowest, byHand, byZkd)];
+        return [
+          summarize('median', median, byHand, byZkd, LIMIT),
+          summarize('slowest', slowest, byHand, byZkd),
+          summarize('median with --settle 1ms', median, byHand, withoutSettling),
+        ];
       } finally {
         log?.kill();
         watch?.kill('SIGKILL');
