@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { endPartitions } from '../apply/partition.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
-import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { containersOf, observe, type ObservedEnsemble } from '../observe/observe.js';
 import {
   findExternalContainers,
   networkInUseError,
@@ -49,7 +49,7 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   const observed = await observe(engine, request.name);
   const conflicts = await findExternalContainers(engine, observed);
   if (conflicts.length > 0 && !request.force) throw await networkInUseError(engine, request.name, conflicts);
-  const allMembers = [...observed.members.values(), ...observed.orphans];
+  const allMembers = containersOf(observed);
   const scope = request.volumes ? observed : withoutDataVolumes(observed);
   const check = await checkRemoval(request, observed, allMembers, context);
   const plan: ChangePlan<RemovalResult> = {
@@ -74,7 +74,7 @@ async function removeAll(
   context: RemovalContext,
 ): Promise<Omit<RemovalOutcome, 'startedAt'>> {
   const { engine } = context;
-  const allMembers = [...observed.members.values(), ...observed.orphans];
+  const allMembers = containersOf(observed);
   const scope = request.volumes ? observed : withoutDataVolumes(observed);
   if (!request.volumes) {
     await ensureRecordSaved(engine, observed);

@@ -7,8 +7,10 @@ import { hasCode, ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { failedRollbacksOf } from '../../runtime/rollback.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { concurrentChangeError } from '../apply/name-reservation.js';
 import { findDifferences } from '../model/differences.js';
-import { observe } from '../observe/observe.js';
+import { readRecord, type EnsembleRecord } from '../model/record.js';
+import { containersOf, observe, type ObservedEnsemble } from '../observe/observe.js';
 import type { UpRequest } from '../plan/up-request.js';
 
 const formatFlags = (settings: readonly string[]): string => settings.map((setting) => `--${setting}`).join(', ');
@@ -37,6 +39,26 @@ export async function refuseOverwrittenSettings(
   });
   const remaining = saved.filter((setting) => !overwritten.includes(setting));
   throw withSavedSettings(conflict, name, remaining);
+}
+
+/**
+ * Rejects with the reason `claimed` if a process with older settings has begun to replace a member since `planned` was
+ * observed. Call it after `record` is saved, because such a process begins no further step then.
+ */
+export async function refuseOutdatedSteps(
+  record: EnsembleRecord,
+  planned: ObservedEnsemble,
+  engine: Engine,
+): Promise<void> {
+  const listOutdated = (observed: ObservedEnsemble): string[] =>
+    containersOf(observed).flatMap(({ container }) => {
+      const { revision } = readRecord(container.labels) ?? record;
+      // A swarm keeps the id when it replaces a member.
+      return revision < record.revision ? [`${container.id} ${revision}`] : [];
+    });
+  const known = listOutdated(planned);
+  const current = listOutdated(await observe(engine, record.cluster));
+  if (current.some((container) => !known.includes(container))) throw concurrentChangeError(record.cluster);
 }
 
 /** Adds the `saved` settings to a conflict, which would otherwise read as if the command had changed nothing. */

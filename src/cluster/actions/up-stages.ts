@@ -15,6 +15,7 @@ import { reconcileMembers } from './reconcile-members.js';
 import { resizeEnsemble } from './resize.js';
 import { advanceRotation } from './rotate-keys.js';
 import { saveUnsavedData } from './save-data.js';
+import { refuseOutdatedSteps } from './up-conflicts.js';
 import type { ConfirmedRound, NextRound, Round, UpRun } from './up-run.js';
 import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
 
@@ -106,6 +107,7 @@ async function changeMembers(
 ): Promise<StageResult> {
   try {
     const { cluster, outages } = await reconcileMembers(stage, round, run, context);
+    if (run.savedSettings.length > 0) await refuseOutdatedSteps(stage.plan.record, round.observed, context.engine);
     run.cluster = cluster;
     run.created = stage.plan.isCreation && !run.data ? stage.plan.record : undefined;
     run.outages.push(...outages);

@@ -1,5 +1,5 @@
 /** `up` and `run`: observe the ensemble, plan the changes, have them confirmed, and apply them. */
-import { hasReason } from '../../errors.js';
+import { hasReason, messageOf } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { warnOnce } from '../../runtime/step-observer.js';
@@ -56,8 +56,9 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
     const run = new UpRun(request, { ...start, rebuild }, context);
     try {
       const outcome = await complete(run);
-      if (!dryRun && outcome.changed) await recordAfterUp(run, context);
-      return { ...outcome, dryRun, tookMs: Math.round(performance.now() - startedAt) };
+      const changed = outcome.changed || saved.size > 0;
+      if (!dryRun && changed) await recordAfterUp(run, context);
+      return { ...outcome, changed, dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       for (const setting of run.savedSettings) saved.add(setting);
       await refuseOverwrittenSettings(error, request, [...saved], context.engine);
@@ -66,7 +67,8 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
       const isNew = request.mode === 'run' || start.data !== undefined;
       const mayStartOver = !isNew && attempt < MAX_ATTEMPTS && hasReason(error, 'claimed', 'not-reloaded');
       if (!mayStartOver) throw withSavedSettings(error, name, [...saved]);
-      logIgnoredError('The next attempt plans again from the new state', error);
+      if (hasReason(error, 'claimed')) context.observer.warn(`${messageOf(error)}; planning again`);
+      else logIgnoredError('The next attempt plans again from the new state', error);
     }
   }
 }

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rollContainerName } from '../model/names.js';
-import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import { containersOf, volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import { membersOf } from '../observe/addresses.js';
 import { step } from '../../runtime/step-observer.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
@@ -20,8 +20,6 @@ export interface IdleWaitOptions extends Pick<ActionContext, 'observer' | 'signa
   readonly name: string;
   readonly timeoutMs: number;
 }
-
-const containersOf = ({ members, orphans }: ObservedEnsemble): ObservedMember[] => [...members.values(), ...orphans];
 
 const requiredIdleMs = (observed: ObservedEnsemble): number =>
   containersOf(observed).some(({ container }) => container.name === rollContainerName(observed.name))

@@ -9,7 +9,7 @@ import type { ContainerSpec, Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { LABEL, replacementName } from '../model/names.js';
-import { createdAtOf, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import { containersOf, createdAtOf, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { placementOf } from '../placement/placement-of.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -131,7 +131,7 @@ export async function isTakenOver(
   record: EnsembleRecord,
   { observed, created }: { readonly observed: ObservedEnsemble; readonly created: readonly string[] },
 ): Promise<boolean> {
-  const observedIds = [...observed.members.values(), ...observed.orphans].map(({ container }) => container.id);
+  const observedIds = containersOf(observed).map(({ container }) => container.id);
   const known = new Set([...observedIds, ...created]);
   const containers = await engine.listContainers({
     [LABEL.cluster]: record.cluster,

@@ -1,7 +1,7 @@
 /** Removes a member's data without destroying it, by moving the files to a separate volume. */
 import { isUp } from '../../engine/index.js';
 import type { ActionContext } from '../../action-context.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import { containersOf, type ObservedEnsemble } from '../observe/observe.js';
 import { formatSetAside, type SetAsidePlan } from '../plan/plan-set-aside.js';
 import { ensureRecordSaved } from './save-record.js';
 import { stopImmediately } from './stop-container.js';
@@ -16,7 +16,7 @@ export async function setAside(
 ): Promise<void> {
   const { engine, signal } = context;
   const placement = placementOf(engine, observed.record?.settings);
-  const allMembers = [...observed.members.values(), ...observed.orphans];
+  const allMembers = containersOf(observed);
   const containers = allMembers.filter(({ id }) => id === removal.id).map(({ container }) => container);
   await step(context, formatSetAside(removal), async () => {
     for (const container of containers.filter(isUp)) await stopImmediately(engine, container, signal);

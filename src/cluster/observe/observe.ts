@@ -97,6 +97,12 @@ export interface ObservedRestore extends RestoreMark {
 }
 
 export const volumeKey = (id: number, kind: VolumeKind): string => `${id}/${kind}`;
+
+/** Returns the members, and the ensemble's other containers. */
+export const containersOf = ({ members, orphans }: ObservedEnsemble): ObservedMember[] => [
+  ...members.values(),
+  ...orphans,
+];
 /** Sorts by creation time, then by id, so that all zkd processes get the same order. */
 export const byAge = (a: { createdAt: string; id: string }, b: { createdAt: string; id: string }): number =>
   compare(a.createdAt, b.createdAt) || compare(a.id, b.id);

@@ -26,6 +26,9 @@ const heap = (megabytes: number): ExplicitSettings => ({ heapBytes: megabytes * 
 const isReserving = ({ method, args }: Parameters<Interceptor>[0]): boolean =>
   method === 'createContainer' && (args[0] as ContainerSpec).name === RESERVATION;
 
+const waitFor = (condition: () => Promise<boolean>): Promise<boolean> =>
+  waitUntil(condition, { timeoutMs: TIMEOUT_MS, intervalMs: CALL_MS, signal });
+
 function upThrough(world: World, explicitSettings: ExplicitSettings, interceptor: Interceptor): Promise<UpResult> {
   const { engine, zooKeeper, observer } = world;
   return bringUp(
@@ -57,8 +60,6 @@ async function expectStoredAndApplied(world: World, explicitSettings: ExplicitSe
 describe('of two ups that change the same setting', () => {
   it('the later one finishes, even if the earlier one is quicker to reserve every step', async () => {
     const world = await runningWorld(5);
-    const waitFor = (condition: () => Promise<boolean>): Promise<boolean> =>
-      waitUntil(condition, { timeoutMs: TIMEOUT_MS, intervalMs: CALL_MS, signal });
     let hasEarlierEnded = false;
     let hasEarlierSaved = false;
     const likeRealServers: Interceptor = (call) => {
@@ -86,6 +87,30 @@ describe('of two ups that change the same setting', () => {
     expect(failure.code).toBe('conflict');
     expect(failure.details).toEqual({ cluster: 'zk', overwritten: ['heap'] });
     await expectStoredAndApplied(world, heap(megabytes));
+  });
+
+  it('the later one sets the previous value again, also on a member whose replacement it has not seen', async () => {
+    const world = await runningWorld();
+    const reached = new Set<string>();
+    const meet = (own: string, other: string): Promise<boolean> => {
+      reached.add(own);
+      return waitFor(async () => reached.has(other));
+    };
+    const earlier = failureOf(
+      upThrough(world, heap(300), async (call) => {
+        if (isReserving(call)) await meet('earlier has saved', 'later has planned');
+        if (call.method !== 'stopContainer') return;
+        reached.add('earlier replaces a member');
+        await sleep(SYNC_MS);
+      }),
+    );
+    await waitFor(async () => reached.has('earlier has saved'));
+    const later = await upThrough(world, heap(256), async ({ method }) => {
+      if (method === 'createVolume') await meet('later has planned', 'earlier replaces a member');
+    });
+    expect((await earlier).details).toMatchObject({ overwritten: ['heap'] });
+    expect(later.changed).toBe(true);
+    await expectStoredAndApplied(world, heap(256));
   });
 
   it('the earlier one names its other settings, which the later one has kept', async () => {
