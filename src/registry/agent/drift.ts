@@ -115,8 +115,8 @@ function classifyDrift(
 ): Drift['kind'] | undefined {
   const { stale, container, problem, format } = registration;
   if (stale) return 'gone';
-  // A node in an unknown format may belong to another program.
-  if (problem !== null && format !== 'unknown') return 'invalid';
+  // A node in an unknown format may belong to another program, unless it is in the place of a desired record.
+  if (problem !== null && (format !== 'unknown' || desired)) return 'invalid';
   // A container whose label disables the health requirement has a desired record, so it does not count as unhealthy.
   if (!desired && (container?.health === 'unhealthy' || container?.health === 'starting')) return 'unhealthy';
   if (isDuplicate) return 'duplicate';

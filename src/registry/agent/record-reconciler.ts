@@ -172,6 +172,7 @@ export class RecordReconciler {
   async #takeOver(containerId: string, path: string, record: ZkdRecord, before: Instance): Promise<void> {
     const found = before.record;
     if (found.newer) throw found.newer;
+    if (found.format === 'unknown') throw notARecordError(path);
     const isFromLocalAgent = found.isAgentManaged && found.engineId === this.#options.engineId;
     const canTakeOver = found.containerId === containerId || isFromLocalAgent;
     if (!canTakeOver || this.#held.has(path)) throw pathTakenError(path);
@@ -229,6 +230,11 @@ export class RecordReconciler {
 export async function readAgentRecords(session: ZooKeeperSession, root: string, engineId: string): Promise<Instance[]> {
   const { instances } = await readRegistry(session, { root });
   return instances.filter(({ record }) => record.isAgentManaged && record.engineId === engineId);
+}
+
+function notARecordError(path: string): ZkdError {
+  const message = `Znode "${path}" is not a service record; delete it, so that the container can be registered`;
+  return new ZkdError('conflict', message, { details: { reason: 'node-exists', path } });
 }
 
 const ignoreMissingRecord = ignoreError('The record does not exist', { only: (error) => hasReason(error, 'no-node') });

@@ -102,6 +102,7 @@ async function reconcileOnce(
 
 function agentConflictError({ id, name }: EngineIdentity, agent: string): ZkdError {
   return new ZkdError('conflict', `An agent (${agent}) is already registering the containers of ${name}`, {
+    suggestions: ['If that agent was killed, run the command again when its session has expired'],
     details: { engine: id, agent },
   });
 }

@@ -65,6 +65,13 @@ describe('containers diff', () => {
     expect((await world.run('diff', [])).stdout).toContain('web/odd: has a record that cannot be used\n');
   });
 
+  it('reports a node that is not a record if it has the path of one, and the agent says what to do', async () => {
+    const id = `${(await start('api-1')).slice(0, 12)}-8080`;
+    world.znodes.put(`/docker/api/${id}`, { data: 'hello' });
+    expect((await world.json('diff', [])).document).toMatchObject({ drift: [{ kind: 'invalid', service: 'api', id }] });
+    expect((await world.run('agent', ['--once'])).stderr).toContain('is not a service record; delete it');
+  });
+
   it('counts a container that was registered manually under another id as registered', async () => {
     await start('api-1');
     await world.run('register', ['api-1', '--service', 'api', '--port', '8080', '--id', 'one', '--persistent']);
