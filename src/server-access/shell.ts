@@ -46,7 +46,8 @@ export class Shell {
       shellProcess.close();
     };
     // If the server is paused, no output ever arrives, so an interruption has to close the shell.
-    signal.addEventListener('abort', close);
+    if (signal.aborted) close();
+    else signal.addEventListener('abort', close);
     defer(close);
   }
 
