@@ -1,42 +1,32 @@
 /** Enforces the import rules of docs/architecture.md, forbids cycles, and limits which files may import a library. */
-const MODULES = [
-  'backup',
-  'balancer',
-  'client-log',
-  'cluster',
-  'configuration',
-  'connection',
-  'deployment',
-  'doctor',
-  'health',
-  'images',
-  'kubernetes',
-  'recipes',
-  'registry',
-  'remotes',
-  'server-access',
-  'server-log',
-  'sessions',
-  'top',
-  'disk',
-  'znodes',
-].join('|');
-const only = (library, file) => ({
-  name: `only-${library}`,
-  comment: `${library} has one importer, so that it can be replaced and loads late`,
-  severity: 'error',
-  from: { path: '^src', pathNot: file },
-  to: { path: `node_modules/${library}/` },
-});
+const { readdirSync } = require('node:fs');
+const { join } = require('node:path');
 
-/** The folders of each module. A folder may import only from those listed after it. */
-const FOLDERS = {
-  balancer: ['haproxy', 'servers', 'model'],
-  engine: ['swarm', 'docker'],
-  runtime: ['watchdog', 'process', 'streams', 'async', 'text'],
-  znodes: ['transfer', 'watch', 'spool', 'tree'],
-  zookeeper: ['npm-client', 'session', 'protocol'],
-  cluster: [
+/**
+ * The layers in each folder, from the top down. Code may import only downwards. Names that share a layer are separated
+ * by `|`, and do not import each other.
+ */
+const LAYERS = {
+  src: [
+    'commands|hooks',
+    'ui',
+    'cli',
+    'operations',
+    'services',
+    'cluster',
+    'servers',
+    'znodes',
+    'action-context.ts',
+    'engine|zookeeper',
+    'runtime',
+  ],
+  'src/operations': ['backup|disk|doctor', 'top'],
+  'src/services': ['deployment', 'balancer|configuration|recipes', 'registry'],
+  'src/services/balancer': ['haproxy', 'servers', 'model'],
+  'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],
+  'src/services/recipes': ['hold', 'inspect'],
+  'src/services/registry': ['run', 'agent', 'records'],
+  'src/cluster': [
     'drill',
     'faults',
     'actions',
@@ -51,23 +41,59 @@ const FOLDERS = {
     'topology',
     'model',
   ],
-  configuration: ['delivery', 'files', 'templates', 'formats', 'store'],
-  health: ['external', 'checks', 'problems', 'probes'],
-  recipes: ['hold', 'inspect'],
-  registry: ['run', 'agent', 'records'],
+  'src/servers': ['client-log|health|remotes|sessions', 'connection', 'kubernetes', 'server-log', 'access'],
+  'src/servers/health': ['external', 'checks', 'problems', 'probes'],
+  'src/znodes': ['transfer', 'watch', 'spool', 'tree'],
+  'src/engine': ['images', 'swarm', 'docker'],
+  'src/zookeeper': ['npm-client', 'session', 'protocol'],
+  'src/runtime': ['watchdog', 'process', 'streams', 'async', 'text'],
 };
-const folderOrder = Object.entries(FOLDERS).flatMap(([module, folders]) =>
-  folders.slice(1).map((folder, index) => ({
-    name: `${module}-${folder}-comes-later`,
+/** The folders that only hold modules. */
+const GROUPS = ['src/operations', 'src/services', 'src/servers'];
+
+const namesIn = (layers) => layers.flatMap((layer) => layer.split('|'));
+const MODULES = [
+  ...GROUPS.flatMap((group) => namesIn(LAYERS[group]).map((name) => `${group}/${name}`)),
+  ...['src/cluster', 'src/znodes', 'src/engine', 'src/zookeeper'],
+];
+
+// No rule would apply to a new folder.
+for (const parent of ['src', ...GROUPS]) {
+  const entries = readdirSync(join(__dirname, '..', parent), { withFileTypes: true });
+  const unlisted = entries.find((entry) => entry.isDirectory() && !namesIn(LAYERS[parent]).includes(entry.name));
+  if (unlisted) throw new Error(`Add ${parent}/${unlisted.name} to LAYERS in .config/dependency-cruiser.cjs.`);
+}
+
+const importOnlyDownwards = Object.entries(LAYERS).flatMap(([parent, layers]) =>
+  layers.map((layer, index) => ({
+    name: 'import-only-downwards',
     severity: 'error',
-    from: { path: `^src/${module}/${folder}/` },
-    to: { path: `^src/${module}/(${folders.slice(0, index + 1).join('|')})/` },
+    from: { path: `^${parent}/(${layer})(/|$)` },
+    to: { path: `^${parent}/(${layers.slice(0, index + 1).join('|')})(/|$)`, pathNot: `^${parent}/$1/` },
   })),
 );
 
+const importOnlyIndexes = MODULES.map((folder) => ({
+  name: 'import-only-indexes',
+  comment: 'code outside a module imports it through an index.ts',
+  severity: 'error',
+  // An index would bring Node's modules into the browser, and slow the start of the entry points in src.
+  from: { path: '^src/[^/]+/', pathNot: [`^${folder}/`, '^src/ui/page/'] },
+  to: { path: `^${folder}/`, pathNot: '/index\\.ts$' },
+}));
+
+const only = (library, file) => ({
+  name: `only-${library}`,
+  comment: `${library} has one importer, so that it can be replaced and loads late`,
+  severity: 'error',
+  from: { path: '^src', pathNot: file },
+  to: { path: `node_modules/${library}/` },
+});
+
 module.exports = {
   forbidden: [
-    ...folderOrder,
+    ...importOnlyDownwards,
+    ...importOnlyIndexes,
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     {
       name: 'no-orphans',
@@ -82,71 +108,22 @@ module.exports = {
       to: { path: '^src/', pathNot: '^src/(exit-codes|reasons|runtime/text/suggestion)' },
     },
     {
-      name: 'runtime-imports-errors',
-      severity: 'error',
-      from: { path: '^src/runtime/' },
-      to: { path: '^src/', pathNot: '^src/(runtime/|errors|exit-codes|reasons)' },
-    },
-    {
-      name: 'ports-import-runtime-and-errors',
-      severity: 'error',
-      from: { path: '^src/(engine|zookeeper)/' },
-      to: { path: '^src/', pathNot: '^src/($1/|runtime/|errors|exit-codes|reasons)' },
-    },
-    {
-      name: 'modules-know-no-terminal',
-      severity: 'error',
-      from: { path: `^src/(${MODULES})/` },
-      to: { path: '^src/(cli|commands|hooks|ui)/' },
-    },
-    {
-      name: 'modules-use-indexes',
-      comment: 'another module, the engine and ZooKeeper only through their index',
-      severity: 'error',
-      // An index would bring Node's modules into the browser.
-      from: { path: '^src/([^/]+)/', pathNot: '^src/ui/page/' },
-      to: {
-        path: `^src/(${MODULES}|engine|zookeeper)/`,
-        pathNot: ['^src/$1/', '/index\\.ts$'],
-      },
-    },
-    {
-      name: 'any-zookeeper-knows-no-cluster',
-      comment: 'cluster is only for the ensembles that zkd manages',
-      severity: 'error',
-      from: { path: '^src/(client-log|connection|health|kubernetes|server-log)/' },
-      to: { path: '^src/cluster/' },
-    },
-    {
-      name: 'server-access-imports-no-module',
-      comment: 'every module that reads from a server can then use it',
-      severity: 'error',
-      from: { path: '^src/server-access/' },
-      to: { path: `^src/(${MODULES})/`, pathNot: '^src/server-access/' },
-    },
-    {
       name: 'doctor-knows-no-engine',
       comment: 'the doctor reads a server through ServerAccess; oxlint.json also forbids the methods of the engine',
       severity: 'error',
-      from: { path: '^src/doctor/' },
+      from: { path: '^src/operations/doctor/' },
       to: { path: '^src/engine/' },
-    },
-    {
-      name: 'nothing-imports-commands',
-      severity: 'error',
-      from: { pathNot: '^src/commands/' },
-      to: { path: '^src/commands/' },
     },
     only('dockerode', '^src/engine/docker/client\\.ts$'),
     only('zookeeper', '^src/zookeeper/npm-client/'),
     only('@peculiar/x509', '^src/cluster/member/certificates\\.ts$'),
-    only('node-forge', '^src/connection/pkcs12\\.ts$'),
+    only('node-forge', '^src/servers/connection/pkcs12\\.ts$'),
     only('chalk', '^src/cli/terminal/style\\.ts$'),
     only('cli-table3', '^src/cli/terminal/table\\.ts$'),
     only('inquirer', '^src/cli/terminal/prompt\\.ts$'),
     only('log-update', '^src/cli/terminal/redraw\\.ts$'),
     only('execa', '^src/runtime/'),
-    only('handlebars', '^src/configuration/templates/template-engine\\.ts$'),
+    only('handlebars', '^src/services/configuration/templates/template-engine\\.ts$'),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },

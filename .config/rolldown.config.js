@@ -16,11 +16,11 @@ const sourcesIn = (folder) =>
 const loadedByName = [
   ...['main', 'watchdog', 'template-worker', 'cli/help', ...sourcesIn('commands'), ...sourcesIn('hooks')],
   // These modules find the programs that they start relative to their own folder.
-  ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
+  ...['runtime/watchdog/watchdog-client', 'services/configuration/templates/template-limits'],
   // The generators and the benchmarks import these.
   ...['cli/help/index', 'cli/command-table/create'],
   ...['zookeeper/files/adler32', 'zookeeper/files/transaction-log'],
-  ...['exit-codes', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
+  ...['exit-codes', 'services/configuration/index', 'services/recipes/hold/acquire', 'zookeeper/index'],
 ];
 
 /**

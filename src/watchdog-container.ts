@@ -1,6 +1,6 @@
 /** Lets the watchdog stop or kill a container. */
 import { openEngine } from './engine/index.js';
-import { loadContainerWork } from './recipes/index.js';
+import { loadContainerWork } from './services/recipes/index.js';
 import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 import { ignoreError } from './runtime/ignore-error.js';

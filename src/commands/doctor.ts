@@ -5,7 +5,13 @@ import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
 import { renderChecks, renderSummary } from '../cli/render/doctor.js';
 import { trackNodes } from '../cli/terminal/node-progress.js';
-import { examine, examineSavedLogs, diagnoseSavedLogs, type CheckResult, type Facts } from '../doctor/index.js';
+import {
+  examine,
+  examineSavedLogs,
+  diagnoseSavedLogs,
+  type CheckResult,
+  type Facts,
+} from '../operations/doctor/index.js';
 import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { unlessAborted } from '../runtime/process/interruption.js';

@@ -1,5 +1,5 @@
 /** The settings and connections that `zkd ui` passes to the server of the web UI. */
-import type { ConnectedSession, Connection, InspectorOptions } from '../connection/index.js';
+import type { ConnectedSession, Connection, InspectorOptions } from '../servers/connection/index.js';
 import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';

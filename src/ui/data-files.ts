@@ -1,5 +1,5 @@
 /** Gives the web UI access to the snapshots and logs of its ensemble. */
-import { openData, withProgress, type DataSource } from '../backup/index.js';
+import { openData, withProgress, type DataSource } from '../operations/backup/index.js';
 import { liveOrigin } from '../cli/target/live-origin.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import type { UiContext } from './context.js';

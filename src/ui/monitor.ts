@@ -1,8 +1,8 @@
 /** Follows the ensemble's status and load for all tabs, as `cluster status --watch` and `cluster top` do. */
 import { checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
-import { checkExternalServers, type Cluster } from '../health/index.js';
+import { checkExternalServers, type Cluster } from '../servers/health/index.js';
 import { ignoreError } from '../runtime/ignore-error.js';
-import { watchLoad, type LoadReport } from '../top/index.js';
+import { watchLoad, type LoadReport } from '../operations/top/index.js';
 import type { UiContext } from './context.js';
 import { SampleHistory } from './samples.js';
 import { SharedWatch, type Pace } from './shared-watch.js';

@@ -1,6 +1,6 @@
 /** Keeps the recent metrics of the members, because ZooKeeper has no history of them. Pure. */
-import type { Member } from '../health/index.js';
-import type { MemberLoad } from '../top/index.js';
+import type { Member } from '../servers/health/index.js';
+import type { MemberLoad } from '../operations/top/index.js';
 
 export type Metric = 'requestsPerSecond' | 'readLatencyMs' | 'writeLatencyMs' | 'connections';
 

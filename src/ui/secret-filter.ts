@@ -5,7 +5,7 @@
  * The filter is a part of each session that the web UI opens: secret data reads as empty, and ACLs have no password
  * hashes. So no feed, warning or error can contain a secret, unless its code calls `withoutFilter`.
  */
-import type { ConnectedSession, Connection } from '../connection/index.js';
+import type { ConnectedSession, Connection } from '../servers/connection/index.js';
 import { hasReason } from '../errors.js';
 import {
   isWorldReadable,

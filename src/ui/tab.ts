@@ -1,5 +1,5 @@
 /** Runs the feeds of one browser tab. The feeds share a ZooKeeper session, so closing the tab removes their watches. */
-import type { ConnectedSession } from '../connection/index.js';
+import type { ConnectedSession } from '../servers/connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';

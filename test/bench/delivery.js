@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { median, timeProcess } from './measure.js';
-import { changeKeys } from '../../dist/configuration/index.js';
+import { changeKeys } from '../../dist/services/configuration/index.js';
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 
 const HOSTS = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';

@@ -1,6 +1,6 @@
 // lock-times.js HOSTS PATH COUNT: times zkd's lock within one process, in the output format of kazoo/lock_times.py.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { acquire } from '../../dist/recipes/hold/acquire.js';
+import { acquire } from '../../dist/services/recipes/hold/acquire.js';
 import { openSession, parseConnectString } from '../../dist/zookeeper/index.js';
 
 const [hosts, path, count] = process.argv.slice(2);

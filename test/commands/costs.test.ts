@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it, vi } from 'vitest';
-import { RUN_LABEL } from '../../src/registry/index.js';
+import { RUN_LABEL } from '../../src/services/registry/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { simulateListings } from '../fakes/fake-listing.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';

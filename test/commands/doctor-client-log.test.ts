@@ -1,6 +1,6 @@
 /** `doctor --log` on logs that real clients and their servers wrote. */
 import { describe, expect, it } from 'vitest';
-import type { CheckResult } from '../../src/doctor/index.js';
+import type { CheckResult } from '../../src/operations/doctor/index.js';
 import { readClientSample } from '../support/logs/client-samples.js';
 import { runCommand } from '../support/run-command.js';
 

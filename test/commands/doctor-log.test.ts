@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CheckResult } from '../../src/doctor/index.js';
+import type { CheckResult } from '../../src/operations/doctor/index.js';
 import { readEnsembleLog } from '../support/logs/ensembles.js';
 import { listSamples, SAMPLES_FOLDER } from '../support/logs/samples.js';
 import { runCommand } from '../support/run-command.js';

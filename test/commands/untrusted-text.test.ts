@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { encodeName } from '../../src/registry/records/registry-paths.js';
+import { encodeName } from '../../src/services/registry/records/registry-paths.js';
 import { asShellWord, isOneLine } from '../../src/runtime/text/encode-text.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeHaproxy } from '../fakes/fake-haproxy.js';

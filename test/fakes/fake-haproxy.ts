@@ -3,8 +3,8 @@
  * check, and a master that counts its reloads. It responds in HAProxy's formats, and takes its initial slots from the
  * configuration file.
  */
-import { CONFIGURATION_FILE, FOLDER, MEMORY_FILE } from '../../src/balancer/model/names.js';
-import { formatSections, parseSections } from '../../src/balancer/haproxy/sections.js';
+import { CONFIGURATION_FILE, FOLDER, MEMORY_FILE } from '../../src/services/balancer/model/names.js';
+import { formatSections, parseSections } from '../../src/services/balancer/haproxy/sections.js';
 import type { ExecOptions, ExecResult } from '../../src/engine/index.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
 

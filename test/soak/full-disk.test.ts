@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import type { DiskUsage, PurgeResult } from '../../src/disk/index.js';
+import type { DiskUsage, PurgeResult } from '../../src/operations/disk/index.js';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { expectUpFailsOnFullDisk, usePrivateEngine } from '../support/machines/private-engine.js';
 import {

@@ -4,7 +4,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { BackupOutcome } from '../../src/backup/index.js';
+import type { BackupOutcome } from '../../src/operations/backup/index.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import {
   createServiceAccount,

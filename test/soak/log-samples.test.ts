@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { analyzeLog } from '../../src/server-log/analyze.js';
+import { analyzeLog } from '../../src/servers/server-log/analyze.js';
 import { expectedKind, listAlarms, SAMPLES_FOLDER, trimLog, withTimes } from '../support/logs/samples.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 

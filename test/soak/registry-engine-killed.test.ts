@@ -1,7 +1,7 @@
 /** Kills the engine under an agent, its ensemble and its containers. Some containers do not start again. */
 import { createInterface } from 'node:readline';
 import { expect, it } from 'vitest';
-import type { Registration } from '../../src/registry/index.js';
+import type { Registration } from '../../src/services/registry/index.js';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { httpServerImage } from '../support/http-server.js';
 import { usePrivateEngine } from '../support/machines/private-engine.js';

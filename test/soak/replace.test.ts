@@ -1,4 +1,4 @@
-/** `restore --replace` while an application writes. On fakes: test/unit/backup/final-copy.test.ts. */
+/** `restore --replace` while an application writes. On fakes: test/unit/operations/backup/final-copy.test.ts. */
 import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';

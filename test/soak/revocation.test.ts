@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { readTlsFiles } from '../../src/connection/tls-files.js';
+import { readTlsFiles } from '../../src/servers/connection/tls-files.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { failureOf } from '../support/failure-of.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';

@@ -5,8 +5,8 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { checkExternalServers } from '../../src/health/external/external-status.js';
-import { Connection } from '../../src/connection/index.js';
+import { checkExternalServers } from '../../src/servers/health/external/external-status.js';
+import { Connection } from '../../src/servers/connection/index.js';
 import { queryServer, openSession } from '../../src/zookeeper/index.js';
 import {
   readDoctorFindings,

@@ -1,7 +1,7 @@
 /** The doctor's facts about a healthy ensemble of three, and helpers that vary them. */
-import type { Facts, TreeFacts } from '../../src/doctor/facts.js';
-import type { ServerFacts } from '../../src/doctor/server-facts.js';
-import type { ServerRuntime } from '../../src/server-access/index.js';
+import type { Facts, TreeFacts } from '../../src/operations/doctor/facts.js';
+import type { ServerFacts } from '../../src/operations/doctor/server-facts.js';
+import type { ServerRuntime } from '../../src/servers/access/index.js';
 import { measureInterval, Metrics, type ServerStatus } from '../../src/zookeeper/index.js';
 
 export const MB = 1024 ** 2;

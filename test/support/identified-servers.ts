@@ -1,5 +1,5 @@
 /** Servers behind the DNS name `zoo`, for tests of how zkd identifies them. */
-import { Connection } from '../../src/connection/index.js';
+import { Connection } from '../../src/servers/connection/index.js';
 import { ZkdError } from '../../src/errors.js';
 import type { FourLetterProbe, OpenSession, ZooKeeperSession } from '../../src/zookeeper/index.js';
 

@@ -1,6 +1,6 @@
 /** Builds the data that templates are rendered with in tests. */
-import { parseKey } from '../../src/configuration/store/keys.js';
-import type { Sources } from '../../src/configuration/templates/template-data.js';
+import { parseKey } from '../../src/services/configuration/store/keys.js';
+import type { Sources } from '../../src/services/configuration/templates/template-data.js';
 
 export interface SourcesSpec {
   readonly keys?: Readonly<Record<string, string | Uint8Array>>;

@@ -8,7 +8,7 @@ const { affectedBy } = (await import(MODULE)) as {
 };
 
 it.each([
-  ['src/balancer/plan.ts', ['test/unit/', 'test/e2e/lb/', 'test/e2e/containers/']],
+  ['src/services/balancer/plan.ts', ['test/unit/', 'test/e2e/lb/', 'test/e2e/containers/']],
   ['src/watchdog.ts', ['test/e2e/lock/', 'test/e2e/leader/']],
   ['src/zookeeper/protocol/jute.ts', ['test/e2e/znode/', 'test/integration/zookeeper/']],
   ['bin/lib/setup/steps.js', ['test/e2e/setup']],
@@ -17,7 +17,7 @@ it.each([
 });
 
 it('selects only the tests of the topics that load a changed file', () => {
-  expect(affectedBy(['src/balancer/plan.ts'])).not.toContain('test/e2e/znode/');
+  expect(affectedBy(['src/services/balancer/plan.ts'])).not.toContain('test/e2e/znode/');
   expect(affectedBy(['README.md'])).toEqual(['test/commands/manual']);
   expect(affectedBy(['LICENSE'])).toEqual([]);
 });

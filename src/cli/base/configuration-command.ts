@@ -21,10 +21,10 @@ import {
   type KeyChange,
   type KeyDifference,
   type Interpretations,
-} from '../../configuration/index.js';
+} from '../../services/configuration/index.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
-import { declareSelf } from '../../sessions/index.js';
+import { declareSelf } from '../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readInput } from '../flags/znode/znode.js';
 import { renderDifference, renderKey } from '../render/configuration.js';

@@ -1,5 +1,5 @@
 /** The base class of commands that take containers out of service and put them back into service. */
-import type { DeploymentContext } from '../../deployment/index.js';
+import type { DeploymentContext } from '../../services/deployment/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';

@@ -11,7 +11,7 @@ import {
   type HolderContext,
   type LockGrant,
   type RunOutcome,
-} from '../../recipes/index.js';
+} from '../../services/recipes/index.js';
 import { findProcessTableError } from '../../runtime/process/process-table.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import { type ChildResult } from '../child-report.js';

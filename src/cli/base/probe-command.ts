@@ -2,7 +2,7 @@
  * The base class of `cluster` commands that send four-letter words without opening a session. They also work on servers
  * that zkd does not manage.
  */
-import type { Ensemble } from '../../top/index.js';
+import type { Ensemble } from '../../operations/top/index.js';
 import { asEnsemble } from '../target/target.js';
 import { SessionCommand, type Flags } from './session-command.js';
 

@@ -2,8 +2,8 @@
  * The base class of commands for registered containers. It combines the registry's records with the container states
  * from the engine, if the engine is available.
  */
-import type { EngineView, Registrations, RegistryQuery } from '../../registry/index.js';
-import { listRegistrations, viewEngine } from '../../registry/index.js';
+import type { EngineView, Registrations, RegistryQuery } from '../../services/registry/index.js';
+import { listRegistrations, viewEngine } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import { SessionCommand } from './session-command.js';

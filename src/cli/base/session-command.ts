@@ -3,18 +3,23 @@
  * If only a connection string is given, the command neither connects to a container engine nor loads the engine's
  * modules.
  */
-import { OpenSessions, type ConnectedSession, type Connection, type InspectorOptions } from '../../connection/index.js';
+import {
+  OpenSessions,
+  type ConnectedSession,
+  type Connection,
+  type InspectorOptions,
+} from '../../servers/connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import type { LookupContext } from '../../sessions/index.js';
+import type { LookupContext } from '../../servers/sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../target/ensemble-variables.js';
 import { explainDenial, findDenial, SHELL_AS_SUPER_USER, USE_SUPER_USER } from '../target/explain-denial.js';
 import { engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
 import { adminUrlsOf, sessionFlags, type SessionFlagValues } from '../flags/target/session.js';
 import type { ShellContext } from '../shell/shell-context.js';
-import type { RegistryIdentity } from '../../registry/index.js';
+import type { RegistryIdentity } from '../../services/registry/index.js';
 import { findNamedEnsemble, findServingEnsemble, identifyTarget } from '../target/find-ensemble.js';
 import { FIRST_SIDE } from '../target/side.js';
 import { mayBeOnEngine, type Target } from '../target/target.js';

@@ -7,7 +7,7 @@ import {
   type LookupContext,
   type SessionReport,
   type ServerSessionData,
-} from '../../sessions/index.js';
+} from '../../servers/sessions/index.js';
 import { SessionCommand, type Flags } from './session-command.js';
 
 type OwnReport = SessionReport & { readonly ownId: string };

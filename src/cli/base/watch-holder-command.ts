@@ -1,6 +1,6 @@
 /** The base class of `lock watch` and `leader watch`, which print a line for each change of the holder or leader. */
-import { loadInspection, type Contender } from '../../recipes/index.js';
-import type { LookupContext } from '../../sessions/index.js';
+import { loadInspection, type Contender } from '../../services/recipes/index.js';
+import type { LookupContext } from '../../servers/sessions/index.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import type { SessionFlagValues } from '../flags/target/session.js';
 import { describeContender } from '../render/contender.js';

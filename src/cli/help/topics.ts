@@ -1,5 +1,5 @@
 /** The pages that explain what all commands share. The manual has the same pages. Pure. */
-import { KUBE_SETTINGS } from '../../remotes/index.js';
+import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
 import { SHARED_VARIABLES } from '../input/topic-variables.js';
 import type { Catalogue, FlagHelp, TopicHelp } from './catalogue.js';
 import type { Page } from './page.js';

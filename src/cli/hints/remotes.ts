@@ -1,6 +1,6 @@
 /** Adds what zkd knows about remotes to the suggestions of an error. */
 import type { ZkdError } from '../../errors.js';
-import { listRemotes, type Remote } from '../../remotes/index.js';
+import { listRemotes, type Remote } from '../../servers/remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
 import { isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** Renders the suggestions of one command, with the flags that make them work on the command's target. */
-import type { Remote } from '../../remotes/index.js';
+import type { Remote } from '../../servers/remotes/index.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { Side } from '../target/side.js';
 import { withRemote, type CommandTarget } from './target-flags.js';

@@ -2,7 +2,7 @@
  * Renders suggestions, and adds the flags that make a suggested command work on the same ensemble and engine as the
  * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
-import { KUBE_SETTINGS } from '../../remotes/index.js';
+import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
 import type { CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
 import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
 import {

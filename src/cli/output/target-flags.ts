@@ -2,7 +2,7 @@
  * The flags that select a command's target, such as its ensemble and engine. Suggested commands get the same flags, so
  * that they work on the same target. Pure.
  */
-import { ACCESS_SETTINGS, type Remote } from '../../remotes/index.js';
+import { ACCESS_SETTINGS, type Remote } from '../../servers/remotes/index.js';
 import type { Invocation } from '../input/invocation.js';
 import type { Side } from '../target/side.js';
 

@@ -1,5 +1,5 @@
 /** Formats the events of an agent, one line each. */
-import type { AgentLogEntry, RegisterOnceResult } from '../../registry/index.js';
+import type { AgentLogEntry, RegisterOnceResult } from '../../services/registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 

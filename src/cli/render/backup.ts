@@ -1,5 +1,5 @@
 /** Formats backups for people. */
-import { describeBackupLoss, describeSkippedCheck, type BackupManifest } from '../../backup/index.js';
+import { describeBackupLoss, describeSkippedCheck, type BackupManifest } from '../../operations/backup/index.js';
 import { formatBytes, formatSize } from '../../runtime/text/quantities.js';
 import { formatCount } from '../../runtime/text/plural.js';
 

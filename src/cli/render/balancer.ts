@@ -1,5 +1,10 @@
 /** Formats load balancers for people. */
-import { expiryWarning, type BalancerSummary, type HealthCheck, type SyncOutcome } from '../../balancer/index.js';
+import {
+  expiryWarning,
+  type BalancerSummary,
+  type HealthCheck,
+  type SyncOutcome,
+} from '../../services/balancer/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';

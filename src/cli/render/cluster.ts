@@ -1,6 +1,6 @@
 /** Formats ensembles and members for people. */
 import type { ClusterSummary, RescueResult, StatusResult, UpResult } from '../../cluster/index.js';
-import type { Cluster, Member } from '../../health/index.js';
+import type { Cluster, Member } from '../../servers/health/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';

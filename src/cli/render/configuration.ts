@@ -1,5 +1,5 @@
 /** Formats configuration for people: keys, differences and changes. Secret values are not shown. */
-import type { ChangedKey, ConfigurationKey, KeyDifference, KeyEvent } from '../../configuration/index.js';
+import type { ChangedKey, ConfigurationKey, KeyDifference, KeyEvent } from '../../services/configuration/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { isPrintable } from './znode.js';

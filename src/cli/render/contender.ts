@@ -1,6 +1,6 @@
 /** Draws the queues of locks and elections for people. */
-import { contenderName, type Contender, type ElectionState, type LockState } from '../../recipes/index.js';
-import type { Owner } from '../../sessions/index.js';
+import { contenderName, type Contender, type ElectionState, type LockState } from '../../services/recipes/index.js';
+import type { Owner } from '../../servers/sessions/index.js';
 import { nodeName } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import { describeOwner } from './owner.js';

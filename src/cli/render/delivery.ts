@@ -1,5 +1,5 @@
 /** Formats configuration deliveries and delivered files for people. */
-import type { AfterDelivery, DeliveryOutcome, TargetStatus } from '../../configuration/index.js';
+import type { AfterDelivery, DeliveryOutcome, TargetStatus } from '../../services/configuration/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { formatAge } from './registration.js';

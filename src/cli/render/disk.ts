@@ -1,5 +1,5 @@
 /** Formats the results of `cluster df` and `cluster purge`. */
-import type { FileTotal, MemberUsage, PurgeResult } from '../../disk/index.js';
+import type { FileTotal, MemberUsage, PurgeResult } from '../../operations/disk/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { ListView } from './list.js';

@@ -1,5 +1,5 @@
 /** Formats the doctor's findings in the text format of Prometheus, for a textfile collector. */
-import { STATUSES, type CheckResult, type ServerFacts } from '../../doctor/index.js';
+import { STATUSES, type CheckResult, type ServerFacts } from '../../operations/doctor/index.js';
 
 /** The metrics of `mntr` that dashboards and alerts use, with their descriptions. They keep ZooKeeper's names. */
 const SERVER_METRICS: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 /** Formats the doctor's findings for people. */
-import { STATUSES, type CheckResult } from '../../doctor/index.js';
+import { STATUSES, type CheckResult } from '../../operations/doctor/index.js';
 import type { Style } from '../terminal/style.js';
 import { renderMessageGroups } from './message-groups.js';
 

@@ -1,6 +1,6 @@
 /** Formats faults, drills and traces. */
 import type { DrillResult, FaultResult, ScenarioResult } from '../../cluster/index.js';
-import type { TraceEvent } from '../../server-log/index.js';
+import type { TraceEvent } from '../../servers/server-log/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { escapeCharacter, escapeLine } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';

@@ -1,6 +1,6 @@
 /** Formats the past changes of znodes. */
-import type { HistoryEntry } from '../../backup/index.js';
-import type { Owner, Owners } from '../../sessions/index.js';
+import type { HistoryEntry } from '../../operations/backup/index.js';
+import type { Owner, Owners } from '../../servers/sessions/index.js';
 import { formatAclEntry, isOpenAcl, NULL_DATA } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import { changeLabel } from './change-colours.js';

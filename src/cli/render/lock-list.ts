@@ -1,6 +1,6 @@
 /** Formats lists of locks, elections and sessions. */
-import type { Contender, ElectionState, LockState } from '../../recipes/index.js';
-import type { SessionEntry } from '../../sessions/index.js';
+import type { Contender, ElectionState, LockState } from '../../services/recipes/index.js';
+import type { SessionEntry } from '../../servers/sessions/index.js';
 import type { Style } from '../terminal/style.js';
 import type { Column, ListView } from './list.js';
 import { describeContender } from './contender.js';

@@ -1,5 +1,5 @@
 /** Formats the groups of warnings and errors that the doctor has found in logs. */
-import type { CheckResult, MessageGroup } from '../../doctor/index.js';
+import type { CheckResult, MessageGroup } from '../../operations/doctor/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { Style } from '../terminal/style.js';
 

@@ -1,5 +1,5 @@
 /** Describes the owner of a session in a few words. */
-import type { Owner } from '../../sessions/index.js';
+import type { Owner } from '../../servers/sessions/index.js';
 
 /** This cause is the same for all sessions, so a table would repeat it in every row. */
 const NO_ENGINE = 'no container engine was queried';

@@ -1,5 +1,5 @@
 /** Formats the responses of several servers to a four-letter word. */
-import type { MemberResponse } from '../../top/index.js';
+import type { MemberResponse } from '../../operations/top/index.js';
 import type { Style } from '../terminal/style.js';
 
 const labelOf = ({ id, address }: MemberResponse): string => (id === null ? address : `member-${id}`);

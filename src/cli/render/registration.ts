@@ -1,5 +1,5 @@
 /** Formats registered containers for people. */
-import type { Registration, RegistrationEvent } from '../../registry/index.js';
+import type { Registration, RegistrationEvent } from '../../services/registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';

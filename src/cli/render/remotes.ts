@@ -1,5 +1,5 @@
 /** Renders remotes. */
-import type { Remote } from '../../remotes/index.js';
+import type { Remote } from '../../servers/remotes/index.js';
 import type { ListView } from './list.js';
 
 export interface RemoteDocument {

@@ -1,7 +1,13 @@
 /** Formats one interval of `cluster top`. */
 import stringWidth from 'string-width';
 import { formatSize } from '../../runtime/text/quantities.js';
-import { describeFailure, type LoadReport, type MemberLoad, type PathLoad, type SessionLoad } from '../../top/index.js';
+import {
+  describeFailure,
+  type LoadReport,
+  type MemberLoad,
+  type PathLoad,
+  type SessionLoad,
+} from '../../operations/top/index.js';
 import { asLine, type Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { countRows, wrapLine } from '../terminal/wrap.js';

@@ -1,7 +1,7 @@
 /** Formats the advice on how to undo a deletion. */
-import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../backup/index.js';
+import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../operations/backup/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Owner } from '../../sessions/index.js';
+import type { Owner } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { describeOwner } from './owner.js';

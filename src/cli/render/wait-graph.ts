@@ -1,5 +1,5 @@
 /** Formats the graph of sessions that wait for locks. */
-import type { GraphResult } from '../../recipes/index.js';
+import type { GraphResult } from '../../services/recipes/index.js';
 import type { Style } from '../terminal/style.js';
 import { describeNamedOwner } from './contender.js';
 

@@ -1,7 +1,7 @@
 /** Runs the lines of a shell, each as a command on the shell's session. */
 import type { Config } from '@oclif/core/config';
 import type { ArgInput } from '@oclif/core/interfaces';
-import type { ConnectedSession } from '../../connection/index.js';
+import type { ConnectedSession } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

@@ -1,6 +1,6 @@
 /** What a command gets from `znode shell` when it runs as one of its lines. */
 import type { ArgInput } from '@oclif/core/interfaces';
-import type { ConnectedSession, Credentials } from '../../connection/index.js';
+import type { ConnectedSession, Credentials } from '../../servers/connection/index.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
 import type { Failure } from '../failure.js';
 import type { CommandTarget } from '../output/target-flags.js';

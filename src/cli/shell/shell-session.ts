@@ -1,5 +1,5 @@
 /** The session of a shell, with its identities and ephemeral znodes. */
-import type { ConnectedSession, Connection, Credentials } from '../../connection/index.js';
+import type { ConnectedSession, Connection, Credentials } from '../../servers/connection/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import type { SessionOptions, ZooKeeperSession } from '../../zookeeper/index.js';

@@ -1,5 +1,5 @@
 /** Finds the current servers of a target, and the keys and the tunnel to access them. */
-import { withRenewedKeys, type Access, type Route } from '../../connection/index.js';
+import { withRenewedKeys, type Access, type Route } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** Names a ZooKeeper that zkd does not manage for its backups. The names have no chroot, like the backups. Pure. */
-import type { ExternalNames } from '../../backup/index.js';
+import type { ExternalNames } from '../../operations/backup/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { AddressTarget, RemoteTarget } from './target.js';
 

@@ -1,7 +1,7 @@
 /** Reads the credentials and the TLS files of a target. They are read for each connection, because they may change. */
-import { loadTlsFiles, parseCredentials, readCredentials, type Credentials } from '../../connection/index.js';
+import { loadTlsFiles, parseCredentials, readCredentials, type Credentials } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
-import type { AccessSettings } from '../../remotes/index.js';
+import type { AccessSettings } from '../../servers/remotes/index.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { decodeLines } from '../../runtime/text/decode-text.js';
 import type { TlsOptions } from '../../zookeeper/index.js';

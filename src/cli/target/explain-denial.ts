@@ -5,7 +5,7 @@ import {
   type ConnectedSession,
   type Credentials,
   type Denial,
-} from '../../connection/index.js';
+} from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
 import { parentPath, RequestError, type Permission } from '../../zookeeper/index.js';

@@ -1,6 +1,6 @@
 /** Finds the managed ensemble behind a target, which the user may have selected by its addresses. */
 import type { Engine } from '../../engine/index.js';
-import type { RegistryIdentity } from '../../registry/index.js';
+import type { RegistryIdentity } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { sharesServer } from '../../zookeeper/index.js';
 import type { TargetContext } from './resolve-target.js';

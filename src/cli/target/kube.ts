@@ -1,5 +1,5 @@
 /** Reads the Kubernetes settings of one side, and finds the pods that they select. */
-import type { KubeRoute } from '../../connection/index.js';
+import type { KubeRoute } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import {
   addressOfPod,
@@ -9,8 +9,8 @@ import {
   parseKubeAddress,
   type KubectlEnvironment,
   type KubeRequest,
-} from '../../kubernetes/index.js';
-import { KUBE_SETTINGS, type AccessSettings } from '../../remotes/index.js';
+} from '../../servers/kubernetes/index.js';
+import { KUBE_SETTINGS, type AccessSettings } from '../../servers/remotes/index.js';
 import type { ConnectTarget } from '../../zookeeper/index.js';
 import type { Side } from './side.js';
 

@@ -1,7 +1,7 @@
 /** Creates the platform through which zkd reaches a target's servers beyond their client port. */
-import { checkHost, expandCommand } from '../../connection/index.js';
-import { loadKubePlatform } from '../../kubernetes/index.js';
-import type { Platform } from '../../server-access/index.js';
+import { checkHost, expandCommand } from '../../servers/connection/index.js';
+import { loadKubePlatform } from '../../servers/kubernetes/index.js';
+import type { Platform } from '../../servers/access/index.js';
 import type { AddressTarget, RemoteTarget } from './target.js';
 
 /** Returns undefined if the servers can only be containers of the engine. */
@@ -15,7 +15,7 @@ export async function createPlatform(
   }
   if (execVia === undefined) return undefined;
   for (const { host } of connect.servers) checkHost(host);
-  const { HostAccess } = await import('../../server-access/index.js');
+  const { HostAccess } = await import('../../servers/access/index.js');
   return {
     accessTo(server) {
       checkHost(server.host);

@@ -1,6 +1,6 @@
 /** Confirms the changes of one command on a protected remote, for which the user has to type the remote's name. */
 import { ZkdError } from '../../errors.js';
-import type { Remote } from '../../remotes/index.js';
+import type { Remote } from '../../servers/remotes/index.js';
 import { requireConsent, USE_YES } from '../../runtime/consent.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { CommandContext } from '../command-context.js';

@@ -2,8 +2,8 @@
 import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { KubeRequest } from '../../kubernetes/index.js';
-import { findRemote } from '../../remotes/index.js';
+import type { KubeRequest } from '../../servers/kubernetes/index.js';
+import { findRemote } from '../../servers/remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
 import { listRemoteNames } from '../hints/remotes.js';

@@ -1,7 +1,7 @@
 /** Reads and checks the settings of one side for its tunnel and for `--exec-via`. */
-import { checkPlaceholders, parseCommandRoute, parseSshRoute, type Route } from '../../connection/index.js';
+import { checkPlaceholders, parseCommandRoute, parseSshRoute, type Route } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
-import type { AccessSettings } from '../../remotes/index.js';
+import type { AccessSettings } from '../../servers/remotes/index.js';
 import type { ConnectTarget } from '../../zookeeper/index.js';
 import type { Side } from './side.js';
 

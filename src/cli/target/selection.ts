@@ -3,7 +3,7 @@
  * test/commands/target-precedence.test.ts shows the rules as a table. Nothing here needs the engine.
  */
 import { ZkdError } from '../../errors.js';
-import { ACCESS_SETTINGS, findRemote, type AccessSettings, type Remote } from '../../remotes/index.js';
+import { ACCESS_SETTINGS, findRemote, type AccessSettings, type Remote } from '../../servers/remotes/index.js';
 import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
 import { hasTls, type CredentialSource, type TlsSource } from './credentials.js';
 import { FIRST_SIDE, variableOf, type Side } from './side.js';

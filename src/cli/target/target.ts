@@ -2,8 +2,8 @@
  * The ZooKeeper that a command works on, with everything that is needed to connect to it. A target names files and
  * ensembles instead of holding their content, because keys and members can change while a command runs.
  */
-import type { Route } from '../../connection/index.js';
-import type { Remote } from '../../remotes/index.js';
+import type { Route } from '../../servers/connection/index.js';
+import type { Remote } from '../../servers/remotes/index.js';
 import type { ConnectTarget } from '../../zookeeper/index.js';
 import type { CredentialSource, TlsSource } from './credentials.js';
 import type { Side } from './side.js';

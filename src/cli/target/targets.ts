@@ -2,7 +2,7 @@
  * The targets of one command. Each side is resolved at its first use and only once, so that the user is not prompted or
  * warned again when a session is reopened. A resolved target is named in the command's summaries and suggestions.
  */
-import { Connection, type Access } from '../../connection/index.js';
+import { Connection, type Access } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { CommandContext } from '../command-context.js';

@@ -1,5 +1,5 @@
 /** The tunnels of one command. Each is opened at first use, and is shared by all connections with the same route. */
-import { checkHost, loadTunnel, type ProgramTunnel, type Route } from '../../connection/index.js';
+import { checkHost, loadTunnel, type ProgramTunnel, type Route } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ServerAddress, Tunnel } from '../../zookeeper/index.js';

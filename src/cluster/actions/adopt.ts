@@ -1,6 +1,6 @@
 /** `up --adopt-volumes`: gives volumes that were copied from another machine their labels back, and runs `up`. */
 import { ZkdError } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { executeChange } from '../../runtime/change.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';

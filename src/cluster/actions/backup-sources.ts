@@ -14,7 +14,7 @@ import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../health/problems/progress-problems.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import { topologyOf } from '../topology/topology-of.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { warnAboutDataProblems } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -8,7 +8,7 @@ import { checkMembers, requireRunningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The member in which a command runs. */

@@ -14,7 +14,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { stopImmediately } from '../apply/stop-container.js';
 import type { ActionContext } from '../../action-context.js';
 import { desiredMembers } from '../model/members.js';
-import { quorumOf, isVoter, loadServerAccess, PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { quorumOf, isVoter, loadServerAccess, PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
 import { viewAfterElection } from '../health/await-election.js';

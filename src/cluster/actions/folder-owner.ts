@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { formatServer, parseConnectString, type ServerAddress } from '../../zookeeper/index.js';
 import type { ActionContext } from '../../action-context.js';
 import type { UserCertificate } from '../model/security.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import type { UserFolder } from './user-folder.js';
 
 /** The ensemble that the files are written for. */

@@ -5,7 +5,7 @@ import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { activePartition, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { awaitStarted, checkStart, startMembers } from './start.js';
 import type { ActionContext } from '../../action-context.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';

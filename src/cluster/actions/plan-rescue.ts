@@ -12,7 +12,7 @@ import { suggestBackup } from '../health/problems/progress-problems.js';
 import type { Lockout } from '../model/lockouts.js';
 import { desiredMembers, membershipOf } from '../model/members.js';
 import { keyStateOf } from '../model/rotation.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { requireAvailableHosts } from '../placement/seed-record.js';

@@ -1,7 +1,7 @@
 /** Compares the members with the progress record before and after their old files are purged. */
 import type { ActionContext } from '../../action-context.js';
 import { ZkdError } from '../../errors.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rejectOtherRecovery } from '../apply/process-lock.js';
 import { checkProgress, saveProgress } from '../health/checks/check-progress.js';

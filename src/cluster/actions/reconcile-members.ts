@@ -7,7 +7,7 @@ import { createStartGate } from '../apply/start-gate.js';
 import { cleanUpAfterFailure, noQuorumForRecreationError } from '../apply/up-failure.js';
 import type { ActionContext } from '../../action-context.js';
 import { awaitReady } from '../health/await-ready.js';
-import type { Cluster, ReadinessResult } from '../../health/index.js';
+import type { Cluster, ReadinessResult } from '../../servers/health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { suggestUndo } from '../plan/change.js';
 import { disputedSyncError } from '../plan/dispute-guard.js';

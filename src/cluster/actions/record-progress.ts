@@ -5,7 +5,7 @@
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { quorumOf, isVoter } from '../../health/index.js';
+import { quorumOf, isVoter } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import { describeCluster } from '../health/status/describe.js';

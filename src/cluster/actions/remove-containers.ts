@@ -11,7 +11,7 @@ import { findExternalContainers, NO_NETWORKS, removeNetworks } from '../apply/re
 import { cancelDowngrade } from '../apply/cancel-downgrade.js';
 import { ensureRecordSaved } from '../apply/save-record.js';
 import { viewAfterElection } from '../health/await-election.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { executeChange } from '../../runtime/change.js';
 import { saveProgress } from '../health/checks/check-progress.js';

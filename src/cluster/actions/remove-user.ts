@@ -3,7 +3,7 @@ import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { saveRecord } from '../apply/save-record.js';
 import type { UpContext } from '../gather/up-context.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { assertCanRemoveOldCertificates } from '../model/renewal.js';
 import { isRotationDue } from '../model/rotation.js';

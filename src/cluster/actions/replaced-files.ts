@@ -6,7 +6,7 @@ import { setAside } from '../apply/set-aside.js';
 import { takeStock } from '../gather/stock.js';
 import type { ActionContext } from '../../action-context.js';
 import { viewMembers } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { memberIds } from '../model/members.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside } from '../plan/plan-set-aside.js';

@@ -13,7 +13,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { gatherEvidence } from '../health/checks/evidence.js';
 import type { MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import { isServing, PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { isServing, PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';

@@ -1,7 +1,7 @@
 /** `run -- COMMAND`: provides an ensemble that exists only while a command is running. */
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { takeDown } from './down.js';
 import { bringUp, type UpResult } from './up.js';
 import { exportEnsemble } from '../logs/export.js';

@@ -11,7 +11,7 @@ import {
   type ProgressCheck,
   type UnsavedMember,
 } from '../health/checks/check-progress.js';
-import type { Member } from '../../health/index.js';
+import type { Member } from '../../servers/health/index.js';
 import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
 import type { UpRequest } from '../plan/up-request.js';

@@ -5,7 +5,7 @@ import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './record-progress.js';
 import type { DesiredMember } from '../model/members.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';

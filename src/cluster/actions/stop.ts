@@ -12,7 +12,7 @@ import { viewAfterElection } from '../health/await-election.js';
 import { noSuchEnsemble, observe, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { stopContainer } from '../apply/stop-container.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { assertReachable } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 import { step } from '../../runtime/step-observer.js';

@@ -1,5 +1,5 @@
 /** Lets zkd bypass the ACLs of its own ensembles. The password is sent only to the addresses of running members. */
-import type { Access } from '../../connection/index.js';
+import type { Access } from '../../servers/connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ActionContext } from '../../action-context.js';
 import { ZkdError } from '../../errors.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { confirmChange } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { concurrentRemovalError } from '../apply/apply.js';

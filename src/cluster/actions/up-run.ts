@@ -1,8 +1,8 @@
 /** Defines the rounds of `up`, and holds the state between them. */
 import type { ActionContext } from '../../action-context.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import type { Cluster } from '../../health/index.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { Cluster } from '../../servers/health/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { MemberData } from '../apply/apply-context.js';
 import { RecoveryLock } from '../apply/process-lock.js';

@@ -4,7 +4,7 @@ import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { describeCluster } from '../health/status/describe.js';
-import { summarizeCauses, type Cluster } from '../../health/index.js';
+import { summarizeCauses, type Cluster } from '../../servers/health/index.js';
 import { observe } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import type { UpRequest } from '../plan/up-request.js';

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { loadTlsFiles } from '../../connection/index.js';
+import { loadTlsFiles } from '../../servers/connection/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { replaceFile } from '../../runtime/replace-file.js';
 import { parseConnectString, type ServerAddress, type TlsOptions } from '../../zookeeper/index.js';

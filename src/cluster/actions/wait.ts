@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { awaitReady } from '../health/await-ready.js';
-import { summarizeCauses, pollIntervalMs } from '../../health/index.js';
+import { summarizeCauses, pollIntervalMs } from '../../servers/health/index.js';
 import { recordProgress } from './record-progress.js';
 import { containersOf, noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReadyError } from '../apply/up-failure.js';

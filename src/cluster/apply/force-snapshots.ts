@@ -17,7 +17,7 @@ import {
 } from '../health/checks/check-progress.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';

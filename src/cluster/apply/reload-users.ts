@@ -9,7 +9,7 @@ import { TLS_FILE, type Identity } from '../model/keys.js';
 import type { DesiredMember } from '../model/members.js';
 import { ZKD_USER } from '../model/security.js';
 import { addToTrustStore } from '../model/trust-store.js';
-import { isServing } from '../../health/index.js';
+import { isServing } from '../../servers/health/index.js';
 import { addressOf } from '../observe/addresses.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyContext } from './apply-context.js';

@@ -1,7 +1,7 @@
 /** Defines how a rolling restart waits for members and which errors it reports. It also applies to replaced members. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
-import { quorumOf, isVoter, PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { quorumOf, isVoter, PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import type { MemberView } from '../health/member-view.js';
 import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';

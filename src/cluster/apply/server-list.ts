@@ -7,7 +7,7 @@ import { omitsClientParts } from '../model/alias.js';
 import { internalPortOf, serverName, type DesiredMember } from '../model/members.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
-import { findLeader } from '../../health/index.js';
+import { findLeader } from '../../servers/health/index.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { MemberView } from '../health/member-view.js';
 import type { Placement } from '../placement/placement.js';

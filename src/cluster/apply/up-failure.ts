@@ -12,7 +12,7 @@ import { suggestChoosingSource } from '../plan/recovery.js';
 import type { CreatedResources } from './apply-context.js';
 import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-created.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { isInformativeLine } from '../../server-log/index.js';
+import { isInformativeLine } from '../../servers/server-log/index.js';
 import type { CleanUp } from '../plan/clean-up.js';
 
 /** The parts of the request that are needed to handle a failure. */

@@ -8,7 +8,7 @@ import { queryMembers } from '../faults/clients.js';
 import { expireSessions } from '../faults/expire.js';
 import { injectFault } from '../faults/inject-fault.js';
 import type { FaultContext } from '../faults/targets.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import { readStatus } from '../health/status/status.js';
 import { ApplicationMonitor, type MemberQuery } from './application-monitor.js';

@@ -14,7 +14,7 @@ import {
   type ServerProbe,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { isServing } from '../../health/index.js';
+import { isServing } from '../../servers/health/index.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 const DRILL_ROOT = '/zkd-drill';

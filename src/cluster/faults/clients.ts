@@ -1,6 +1,6 @@
 /** Reads the client sessions that are connected to the members. */
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';

@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { hostOf } from '../../sessions/index.js';
+import { hostOf } from '../../servers/sessions/index.js';
 import { endPartitions } from '../apply/partition.js';
 import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import {
@@ -23,7 +23,7 @@ import { parseDump } from '../../zookeeper/index.js';
 import { step } from '../../runtime/step-observer.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { pluralize } from '../../runtime/text/plural.js';
-import { parseExpiredSession } from '../../server-log/index.js';
+import { parseExpiredSession } from '../../servers/server-log/index.js';
 
 interface ExpireRequest {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Chooses the members that a fault affects. */
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget } from '../model/fault.js';
-import { quorumOf, findLeader, hasRoundTrip, isVoter, PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { quorumOf, findLeader, hasRoundTrip, isVoter, PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { checkMembers } from '../observe/find-member.js';
 import type { ObservedEnsemble } from '../observe/observe.js';

@@ -5,7 +5,7 @@ import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from '../plan/plan-roll.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import { PROBE_TIMEOUT_MS, type ReadinessResult } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS, type ReadinessResult } from '../../servers/health/index.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';

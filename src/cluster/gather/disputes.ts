@@ -1,6 +1,6 @@
 /** Compares the data of the running members before other members start. */
 import { viewAfterElection } from '../health/await-election.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { syncingMembers, refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation } from '../plan/operations.js';

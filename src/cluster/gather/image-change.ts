@@ -4,7 +4,7 @@
  */
 import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { EnsembleView } from '../health/view.js';
 import {

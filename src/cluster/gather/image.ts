@@ -4,7 +4,7 @@ import { checkLayout } from '../model/image-layout.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { membersOf } from '../observe/addresses.js';
-import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../images/index.js';
+import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../engine/images/index.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { ActionContext } from '../../action-context.js';
 

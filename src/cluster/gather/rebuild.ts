@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { diagnoseMembers } from '../health/checks/diagnose.js';
-import { isVoter, PROBE_TIMEOUT_MS, quorumOf } from '../../health/index.js';
+import { isVoter, PROBE_TIMEOUT_MS, quorumOf } from '../../servers/health/index.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
 import { membersOf, assertReachable } from '../observe/addresses.js';

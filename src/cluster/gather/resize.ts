@@ -4,7 +4,7 @@ import { membershipOf, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { placementOf } from '../placement/placement-of.js';
 import {
   findMemberToReplace,

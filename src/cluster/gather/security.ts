@@ -1,7 +1,7 @@
 /** Reads what the TLS plan needs: certificates, trusted users, keys and sessions. */
 import type { Engine } from '../../engine/index.js';
 import { viewMembersOnce } from '../health/view.js';
-import { PROBE_TIMEOUT_MS, type ViewOptions } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS, type ViewOptions } from '../../servers/health/index.js';
 import { imageVersion } from '../model/image-version.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ObservedEnsemble } from '../observe/observe.js';

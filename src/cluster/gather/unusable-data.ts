@@ -6,7 +6,7 @@ import { checkProgress, checkProgressIfDue } from '../health/checks/check-progre
 import { gatherEvidence } from '../health/checks/evidence.js';
 import { findEmptiedMembers } from '../health/checks/member-files.js';
 import { viewMembers, viewMembersOnce } from '../health/view.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { dataLossError } from '../plan/data-loss.js';
 import { evaluateData, type DataCheck } from '../plan/unusable-data.js';

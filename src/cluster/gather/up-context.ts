@@ -1,6 +1,6 @@
 /** Defines what a command gives to `up`: the engine, its prompts and its hooks. */
 import type { ActionContext } from '../../action-context.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import type { Downgrade } from '../model/image-version.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
 

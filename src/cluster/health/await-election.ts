@@ -1,7 +1,7 @@
 /** Reads the members' state when a command has to check the quorum. */
 import type { Engine } from '../../engine/index.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
-import { quorumOf, type ViewOptions } from '../../health/index.js';
+import { quorumOf, type ViewOptions } from '../../servers/health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { verifyMembers } from './checks/verify.js';
 import type { MemberView } from './member-view.js';

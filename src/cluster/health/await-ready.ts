@@ -13,7 +13,7 @@ import {
   type ReadinessCriteria,
   type MemberCause,
   type ReadinessResult,
-} from '../../health/index.js';
+} from '../../servers/health/index.js';
 import { isHostGone, findLostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
 import { verifyMembers } from './checks/verify.js';

@@ -2,11 +2,11 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { ServerAccess } from '../../server-access/index.js';
+import type { ServerAccess } from '../../servers/access/index.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import type { MemberView } from './member-view.js';
-import { hasTimedOut, loadServerAccess, PROBE_TIMEOUT_MS, type MemberCause } from '../../health/index.js';
+import { hasTimedOut, loadServerAccess, PROBE_TIMEOUT_MS, type MemberCause } from '../../servers/health/index.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { evaluateReadiness } from './readiness.js';
 import type { EnsembleView } from './view.js';

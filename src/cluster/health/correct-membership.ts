@@ -5,7 +5,7 @@
  */
 import type { Engine } from '../../engine/index.js';
 import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
-import { findLeader, type ViewOptions } from '../../health/index.js';
+import { findLeader, type ViewOptions } from '../../servers/health/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { viewMembersOnce } from './view.js';
 import { topologyOf } from '../topology/topology-of.js';

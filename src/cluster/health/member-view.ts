@@ -1,7 +1,7 @@
 /** Defines the facts that zkd collects about one member of an ensemble that it manages. */
-import type { LogFinding } from '../../server-log/index.js';
+import type { LogFinding } from '../../servers/server-log/index.js';
 import type { ObservedMember } from '../observe/observe.js';
-import type { ServerView } from '../../health/index.js';
+import type { ServerView } from '../../servers/health/index.js';
 
 /** The facts from the log and files of an unhealthy member. They are read only when needed. */
 export interface Evidence {

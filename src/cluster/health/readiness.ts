@@ -7,7 +7,7 @@ import {
   type ReadinessCriteria,
   type ReadinessResult,
   type Supervisor,
-} from '../../health/index.js';
+} from '../../servers/health/index.js';
 import type { MemberView } from './member-view.js';
 import { findCrashProblem, findProblemInEvidence } from './problems/container-problems.js';
 import { explainMissingMode, findAccessProblem } from './problems/member-problems.js';

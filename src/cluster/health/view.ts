@@ -3,7 +3,7 @@
  * documents are based on this.
  */
 import type { Engine } from '../../engine/index.js';
-import { unprobedHealth, probeMember, type ViewOptions } from '../../health/index.js';
+import { unprobedHealth, probeMember, type ViewOptions } from '../../servers/health/index.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnreachable } from '../observe/reachability.js';

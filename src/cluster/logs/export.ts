@@ -15,7 +15,7 @@ import { EVENTS_FILE, formatEngineLine } from './read-export.js';
 import { Redactor } from '../../runtime/text/redact.js';
 import { readStatus } from '../health/status/status.js';
 import { describeUnreachable } from '../observe/reachability.js';
-import { PROBE_TIMEOUT_MS } from '../../health/index.js';
+import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { addressOf, membersOf, ensembleReachability } from '../observe/addresses.js';
 import { parseProperties, BASIC_FOUR_LETTER_WORDS } from '../member/zoo-cfg.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';

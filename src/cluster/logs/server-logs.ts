@@ -1,8 +1,8 @@
 /** Reads and merges the logs of servers that zkd does not manage, wherever they run. */
 import type { ActionContext } from '../../action-context.js';
-import { loadServerInspector, type Connection, type InspectorOptions } from '../../connection/index.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { numberServers } from '../../health/index.js';
+import { numberServers } from '../../servers/health/index.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
@@ -13,8 +13,8 @@ import {
   type LogCursor,
   type LogStreamOptions,
   type ServerAccess,
-} from '../../server-access/index.js';
-import { parseLineFields } from '../../server-log/index.js';
+} from '../../servers/access/index.js';
+import { parseLineFields } from '../../servers/server-log/index.js';
 import type { Address } from '../../zookeeper/index.js';
 import { inBatches, mergeByTime, type MemberLine } from './log-merge.js';
 import { LogQueue } from './log-queue.js';

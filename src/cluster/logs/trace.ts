@@ -5,7 +5,7 @@ import type { MemberLine } from './log-merge.js';
 import { readLogs, type LogsContext } from './logs.js';
 import { readExportedEvents, readExportedLogs } from './read-export.js';
 import type { ServerLogs } from './server-logs.js';
-import { Timeline, type TraceOutput } from '../../server-log/index.js';
+import { Timeline, type TraceOutput } from '../../servers/server-log/index.js';
 
 export async function traceFolder(folder: string, since: string | undefined, output: TraceOutput): Promise<void> {
   const timeline = new Timeline(output, since);

@@ -2,7 +2,7 @@
  * Generates the logging configuration for `--log-level`: for Logback, and for the Log4j 1 of ZooKeeper before 3.8. Java
  * options select these files, so the image's own files stay unchanged and apply again with the level `default`. Pure.
  */
-import { NEEDED_INFO_MESSAGES } from '../../server-log/index.js';
+import { NEEDED_INFO_MESSAGES } from '../../servers/server-log/index.js';
 import { LOG4J_FILE, LOGBACK_FILE } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
 import { LINE_LAYOUT } from './logging.js';

@@ -1,7 +1,7 @@
 /** Determines the ZooKeeper version of an image, and whether an ensemble may change to another version. Pure. */
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { IMAGE_VERSION_LABEL } from '../../images/index.js';
+import { IMAGE_VERSION_LABEL } from '../../engine/images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { compareVersions, LEADING_NUMBERS, partsOf } from '../../runtime/text/versions.js';
 import type { Consequence } from './consequence.js';

@@ -4,7 +4,7 @@
  */
 import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
 import { isAdoptionMark } from './adoption.js';
 import { hasAlias } from './alias.js';

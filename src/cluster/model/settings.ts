@@ -4,7 +4,7 @@
  */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
-import { DEFAULT_IMAGE } from '../../images/index.js';
+import { DEFAULT_IMAGE } from '../../engine/images/index.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { ADMIN_ZOO_CFG } from './admin-server.js';
 import { parseJavaOptions, assertNoTlsSettings } from './custom-settings.js';

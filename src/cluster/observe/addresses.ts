@@ -13,7 +13,7 @@ import { DEFAULT_SETTINGS, SETTINGS } from '../model/settings.js';
 import { isIPv6 } from 'node:net';
 import { adminPortOf, INTERNAL_ADMIN_PORT } from '../model/admin-server.js';
 import { containerName, networkName } from '../model/names.js';
-import type { ClusterAddresses } from '../../health/index.js';
+import type { ClusterAddresses } from '../../servers/health/index.js';
 
 /** Determines how zkd reaches an ensemble. Without a record, assumes the default settings. */
 export function ensembleReachability(

@@ -1,5 +1,5 @@
 /** `env`: prints how to reach an ensemble, as variables in formats that shells and CI systems can read. */
-import type { Access } from '../../connection/index.js';
+import type { Access } from '../../servers/connection/index.js';
 import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';

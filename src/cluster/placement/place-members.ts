@@ -1,7 +1,7 @@
 /** Assigns hosts and ports to the new members of an ensemble on a Docker Swarm. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { memberIds, type Hosts, type MemberLocations } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import { resolvesTo } from '../topology/host-names.js';

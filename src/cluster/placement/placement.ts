@@ -12,7 +12,7 @@ import type {
   Labels,
   NetworkSpec,
 } from '../../engine/index.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Keys } from '../model/keys.js';

@@ -1,6 +1,6 @@
 /** Decides what happens to the containers, volumes and networks that a failed stage of `up` has created. Pure. */
 import { hasReason } from '../../errors.js';
-import type { ReadinessResult } from '../../health/index.js';
+import type { ReadinessResult } from '../../servers/health/index.js';
 import type { Operation } from './operations.js';
 
 /** What is known about a stage that has failed. */

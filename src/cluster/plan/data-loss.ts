@@ -10,7 +10,7 @@ import {
 } from '../health/problems/progress-problems.js';
 import { membersOf } from '../observe/addresses.js';
 import type { DesiredMember } from '../model/members.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { committedZxid, type Progress } from '../model/progress.js';
 import { previewOutcome } from './recovery-loss.js';

@@ -3,7 +3,7 @@
  * the leader's, and there is no way to know in advance whether it will.
  */
 import { ZkdError } from '../../errors.js';
-import { quorumOf, isVoter } from '../../health/index.js';
+import { quorumOf, isVoter } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import type { MemberView } from '../health/member-view.js';

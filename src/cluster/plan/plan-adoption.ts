@@ -1,7 +1,7 @@
 /** Decides with which record copied volumes are adopted, and describes the steps. Pure. */
 import type { ContainerSummary, Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { ImageChoice } from '../../images/index.js';
+import type { ImageChoice } from '../../engine/images/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { ADOPTED_LABEL, adoptionVolumeName } from '../model/adoption.js';

@@ -1,6 +1,6 @@
 /** Plans the removal of users from an ensemble in which some members are unavailable. Pure. */
 import type { DesiredMember } from '../model/members.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';

@@ -4,7 +4,7 @@
  */
 import { LABEL, networkName, volumeName } from '../model/names.js';
 import type { DesiredMember } from '../model/members.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findLostHosts } from '../topology/lost-hosts.js';

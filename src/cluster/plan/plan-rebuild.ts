@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd, suggestsCommand } from '../../runtime/text/suggestion.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import { findLostVoters } from '../health/checks/diagnose.js';
-import { isVoter } from '../../health/index.js';
+import { isVoter } from '../../servers/health/index.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';

@@ -10,7 +10,7 @@ import type { UpRequest } from './up-request.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
-import { hasBadCertificate } from '../../health/index.js';
+import { hasBadCertificate } from '../../servers/health/index.js';
 import type { MemberTrust } from '../topology/member-trust.js';
 import type { Consequence } from '../model/consequence.js';
 import { topologyOf } from '../topology/topology-of.js';

@@ -13,7 +13,7 @@ import {
 } from './change.js';
 import { findDifferences, type SettingDifference } from '../model/differences.js';
 import { firstPort, membershipOf, desiredMember, desiredMembers, type MemberLocations } from '../model/members.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { networkName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { formatOperation, type Operation, type OperationPlan } from './operations.js';

@@ -5,7 +5,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { quorumOf, hasTimedOut, isVoter } from '../../health/index.js';
+import { quorumOf, hasTimedOut, isVoter } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';

@@ -1,5 +1,5 @@
 /** Plans the stage of `up` in which members join and leave. */
-import { findLeader } from '../../health/index.js';
+import { findLeader } from '../../servers/health/index.js';
 import type { EnsembleView } from '../health/view.js';
 import type { DesiredMember } from '../model/members.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';

@@ -2,7 +2,7 @@
 import { describeCopy, Stock, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
-import { isVoter } from '../../health/index.js';
+import { isVoter } from '../../servers/health/index.js';
 import { zxidOfFile } from '../model/data-names.js';
 import {
   emptyProgress,

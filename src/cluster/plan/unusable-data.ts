@@ -4,7 +4,7 @@ import type { EmptiedMember, EmptiedMembers } from '../health/checks/emptied.js'
 import { findLostVoters } from '../health/checks/diagnose.js';
 import { hasQuorum } from '../health/checks/member-files.js';
 import type { EnsembleView } from '../health/view.js';
-import { quorumOf } from '../../health/index.js';
+import { quorumOf } from '../../servers/health/index.js';
 import { needsRecovery, type Progress } from '../model/progress.js';
 import { membersOf } from '../observe/addresses.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';

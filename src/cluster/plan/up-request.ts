@@ -2,7 +2,7 @@
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { UserCertificate } from '../model/security.js';
 import type { ExplicitSettings } from '../model/settings.js';
-import type { PullPolicy } from '../../images/index.js';
+import type { PullPolicy } from '../../engine/images/index.js';
 
 export interface UpRequest {
   readonly name: string;

@@ -9,7 +9,7 @@ import {
   planBackup,
   type BackupOutcome,
   type BackupSubject,
-} from '../../backup/index.js';
+} from '../../operations/backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
@@ -24,7 +24,7 @@ import { warnIfUnprotected } from '../../cli/native-windows.js';
 import { listClusterNames } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { findRemote } from '../../remotes/index.js';
+import { findRemote } from '../../servers/remotes/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

@@ -3,10 +3,10 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { usageList } from '../../cli/render/disk.js';
-import { measureMembers, measureServers, type DiskUsage } from '../../disk/index.js';
+import { measureMembers, measureServers, type DiskUsage } from '../../operations/disk/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { describeFailure } from '../../top/index.js';
+import { describeFailure } from '../../operations/top/index.js';
 
 export default class ClusterDf extends SessionCommand<DiskUsage> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial'];

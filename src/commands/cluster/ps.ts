@@ -3,7 +3,7 @@ import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { memberList } from '../../cli/render/cluster.js';
 import { listMembers } from '../../cluster/index.js';
-import type { Member } from '../../health/index.js';
+import type { Member } from '../../servers/health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

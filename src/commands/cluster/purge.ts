@@ -5,7 +5,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import { renderPurge } from '../../cli/render/disk.js';
-import { MIN_KEPT_SNAPSHOTS, planPurge, type PurgeResult } from '../../disk/index.js';
+import { MIN_KEPT_SNAPSHOTS, planPurge, type PurgeResult } from '../../operations/disk/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

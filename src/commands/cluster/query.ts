@@ -20,7 +20,7 @@ import {
   suggestAllowingWords,
   type Ensemble,
   type MemberResponse,
-} from '../../top/index.js';
+} from '../../operations/top/index.js';
 
 interface QueryResult {
   readonly word: string;

@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import type { ParserOutput } from '@oclif/core/interfaces';
-import { restore, type DataOrigin, type RestoreResult } from '../../backup/index.js';
+import { restore, type DataOrigin, type RestoreResult } from '../../operations/backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/cluster/data-origin.js';
@@ -16,7 +16,7 @@ import { renderUp } from '../../cli/render/cluster.js';
 import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { findRemote } from '../../remotes/index.js';
+import { findRemote } from '../../servers/remotes/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';

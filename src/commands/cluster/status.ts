@@ -19,7 +19,7 @@ import {
   type StatusResult,
   type StatusUpdate,
 } from '../../cluster/index.js';
-import { checkExternalServers, hasTimedOut } from '../../health/index.js';
+import { checkExternalServers, hasTimedOut } from '../../servers/health/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];

@@ -8,7 +8,7 @@ import { renderLoad } from '../../cli/render/top.js';
 import { createLiveView, type LiveView } from '../../cli/terminal/live-view.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { watchLoad, type LoadReport } from '../../top/index.js';
+import { watchLoad, type LoadReport } from '../../operations/top/index.js';
 
 const numberFlag = custom<number>({
   helpValue: 'N',

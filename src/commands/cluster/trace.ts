@@ -6,7 +6,7 @@ import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderTraceEvent, TRACE_HEADER } from '../../cli/render/drill.js';
 import { traceEnsemble, traceFolder, traceServers } from '../../cluster/index.js';
-import { traceSavedLogs, type TraceEvent, type TraceOutput } from '../../server-log/index.js';
+import { traceSavedLogs, type TraceEvent, type TraceOutput } from '../../servers/server-log/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parsePointInTime } from '../../runtime/text/quantities.js';

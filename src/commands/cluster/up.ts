@@ -21,7 +21,7 @@ interface ClusterUpResult extends UpResult {
 }
 
 /** Loads the code that reads ZooKeeper's files. Only a downgrade needs it. */
-const loadBackupModule = () => import('../../backup/index.js');
+const loadBackupModule = () => import('../../operations/backup/index.js');
 
 export default class ClusterUp extends UpCommand {
   static override exits: readonly ExitCodeName[] = [

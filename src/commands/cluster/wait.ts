@@ -5,7 +5,7 @@ import { externalServerFlags } from '../../cli/flags/target/external-servers.js'
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { WAIT_STATES, waitForEnsemble, type WaitResult } from '../../cluster/index.js';
-import { waitForServers } from '../../health/index.js';
+import { waitForServers } from '../../servers/health/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';

@@ -6,7 +6,7 @@ import { unquoteWord } from '../../cli/completion/shell-words.js';
 import { readSurface } from '../../cli/completion/surface.js';
 import { engineFlags, type EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { clusterFlag } from '../../cli/flags/target/cluster.js';
-import { listRemotes } from '../../remotes/index.js';
+import { listRemotes } from '../../servers/remotes/index.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 

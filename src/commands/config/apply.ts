@@ -5,7 +5,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/config/keys.js';
 import { formatKeyCount } from '../../cli/render/configuration.js';
-import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../configuration/index.js';
+import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { pluralize } from '../../runtime/text/plural.js';
 

@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand } from '../../cli/base/configuration-command.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/config/keys.js';
-import { isExtra, type KeyDifference } from '../../configuration/index.js';
+import { isExtra, type KeyDifference } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 interface DiffResult {

@@ -16,7 +16,7 @@ import {
   type OnChange,
   type RunListener,
   type RunWithKeysRequest,
-} from '../../configuration/index.js';
+} from '../../services/configuration/index.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

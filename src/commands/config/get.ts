@@ -2,7 +2,7 @@ import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
 import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { getKey } from '../../configuration/index.js';
+import { getKey } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 interface GetResult {

@@ -19,7 +19,7 @@ import {
   TEMPLATE_SIZE_LIMIT,
   type OutputFile,
   type Sources,
-} from '../../configuration/index.js';
+} from '../../services/configuration/index.js';
 import { rejectOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -5,7 +5,12 @@ import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
 import { versionFlag } from '../../cli/flags/znode/znode.js';
 import { formatKeyCount, renderChangedKey } from '../../cli/render/configuration.js';
-import { getKey, readConfiguration, type ConfigurationKey, type KeyChange } from '../../configuration/index.js';
+import {
+  getKey,
+  readConfiguration,
+  type ConfigurationKey,
+  type KeyChange,
+} from '../../services/configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

@@ -6,7 +6,7 @@ import { keyArgument, valueArgument } from '../../cli/flags/config/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
 import { renderChangedKey } from '../../cli/render/configuration.js';
-import { findSecrets } from '../../configuration/index.js';
+import { findSecrets } from '../../services/configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';

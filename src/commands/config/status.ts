@@ -10,7 +10,7 @@ import {
   forgetTargets,
   readDeliveryStatus,
   type TargetStatus,
-} from '../../configuration/index.js';
+} from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

@@ -22,14 +22,14 @@ import {
   type FailedDeliveryRollback,
   type DeliverySpec,
   type ReconcileRequest,
-} from '../../configuration/index.js';
+} from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
-import { declareSelf, readDeclaration } from '../../sessions/index.js';
+import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import type { RegistryIdentity } from '../../registry/index.js';
+import type { RegistryIdentity } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
@@ -194,7 +194,7 @@ async function loadDrain(
   identity: RegistryIdentity,
   announce: (text: string) => void,
 ): Promise<DeliverySpec['createDrain']> {
-  const { InstanceRestartDrain } = await import('../../deployment/index.js');
+  const { InstanceRestartDrain } = await import('../../services/deployment/index.js');
   return (request) => new InstanceRestartDrain({ ...identity, ...request }, announce);
 }
 

@@ -2,7 +2,7 @@ import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { prefixArgument } from '../../cli/flags/config/keys.js';
 import { renderKeyEvent } from '../../cli/render/configuration.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { watchKeys, type KeyEvent } from '../../configuration/index.js';
+import { watchKeys, type KeyEvent } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { formatCount } from '../../runtime/text/plural.js';

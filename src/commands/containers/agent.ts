@@ -1,5 +1,5 @@
 import { boolean, option } from '@oclif/core/flags';
-import { findRegistryBalancers, runAgentWithBalancers } from '../../balancer/index.js';
+import { findRegistryBalancers, runAgentWithBalancers } from '../../services/balancer/index.js';
 import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
@@ -16,7 +16,7 @@ import {
   type AgentLogEntry,
   type AgentRules,
   type RegisterOnceResult,
-} from '../../registry/index.js';
+} from '../../services/registry/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 
 interface PassResult extends RegisterOnceResult {

@@ -4,7 +4,7 @@ import { rootFlag } from '../../cli/flags/services/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { planDeregistration } from '../../registry/index.js';
+import { planDeregistration } from '../../services/registry/index.js';
 
 interface DeregisterResult {
   /** Paths of the removed records. */

@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/services/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { readDrift, type Drift } from '../../registry/index.js';
+import { readDrift, type Drift } from '../../services/registry/index.js';
 
 interface DiffResult {
   readonly drift: readonly Drift[];

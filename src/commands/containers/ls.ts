@@ -3,7 +3,7 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { Registration } from '../../registry/index.js';
+import type { Registration } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {

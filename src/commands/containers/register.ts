@@ -19,7 +19,7 @@ import {
   planRegistration,
   springPayloadWarning,
   type RegisteredInstance,
-} from '../../registry/index.js';
+} from '../../services/registry/index.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { markHandled } from '../../runtime/ignore-error.js';

@@ -4,7 +4,7 @@ import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from '../../registry/index.js';
+import { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from '../../services/registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 
 interface ResolvedInstance {

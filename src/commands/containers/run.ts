@@ -33,7 +33,7 @@ import {
   type RunRequest,
   type RunResult,
   type DesiredApp,
-} from '../../registry/index.js';
+} from '../../services/registry/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';

@@ -1,7 +1,7 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { instanceArgument } from '../../cli/flags/services/registry.js';
-import { planUndrain, type DrainResult } from '../../deployment/index.js';
+import { planUndrain, type DrainResult } from '../../services/deployment/index.js';
 
 interface ContainersUndrainResult extends DrainResult {
   readonly dryRun: boolean;

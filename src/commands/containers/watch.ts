@@ -3,7 +3,7 @@ import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { renderRegistrationEvent } from '../../cli/render/registration.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { watchRegistrations, type RegistrationEvent } from '../../registry/index.js';
+import { watchRegistrations, type RegistrationEvent } from '../../services/registry/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 
 export default class ContainersWatch extends RegistryCommand<Streamed> {

@@ -1,4 +1,4 @@
-import { listBalancers, type BalancerSummary } from '../../balancer/index.js';
+import { listBalancers, type BalancerSummary } from '../../services/balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
 import { outputFlag } from '../../cli/flags/common/output.js';

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { getBalancer, describeRegistry, planRemoval } from '../../balancer/index.js';
+import { getBalancer, describeRegistry, planRemoval } from '../../services/balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';

@@ -7,13 +7,13 @@ import {
   type ReconcileLog,
   type SyncOutcome,
   type SyncedBalancer,
-} from '../../balancer/index.js';
+} from '../../services/balancer/index.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { identifyRegistry } from '../../registry/index.js';
+import { identifyRegistry } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 

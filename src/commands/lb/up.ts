@@ -10,7 +10,7 @@ import {
   type UpOptions,
   type UpPreview,
   type UpResult,
-} from '../../balancer/index.js';
+} from '../../services/balancer/index.js';
 import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/services/balancer.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';

@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/target/session.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
 import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, type ElectionState } from '../../recipes/index.js';
+import { loadInspection, type ElectionState } from '../../services/recipes/index.js';
 
 interface LsResult {
   readonly elections: readonly ElectionState[];

@@ -5,9 +5,9 @@ import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, REVOKE_REQUEST, type Contender } from '../../recipes/index.js';
+import { loadInspection, REVOKE_REQUEST, type Contender } from '../../services/recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
-import { readOwners } from '../../sessions/index.js';
+import { readOwners } from '../../servers/sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 

@@ -7,7 +7,7 @@ import { electionPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { runAsLeader } from '../../recipes/index.js';
+import { runAsLeader } from '../../services/recipes/index.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {

@@ -4,7 +4,7 @@ import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js
 import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, type Contender, type MinimumHold } from '../../recipes/index.js';
+import { loadInspection, type Contender, type MinimumHold } from '../../services/recipes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface BreakResult {

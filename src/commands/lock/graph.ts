@@ -3,7 +3,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { rootArgument } from '../../cli/flags/znode/znode.js';
 import { renderWaitGraph, sessionLabels } from '../../cli/render/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, type GraphResult } from '../../recipes/index.js';
+import { loadInspection, type GraphResult } from '../../services/recipes/index.js';
 
 export default class LockGraph extends SessionCommand<GraphResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];

@@ -4,7 +4,7 @@ import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { fencingToken, keepLock, lockLostError } from '../../recipes/index.js';
+import { fencingToken, keepLock, lockLostError } from '../../services/recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';

@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/target/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode/znode.js';
 import { NO_LOCKS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadInspection, type LockState } from '../../recipes/index.js';
+import { loadInspection, type LockState } from '../../services/recipes/index.js';
 
 interface SingleLockResult {
   readonly lock: LockState;

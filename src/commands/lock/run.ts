@@ -4,7 +4,7 @@ import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { createCommandWork, runWithLock } from '../../recipes/index.js';
+import { createCommandWork, runWithLock } from '../../services/recipes/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 

@@ -17,7 +17,7 @@ import { describeServers, remoteDocument, type RemoteDocument } from '../../cli/
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadKubectl } from '../../kubernetes/index.js';
+import { loadKubectl } from '../../servers/kubernetes/index.js';
 import {
   ACCESS_SETTINGS,
   FILE_SETTINGS,
@@ -26,7 +26,7 @@ import {
   remoteFiles,
   type AccessSettings,
   type Remote,
-} from '../../remotes/index.js';
+} from '../../servers/remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ConnectTarget } from '../../zookeeper/index.js';

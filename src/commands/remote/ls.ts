@@ -3,7 +3,7 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { withoutVariable } from '../../cli/flags/common/without-variable.js';
 import { REMOTE_LIST, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { listRemotes, remoteFiles } from '../../remotes/index.js';
+import { listRemotes, remoteFiles } from '../../servers/remotes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {

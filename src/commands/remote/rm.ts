@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadRemoteChanges, remoteFiles } from '../../remotes/index.js';
+import { loadRemoteChanges, remoteFiles } from '../../servers/remotes/index.js';
 
 interface RmResult {
   readonly name: string;

@@ -6,7 +6,7 @@ import { watchesFlag } from '../../cli/flags/sessions/watches.js';
 import { describeOwner } from '../../cli/render/owner.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { watchedPathsOf, type SessionEntry } from '../../sessions/index.js';
+import { watchedPathsOf, type SessionEntry } from '../../servers/sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface InspectResult {

@@ -3,7 +3,7 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { adminFlag } from '../../cli/flags/target/session.js';
 import { watchesFlag } from '../../cli/flags/sessions/watches.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { SessionEntry } from '../../sessions/index.js';
+import type { SessionEntry } from '../../servers/sessions/index.js';
 
 interface LsResult {
   readonly sessions: readonly SessionEntry[];

@@ -10,7 +10,7 @@ import {
   type HistoryEntry,
   type HistoryOrigin,
   type LogFault,
-} from '../../backup/index.js';
+} from '../../operations/backup/index.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
@@ -19,7 +19,7 @@ import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { readOwners, type Owner, type Owners } from '../../sessions/index.js';
+import { readOwners, type Owner, type Owners } from '../../servers/sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
 import { liveOrigin } from '../../cli/target/live-origin.js';

@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { planTreeRestore } from '../../backup/index.js';
+import { planTreeRestore } from '../../operations/backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { filesFlags, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';

@@ -1,5 +1,5 @@
 /** Plans to bring back a deleted tree, as `znode restore` does. */
-import { findUndoPoint, planTreeRestore, type TreeRestorePlan } from '../../backup/index.js';
+import { findUndoPoint, planTreeRestore, type TreeRestorePlan } from '../../operations/backup/index.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';

@@ -1,7 +1,7 @@
 /** The requests, previews and outcomes of the changes that the web UI shows before it applies them. */
 import type { Defer } from '../../runtime/async/clean-up.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import type { ConnectedSession } from '../../connection/index.js';
+import type { ConnectedSession } from '../../servers/connection/index.js';
 import type { UiContext } from '../context.js';
 import type { ShownValue } from '../past-changes.js';
 import type { Problem } from '../protocol.js';

@@ -1,6 +1,6 @@
 /** The feed for the doctor's findings. */
-import type { Member } from '../../health/index.js';
-import { diagnose, examine } from '../../doctor/index.js';
+import type { Member } from '../../servers/health/index.js';
+import { diagnose, examine } from '../../operations/doctor/index.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import type { LookupContext } from '../../sessions/index.js';
+import type { LookupContext } from '../../servers/sessions/index.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { UiContext } from '../context.js';
 import type { StatusMonitor } from '../monitor.js';

@@ -1,11 +1,11 @@
 /** The feed for the history of a znode. */
-import { VersionReader, type PastChange, type PastValue } from '../../backup/index.js';
+import { VersionReader, type PastChange, type PastValue } from '../../operations/backup/index.js';
 import { ownerOfChange } from '../../cli/render/history.js';
 import { hasCode } from '../../errors.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readOwners } from '../../sessions/index.js';
+import { readOwners } from '../../servers/sessions/index.js';
 import { readStat } from '../../znodes/index.js';
 import { checkPath, formatHex } from '../../zookeeper/index.js';
 import { withDataFiles } from '../data-files.js';

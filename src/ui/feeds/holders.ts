@@ -1,7 +1,7 @@
 /** The feeds for locks, elections and sessions. */
-import { loadInspection } from '../../recipes/index.js';
+import { loadInspection } from '../../services/recipes/index.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
-import { reportSessions } from '../../sessions/index.js';
+import { reportSessions } from '../../servers/sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';

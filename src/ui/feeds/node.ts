@@ -2,7 +2,7 @@
 import { dataDocument, renderHex } from '../../cli/render/znode.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readDeclaration, readOwners, type LookupContext } from '../../sessions/index.js';
+import { readDeclaration, readOwners, type LookupContext } from '../../servers/sessions/index.js';
 import { decompress } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData } from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';

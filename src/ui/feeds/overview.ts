@@ -1,6 +1,6 @@
 /** The feeds for the status, the load, the security and the last election. */
 import { listUsers, traceEnsemble, withRenderedSuggestions } from '../../cluster/index.js';
-import type { TraceEvent } from '../../server-log/index.js';
+import type { TraceEvent } from '../../servers/server-log/index.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UiContext } from '../context.js';

@@ -1,7 +1,7 @@
 /** Keeps the states of instances and delivered files true if they depend on secrets. */
 import { noteOf } from '../../cli/render/registration.js';
-import { readDeliveryStatus } from '../../configuration/index.js';
-import type { Registration } from '../../registry/index.js';
+import { readDeliveryStatus } from '../../services/configuration/index.js';
+import type { Registration } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { UiContext } from '../context.js';
 import { isHidden, readAndRedact } from '../secret-filter.js';

@@ -1,6 +1,6 @@
 /** The feeds for service instances, their load balancers, and delivered configuration. */
-import { listBalancers } from '../../balancer/index.js';
-import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../registry/index.js';
+import { listBalancers } from '../../services/balancer/index.js';
+import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../services/registry/index.js';
 import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';

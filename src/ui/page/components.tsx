@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { describeOwner } from '../../cli/render/owner.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import { urlDecodePath } from '../../runtime/text/url-decode.js';
-import type { Owner } from '../../sessions/index.js';
+import type { Owner } from '../../servers/sessions/index.js';
 import type { Problem, Update } from '../protocol.js';
 import { linkTo } from './address.js';
 import { ErrorBoundary } from './error-boundary.js';

@@ -2,9 +2,9 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { endArchive } from '../../../src/backup/archive.js';
-import { formatManifest, MANIFEST_NAME } from '../../../src/backup/formats/manifest.js';
-import { readBackup, writeBackupFile, type BackupManifest } from '../../../src/backup/index.js';
+import { endArchive } from '../../../src/operations/backup/archive.js';
+import { formatManifest, MANIFEST_NAME } from '../../../src/operations/backup/formats/manifest.js';
+import { readBackup, writeBackupFile, type BackupManifest } from '../../../src/operations/backup/index.js';
 import { formatProgress, PROGRESS_FILE } from '../../../src/cluster/model/progress.js';
 import type { FakeCall } from '../../fakes/fake-engine.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { emptyProgress, formatProgress, PROGRESS_FILE } from '../../../src/cluster/model/progress.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
-import type { DiskUsage, PurgeResult } from '../../../src/disk/index.js';
+import type { DiskUsage, PurgeResult } from '../../../src/operations/disk/index.js';
 import { MIB } from '../../../src/runtime/bytes.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { simulateListings } from '../../fakes/fake-listing.js';

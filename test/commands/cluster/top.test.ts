@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import type { LoadReport } from '../../../src/top/index.js';
+import type { LoadReport } from '../../../src/operations/top/index.js';
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { stepByStep, type RunOptions } from '../../support/run-command.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { TargetStatus } from '../../../src/configuration/index.js';
+import type { TargetStatus } from '../../../src/services/configuration/index.js';
 import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { FakeMembers } from '../../fakes/fake-members.js';

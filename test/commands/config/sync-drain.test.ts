@@ -1,6 +1,6 @@
 /** `config sync --service --restart` drains each instance for its restart. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { readMarks, restartMark, setMark } from '../../../src/registry/index.js';
+import { readMarks, restartMark, setMark } from '../../../src/services/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';

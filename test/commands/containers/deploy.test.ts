@@ -1,7 +1,7 @@
 /** Tests drains, the settings of a replacement, and the delivery of configuration to changing instances. */
 import { beforeEach, expect, it } from 'vitest';
-import { RegistrationGate } from '../../../src/configuration/delivery/registration-gate.js';
-import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/registry/index.js';
+import { RegistrationGate } from '../../../src/services/configuration/delivery/registration-gate.js';
+import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/services/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';

@@ -1,6 +1,6 @@
 /** A rollout replaces the containers that are not in service, whatever else it is asked to do. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { encodeName } from '../../../src/registry/index.js';
+import { encodeName } from '../../../src/services/registry/index.js';
 import type { FakeContainer } from '../../fakes/fake-engine.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { signalsFromNow } from '../../support/signals.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { formatRecord } from '../../../src/registry/records/records.js';
+import { formatRecord } from '../../../src/services/registry/records/records.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { formatRecord } from '../../../src/registry/records/records.js';
+import { formatRecord } from '../../../src/services/registry/records/records.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { stepByStep } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';

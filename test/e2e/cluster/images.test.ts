@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { findBuiltImage } from '../../../src/images/built-image.js';
+import { findBuiltImage } from '../../../src/engine/images/built-image.js';
 import { openEngine } from '../../../src/engine/index.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { itInSoak } from '../../support/run/long-forms.js';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { BackupOutcome } from '../../../src/backup/index.js';
+import type { BackupOutcome } from '../../../src/operations/backup/index.js';
 import { docker, succeed, useEnsembles, type UpDocument } from '../../support/scenario.js';
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
 import { childrenIn, startWriter } from '../../support/scenarios/writer.js';

@@ -1,6 +1,6 @@
 /** Purges the files of a real server, and checks that zkd can still tell a purge from a deletion. */
 import { expect, it } from 'vitest';
-import type { DiskUsage, PurgeResult } from '../../../src/disk/index.js';
+import type { DiskUsage, PurgeResult } from '../../../src/operations/disk/index.js';
 import { docker, fetchStatus, IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 

@@ -1,7 +1,7 @@
 /** `cluster top`, `cluster query` and the child watches of `session ls`, on real servers with a real client. */
 import { beforeAll, expect, it } from 'vitest';
-import type { SessionEntry } from '../../../src/sessions/index.js';
-import type { LoadReport, MemberResponse } from '../../../src/top/index.js';
+import type { SessionEntry } from '../../../src/servers/sessions/index.js';
+import type { LoadReport, MemberResponse } from '../../../src/operations/top/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles } from '../../support/scenario.js';
 

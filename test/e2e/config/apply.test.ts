@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readConfiguration } from '../../../src/configuration/index.js';
+import { readConfiguration } from '../../../src/services/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { digestId, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { openKazoo, openZkCli } from '../../support/clients/external-clients.js';

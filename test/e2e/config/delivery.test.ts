@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { templateSource } from '../../../src/configuration/index.js';
+import { templateSource } from '../../../src/services/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { at, useBalancedServices } from '../../support/scenarios/balanced-services.js';

@@ -2,7 +2,7 @@
 // @module-tag gcc
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Drift } from '../../../src/registry/agent/drift.js';
+import type { Drift } from '../../../src/services/registry/agent/drift.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';

@@ -6,8 +6,8 @@
 // @module-tag curator
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Registration } from '../../../src/registry/index.js';
-import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
+import type { Registration } from '../../../src/services/registry/index.js';
+import { formatRecord, type ZkdRecord } from '../../../src/services/registry/records/records.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { removeContainers } from '../../support/app-containers.js';

@@ -4,7 +4,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Registration } from '../../../src/registry/index.js';
+import type { Registration } from '../../../src/services/registry/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import type { Release } from '../../released/releases.js';
 import {

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { applyHaproxyChange, readHaproxyState } from '../../../src/balancer/haproxy/inside.js';
-import type { SyncedBalancer } from '../../../src/balancer/index.js';
+import { applyHaproxyChange, readHaproxyState } from '../../../src/services/balancer/haproxy/inside.js';
+import type { SyncedBalancer } from '../../../src/services/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { at, HAPROXY, useBalancedServices } from '../../support/scenarios/balanced-services.js';
@@ -108,7 +108,7 @@ it("HAProxy's state is read completely while its master reloads and drops the co
         [[ $?$said == 0*'# workers'*be_id* ]] && echo whole || echo broken
       done &
     done; wait`;
-  const script = await readFile(new URL('../../../src/balancer/haproxy/inside.pl', import.meta.url), 'utf8');
+  const script = await readFile(new URL('../../../src/services/balancer/haproxy/inside.pl', import.meta.url), 'utf8');
   const outcomes = await docker('exec', name, 'bash', '-c', readLoop, 'looks', script);
   expect(new Set(outcomes.trim().split('\n'))).toEqual(new Set(['whole']));
 });

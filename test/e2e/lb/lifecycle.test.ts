@@ -1,7 +1,7 @@
 /** Tests the lifecycle of a balancer on a real engine: creation, repetition, restarts, kills, conflicts and removal. */
 // @module-tag gcc
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { BalancerSummary } from '../../../src/balancer/index.js';
+import type { BalancerSummary } from '../../../src/services/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {

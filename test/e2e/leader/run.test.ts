@@ -3,8 +3,8 @@
  * test/commands/leader/run.test.ts.
  */
 import { beforeAll, expect, it } from 'vitest';
-import { loadInspection } from '../../../src/recipes/index.js';
-import { readDeclaration } from '../../../src/sessions/index.js';
+import { loadInspection } from '../../../src/services/recipes/index.js';
+import { readDeclaration } from '../../../src/servers/sessions/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles } from '../../support/scenario.js';
 import { expectNoOverlap, makeTermLog } from '../../support/term-log.js';

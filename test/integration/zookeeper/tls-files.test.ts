@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readTlsFiles } from '../../../src/connection/tls-files.js';
+import { readTlsFiles } from '../../../src/servers/connection/tls-files.js';
 import { failureOf } from '../../support/failure-of.js';
 
 describe.each(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])('with a key of %s', (kind) => {

@@ -6,7 +6,7 @@ import type { Engine } from '../../../src/engine/index.js';
 import { withCleanUp } from '../../../src/runtime/async/clean-up.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { MIB } from '../../../src/runtime/bytes.js';
-import { CopyingContainerAccess } from '../../../src/server-access/copying-container-access.js';
+import { CopyingContainerAccess } from '../../../src/servers/access/copying-container-access.js';
 import {
   ContainerAccess,
   ifAvailable,
@@ -14,7 +14,7 @@ import {
   runScript,
   Unavailable,
   type ServerAccess,
-} from '../../../src/server-access/index.js';
+} from '../../../src/servers/access/index.js';
 
 /** Logs two lines, and exits with 3 on TERM. */
 const SERVER_PROGRAM = ['sh', '-c', 'trap "exit 3" TERM; echo one; echo two; while :; do sleep 0.05; done'];

@@ -1,7 +1,7 @@
 /** The logs of real members, zk1 and so on, around one incident. Stack frames and routine lines are left out. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { analyzeLog, type LogAnalysis } from '../../../src/server-log/index.js';
+import { analyzeLog, type LogAnalysis } from '../../../src/servers/server-log/index.js';
 import { withTimes } from './samples.js';
 
 /** Returns the lines of all members with the prefixes of Compose. */

@@ -1,8 +1,8 @@
 /** Logs that real servers wrote. `test/soak/log-samples.test.ts` records them with `provoke.sh`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { classify } from '../../../src/server-log/catalog/classify.js';
-import { splitEntries, type LogInput } from '../../../src/server-log/entries.js';
+import { classify } from '../../../src/servers/server-log/catalog/classify.js';
+import { splitEntries, type LogInput } from '../../../src/servers/server-log/entries.js';
 
 export const SAMPLES_FOLDER = join(import.meta.dirname, 'samples');
 

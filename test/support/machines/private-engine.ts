@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa, type Options } from 'execa';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { DEFAULT_IMAGE } from '../../../src/images/index.js';
+import { DEFAULT_IMAGE } from '../../../src/engine/images/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { BUILT_IMAGE } from '../images.js';
 import { CACHE } from './machine.js';

@@ -1,6 +1,6 @@
 /** Pods in Bitnami's layout and their warnings, from Kubernetes 1.34. Most fields are left out. */
 import { readFileSync } from 'node:fs';
-import type { KubeEvent, Pod } from '../../../src/kubernetes/objects.js';
+import type { KubeEvent, Pod } from '../../../src/servers/kubernetes/objects.js';
 
 export interface CapturedPod {
   readonly capturedAt: string;

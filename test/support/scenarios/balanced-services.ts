@@ -1,10 +1,10 @@
 /** Helpers for tests with real containers behind real balancers: servers, their records, and HAProxy's state. */
 import { beforeAll } from 'vitest';
-import type { UpResult } from '../../../src/balancer/index.js';
-import { readHaproxyState } from '../../../src/balancer/haproxy/inside.js';
-import { slotsInUse } from '../../../src/balancer/haproxy/running.js';
-import { serverKey } from '../../../src/balancer/servers/servers.js';
-import { formatRecord } from '../../../src/registry/records/records.js';
+import type { UpResult } from '../../../src/services/balancer/index.js';
+import { readHaproxyState } from '../../../src/services/balancer/haproxy/inside.js';
+import { slotsInUse } from '../../../src/services/balancer/haproxy/running.js';
+import { serverKey } from '../../../src/services/balancer/servers/servers.js';
+import { formatRecord } from '../../../src/services/registry/records/records.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { removeContainers } from '../app-containers.js';

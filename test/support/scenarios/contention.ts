@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { retryUntil, waitUntil } from '../../../src/runtime/async/retry-until.js';
-import { readDeclaration } from '../../../src/sessions/index.js';
+import { readDeclaration } from '../../../src/servers/sessions/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { openServerProxy } from '../../integration/zookeeper/proxy.js';
 import { addressOf, cutOff } from '../machines/network-cut.js';

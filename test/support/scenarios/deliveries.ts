@@ -8,8 +8,8 @@ import {
   readDeliveryStatus,
   type TargetStatus,
   type DeliverySpec,
-} from '../../../src/configuration/index.js';
-import { viewEngine } from '../../../src/registry/index.js';
+} from '../../../src/services/configuration/index.js';
+import { viewEngine } from '../../../src/services/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import type { useBalancedServices } from './balanced-services.js';

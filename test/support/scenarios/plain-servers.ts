@@ -1,6 +1,6 @@
 /** Starts servers with plain `docker run`, as tutorials do, and reads the doctor's findings about them. */
 import { expect } from 'vitest';
-import type { CheckResult } from '../../../src/doctor/index.js';
+import type { CheckResult } from '../../../src/operations/doctor/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { freePort } from '../free-port.js';
 import { docker, IMAGE, succeed, type Ensembles } from '../scenario.js';

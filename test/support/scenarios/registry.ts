@@ -1,7 +1,7 @@
 /** Helpers for tests of registered containers: servers in containers, running agents, and the registry's content. */
 import { createInterface } from 'node:readline';
 import { ZkdError } from '../../../src/errors.js';
-import { listRegistrations, viewEngine, type Registration } from '../../../src/registry/index.js';
+import { listRegistrations, viewEngine, type Registration } from '../../../src/services/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { removeContainers } from '../app-containers.js';
 import { httpServerImage } from '../http-server.js';

@@ -9,7 +9,7 @@ import { TLS_FILE, type Identity } from '../../../src/cluster/model/keys.js';
 import { DAY_MS } from '../../../src/cluster/model/security.js';
 import { requireKeys } from '../../../src/cluster/observe/security/keys.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
-import { readTlsFiles } from '../../../src/connection/tls-files.js';
+import { readTlsFiles } from '../../../src/servers/connection/tls-files.js';
 import { findPemBlocks } from '../../../src/runtime/text/pem.js';
 import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';

@@ -10,8 +10,8 @@ import {
   writeBackupFile,
   type BackupManifest,
   type RestoreResult,
-} from '../../../src/backup/index.js';
-import type { RestoreRequest } from '../../../src/backup/restore-request.js';
+} from '../../../src/operations/backup/index.js';
+import type { RestoreRequest } from '../../../src/operations/backup/restore-request.js';
 import type { UpContext } from '../../../src/cluster/index.js';
 import type { Engine } from '../../../src/engine/index.js';
 import { logOf, snapshotOf } from '../data-files.js';

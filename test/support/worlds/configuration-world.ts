@@ -4,7 +4,7 @@ import {
   readConfiguration,
   type ChangeResult,
   type Configuration,
-} from '../../../src/configuration/index.js';
+} from '../../../src/services/configuration/index.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 

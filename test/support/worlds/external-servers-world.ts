@@ -6,7 +6,7 @@ import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { BackupOutcome } from '../../../src/backup/index.js';
+import type { BackupOutcome } from '../../../src/operations/backup/index.js';
 import { ZkdError } from '../../../src/errors.js';
 import type { Address, RoundTrip, ServerProbe } from '../../../src/zookeeper/index.js';
 import { logOf, snapshotOf, stepsOf, writeFolder, type Files, type Step } from '../data-files.js';

@@ -1,6 +1,6 @@
 /** Programs that queue for a lock on a server in memory. */
 import { onTestFinished } from 'vitest';
-import { acquire, type AcquiredLock, type AcquireRequest } from '../../../src/recipes/hold/acquire.js';
+import { acquire, type AcquiredLock, type AcquireRequest } from '../../../src/services/recipes/hold/acquire.js';
 import type { SessionOptions, ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 

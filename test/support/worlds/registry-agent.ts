@@ -1,7 +1,7 @@
 /** An agent on the fakes of a registry world. */
 import { onTestFinished } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { runAgent, type AgentRules } from '../../../src/registry/index.js';
+import { runAgent, type AgentRules } from '../../../src/services/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import type { RegistryWorld } from './registry-world.js';
 

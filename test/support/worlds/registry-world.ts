@@ -1,5 +1,5 @@
 /** Runs `containers` commands on an in-memory registry and engine. */
-import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
+import { formatRecord, type ZkdRecord } from '../../../src/services/registry/records/records.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
 import { isReadOnlyCall } from '../../fakes/intercepted-engine.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { renderLoad } from '../../../src/cli/render/top.js';
 import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
-import type { LoadReport, MemberLoad, PathLoad } from '../../../src/top/index.js';
+import type { LoadReport, MemberLoad, PathLoad } from '../../../src/operations/top/index.js';
 
 const member: MemberLoad = {
   id: 1,

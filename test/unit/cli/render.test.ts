@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { OutputFormat } from '../../../src/cli/flags/common/output.js';
 import type { ClusterSummary } from '../../../src/cluster/index.js';
-import type { Cluster, Member } from '../../../src/health/status-document.js';
+import type { Cluster, Member } from '../../../src/servers/health/status-document.js';
 import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster.js';
 import { listParts, renderTable, type ListView } from '../../../src/cli/render/list.js';
 import { describeParent } from '../../../src/cli/render/znode.js';

@@ -3,16 +3,16 @@
  * that release are repeated here. They must never be relaxed, because that release cannot change.
  */
 import { describe, expect, it } from 'vitest';
-import { createBackupEntry } from '../../../src/configuration/delivery/backup.js';
+import { createBackupEntry } from '../../../src/services/configuration/delivery/backup.js';
 import {
   readRecord,
   recordPath,
   writeRecord,
   type TargetRecord,
-} from '../../../src/configuration/delivery/delivery-records.js';
-import { formatState, parseState } from '../../../src/configuration/store/state.js';
-import { formatRecord, parseRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
-import { declareSelf, readDeclaration } from '../../../src/sessions/declared-owner.js';
+} from '../../../src/services/configuration/delivery/delivery-records.js';
+import { formatState, parseState } from '../../../src/services/configuration/store/state.js';
+import { formatRecord, parseRecord, type ZkdRecord } from '../../../src/services/registry/records/records.js';
+import { declareSelf, readDeclaration } from '../../../src/servers/sessions/declared-owner.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 
 type Fields = Record<string, unknown>;

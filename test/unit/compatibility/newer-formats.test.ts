@@ -3,23 +3,23 @@
  * rejected without any change (docs/compatibility.md).
  */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { SCHEMA as BALANCER_SCHEMA } from '../../../src/balancer/model/names.js';
-import { formatConfiguration } from '../../../src/balancer/haproxy/configuration.js';
-import { DEFAULTS, readLiveSettings } from '../../../src/balancer/model/settings.js';
-import { readWithBackup, createBackupEntry } from '../../../src/configuration/delivery/backup.js';
+import { SCHEMA as BALANCER_SCHEMA } from '../../../src/services/balancer/model/names.js';
+import { formatConfiguration } from '../../../src/services/balancer/haproxy/configuration.js';
+import { DEFAULTS, readLiveSettings } from '../../../src/services/balancer/model/settings.js';
+import { readWithBackup, createBackupEntry } from '../../../src/services/configuration/delivery/backup.js';
 import {
   readRecord,
   recordPath,
   writeRecord,
   type TargetRecord,
-} from '../../../src/configuration/delivery/delivery-records.js';
-import { versionOf } from '../../../src/configuration/delivery/delivery-source.js';
-import { assessHolder, checkHoldersGone } from '../../../src/recipes/inspect/break-lock.js';
-import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
-import { planRegistration } from '../../../src/registry/agent/register.js';
-import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
+} from '../../../src/services/configuration/delivery/delivery-records.js';
+import { versionOf } from '../../../src/services/configuration/delivery/delivery-source.js';
+import { assessHolder, checkHoldersGone } from '../../../src/services/recipes/inspect/break-lock.js';
+import type { QueuedNode } from '../../../src/services/recipes/inspect/contender.js';
+import { planRegistration } from '../../../src/services/registry/agent/register.js';
+import { planRegisterOnce } from '../../../src/services/registry/agent/register-once.js';
 import { newerFormatError } from '../../../src/runtime/stored-format.js';
-import type { SessionsView } from '../../../src/sessions/index.js';
+import type { SessionsView } from '../../../src/servers/sessions/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { PullProgress } from '../../../bin/lib/setup/pull-progress.js';
-import { formatProgress } from '../../../src/images/pull-image.js';
+import { formatProgress } from '../../../src/engine/images/pull-image.js';
 import { withCredentialsHint } from '../../../src/engine/docker/images.js';
 import { PullTracker, type PullMessage } from '../../../src/engine/docker/pull-progress.js';
 import { ZkdError } from '../../../src/errors.js';

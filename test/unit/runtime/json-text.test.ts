@@ -1,7 +1,7 @@
 /** Formatting and changing JSON without parsing its values. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseRecord, withDrained } from '../../../src/registry/records/records.js';
+import { parseRecord, withDrained } from '../../../src/services/registry/records/records.js';
 import { quoteLongNumbers, setJsonField } from '../../../src/runtime/text/edit-json-text.js';
 import { formatJsonText } from '../../../src/runtime/text/format-json-text.js';
 

@@ -1,6 +1,6 @@
 /** How the web UI measures the servers. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { MemberLoad } from '../../../src/top/index.js';
+import type { MemberLoad } from '../../../src/operations/top/index.js';
 import { findLateServers } from '../../../src/ui/feeds/doctor.js';
 import { SampleHistory } from '../../../src/ui/samples.js';
 import { SharedWatch } from '../../../src/ui/shared-watch.js';

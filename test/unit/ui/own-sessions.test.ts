@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { ConnectedSession } from '../../../src/connection/index.js';
+import type { ConnectedSession } from '../../../src/servers/connection/index.js';
 import { trackSessions } from '../../../src/ui/own-sessions.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 

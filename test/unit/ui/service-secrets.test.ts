@@ -1,6 +1,6 @@
 /** The status of a delivered file that has secrets. */
 import { describe, expect, it } from 'vitest';
-import { writeRecord } from '../../../src/configuration/delivery/delivery-records.js';
+import { writeRecord } from '../../../src/services/configuration/delivery/delivery-records.js';
 import { readDeliveries } from '../../../src/ui/feeds/service-secrets.js';
 import { parseAcl } from '../../../src/zookeeper/index.js';
 import { createConfigurationWorld, ROOT } from '../../support/worlds/configuration-world.js';

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { withRenewedKeys, type Access } from '../../../src/connection/index.js';
+import { withRenewedKeys, type Access } from '../../../src/servers/connection/index.js';
 import { refreshOptions } from '../../../src/zookeeper/session/refresh.js';
 
 const accessOf = (port: number, key: string): Access => ({

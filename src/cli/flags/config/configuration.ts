@@ -1,6 +1,6 @@
 /** The flag for the path of the configuration in ZooKeeper. */
 import { custom } from '@oclif/core/flags';
-import { CONFIGURATION_ROOT } from '../../../configuration/index.js';
+import { CONFIGURATION_ROOT } from '../../../services/configuration/index.js';
 import { ZkdError } from '../../../errors.js';
 import { parseNodePath } from '../znode/znode.js';
 

@@ -10,7 +10,7 @@ import {
   type MaxUnavailable,
   type NamedTarget,
   type TargetSelector,
-} from '../../../configuration/index.js';
+} from '../../../services/configuration/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import { parseSignal } from '../sessions/hold.js';
 import { parseMode } from './out-file.js';

@@ -1,7 +1,7 @@
 /** Arguments and flags of commands for configuration keys. */
 import { custom as customArg, string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
-import { FILE_FORMATS, parseKey } from '../../../configuration/index.js';
+import { FILE_FORMATS, parseKey } from '../../../services/configuration/index.js';
 
 const key = customArg({ ignoreStdin: true, parse: async (input) => parseKey(input) });
 

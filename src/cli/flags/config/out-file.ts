@@ -6,7 +6,7 @@ import {
   runReloadCommand,
   sendReloadSignal,
   type OutputFile,
-} from '../../../configuration/index.js';
+} from '../../../services/configuration/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import { advanced } from '../common/help-group.js';
 import { parseSignal } from '../sessions/hold.js';

@@ -10,7 +10,7 @@ import {
   type Removal,
   type SettingChanges,
   type DesiredApp,
-} from '../../../registry/index.js';
+} from '../../../services/registry/index.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { containerFlags, containerSettings, type ContainerFlagValues } from './container.js';
 import { advanced } from '../common/help-group.js';

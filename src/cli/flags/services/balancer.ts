@@ -10,7 +10,7 @@ import {
   parseCustomLines,
   type Certificate,
   type LiveSettings,
-} from '../../../balancer/index.js';
+} from '../../../services/balancer/index.js';
 import { ZkdError } from '../../../errors.js';
 import { asUtf8 } from '../../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../../runtime/streams/read-at-most.js';

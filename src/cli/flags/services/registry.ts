@@ -2,7 +2,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../../registry/index.js';
+import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../../services/registry/index.js';
 import { parseNodePath } from '../znode/znode.js';
 import { repeatedValues } from '../common/repeated.js';
 

@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../../errors.js';
 import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
-import type { ContenderKind } from '../../../recipes/index.js';
+import type { ContenderKind } from '../../../services/recipes/index.js';
 import { parseBoolean } from '../../../runtime/text/parse-boolean.js';
 import { sessionTimeoutFlag } from '../target/session.js';
 import { durationFlag } from '../common/duration.js';

@@ -6,7 +6,7 @@ import {
   checkPort,
   formatKubeAddress,
   parseKubeAddress,
-} from '../../../kubernetes/index.js';
+} from '../../../servers/kubernetes/index.js';
 import { checkPath } from '../../../zookeeper/index.js';
 
 type Check = (text: string, flag: string) => string;

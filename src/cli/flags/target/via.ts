@@ -1,6 +1,6 @@
 /** Flags for reaching ZooKeeper servers through a tunnel, and their hosts through a command. */
 import { string } from '@oclif/core/flags';
-import { checkPlaceholders, parseCommandRoute, parseSshRoute } from '../../../connection/index.js';
+import { checkPlaceholders, parseCommandRoute, parseSshRoute } from '../../../servers/connection/index.js';
 import { ZkdError } from '../../../errors.js';
 
 const GROUP = 'ZOOKEEPER';

@@ -6,7 +6,7 @@ import type { Engine } from '../../../engine/index.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { isStandalone } from '../../model/members.js';
-import { quorumOf, isVoter } from '../../../health/index.js';
+import { quorumOf, isVoter } from '../../../servers/health/index.js';
 import {
   committedZxid,
   emptyProgress,
@@ -23,7 +23,7 @@ import {
   type Progress,
 } from '../../model/progress.js';
 import { readLaterStarts } from '../../observe/files/later-starts.js';
-import type { ServerStart } from '../../../server-log/index.js';
+import type { ServerStart } from '../../../servers/server-log/index.js';
 import type { MemberView } from '../member-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';

@@ -5,7 +5,7 @@ import { gatherEvidence } from './evidence.js';
 import { isHostGone } from '../../topology/lost-hosts.js';
 import { findEmptiedMembers, hasVolumes } from './member-files.js';
 import type { MemberView } from '../member-view.js';
-import { isVoter } from '../../../health/index.js';
+import { isVoter } from '../../../servers/health/index.js';
 import type { EnsembleView } from '../view.js';
 
 /** Adds evidence from the logs and files of unhealthy members. For `mayCreate`, see {@link findEmptiedMembers}. */

@@ -1,7 +1,7 @@
 /** Decides which voting members have less data in their files than they are known to have had. */
 import { epochOf } from '../../../zookeeper/index.js';
 import { desiredMembers } from '../../model/members.js';
-import { quorumOf } from '../../../health/index.js';
+import { quorumOf } from '../../../servers/health/index.js';
 import { INITIALIZE_FILE } from '../../model/names.js';
 import {
   isSuperseded,

@@ -3,7 +3,7 @@
  * list them. The name of the first transaction log follows from the zxid, and the next check adds the snapshots.
  */
 import type { Engine } from '../../../engine/index.js';
-import type { Member } from '../../../health/index.js';
+import type { Member } from '../../../servers/health/index.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { emptyProgress, type MemberProgress } from '../../model/progress.js';

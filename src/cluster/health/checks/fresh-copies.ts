@@ -7,7 +7,7 @@ import { readProgress } from './late-starters.js';
 import type { MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
-import { parseSnapshotSync } from '../../../server-log/index.js';
+import { parseSnapshotSync } from '../../../servers/server-log/index.js';
 
 export async function markFreshCopies(engine: Engine, view: EnsembleView): Promise<EnsembleView> {
   const { record } = view.observed;

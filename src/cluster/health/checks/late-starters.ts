@@ -6,7 +6,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { containerName } from '../../model/names.js';
 import { desiredMembers } from '../../model/members.js';
-import { quorumOf } from '../../../health/index.js';
+import { quorumOf } from '../../../servers/health/index.js';
 import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';

@@ -1,7 +1,7 @@
 /** Finds voting members whose volumes exist, but have lost some or all of their data files. */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
-import { quorumOf, isVoter } from '../../../health/index.js';
+import { quorumOf, isVoter } from '../../../servers/health/index.js';
 import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
 import { checkProgress } from './check-progress.js';
 import { examineVoters, NONE_EMPTIED, type EmptiedMembers, type VoterFiles } from './emptied.js';

@@ -15,7 +15,7 @@ import {
   type LearnerCounts,
   type ViewOptions,
   type NonMembers,
-} from '../../../health/index.js';
+} from '../../../servers/health/index.js';
 import type { MemberView } from '../member-view.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView } from '../view.js';

@@ -2,7 +2,7 @@
 import type { Engine } from '../../../engine/index.js';
 import type { ProgressCheck } from './check-progress.js';
 import { describeCluster } from '../status/describe.js';
-import { hasCountedMismatch, type Member, type ViewOptions } from '../../../health/index.js';
+import { hasCountedMismatch, type Member, type ViewOptions } from '../../../servers/health/index.js';
 import type { MemberView } from '../member-view.js';
 import { verifyMembers } from './verify.js';
 import type { EnsembleView } from '../view.js';

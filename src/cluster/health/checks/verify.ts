@@ -4,7 +4,7 @@ import { isSwitchedOn } from '../../model/file-settings.js';
 import { desiredMember } from '../../model/members.js';
 import { gatherEvidence, mayBeAtConnectionLimit } from './evidence.js';
 import { markFreshCopies } from './fresh-copies.js';
-import { verifyServers, type ServerView, type VerifyOptions } from '../../../health/index.js';
+import { verifyServers, type ServerView, type VerifyOptions } from '../../../servers/health/index.js';
 import { evaluateReadiness } from '../readiness.js';
 import type { EnsembleView } from '../view.js';
 import { addressOf } from '../../observe/addresses.js';

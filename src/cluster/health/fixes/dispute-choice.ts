@@ -2,7 +2,7 @@
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import { usesTls } from '../../model/security.js';
-import { isVoter, type Dispute } from '../../../health/index.js';
+import { isVoter, type Dispute } from '../../../servers/health/index.js';
 import type { EnsembleView } from '../view.js';
 
 /** Suggests commands to compare the versions of the data, and to keep one. zkd never makes this choice for the user. */

@@ -1,7 +1,7 @@
 /** Turns the members' problems into the commands that fix them. Pure. */
 import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { quorumOf, isVoter, type Remedy, type ReadinessResult } from '../../../health/index.js';
+import { quorumOf, isVoter, type Remedy, type ReadinessResult } from '../../../servers/health/index.js';
 import { containerName } from '../../model/names.js';
 import { suggestRestoreAgain } from '../../model/restore-command.js';
 import { DEFAULT_SETTINGS } from '../../model/settings.js';
@@ -11,7 +11,7 @@ import { findLostMembers, findLostVoters } from '../checks/diagnose.js';
 import { activePartition } from '../../observe/faults.js';
 import { suggestLossRecovery } from '../problems/progress-problems.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
-import { bufferSizeFor } from '../../../server-log/index.js';
+import { bufferSizeFor } from '../../../servers/server-log/index.js';
 import { isNeverStarted } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
 

@@ -1,8 +1,8 @@
 /** Finds a member's problems from the state, the log and the files of its container. Pure. */
-import { isLoading } from '../../../server-log/index.js';
+import { isLoading } from '../../../servers/server-log/index.js';
 import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
-import { createProblem, type Problem } from '../../../health/index.js';
+import { createProblem, type Problem } from '../../../servers/health/index.js';
 import type { ObservedMember } from '../../observe/observe.js';
 
 /** The exit code of a member on a swarm whose host does not have its data. */

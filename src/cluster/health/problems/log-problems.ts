@@ -1,6 +1,6 @@
 /** Turns the findings of the log patterns into the problem of a member that zkd manages. Pure. */
-import { analyzeLog, type LogFinding } from '../../../server-log/index.js';
-import type { Problem } from '../../../health/index.js';
+import { analyzeLog, type LogFinding } from '../../../servers/server-log/index.js';
+import type { Problem } from '../../../servers/health/index.js';
 
 /** Returns the finding that explains why a server has exited, if these lines show one. */
 export function findFatal(lines: readonly string[]): LogFinding | undefined {

@@ -7,7 +7,7 @@ import {
   createProblem,
   TIMEOUT_PROBLEM,
   type Problem,
-} from '../../../health/index.js';
+} from '../../../servers/health/index.js';
 import type { MemberView } from '../member-view.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
 

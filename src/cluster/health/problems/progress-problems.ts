@@ -3,7 +3,7 @@ import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.j
 import { formatHex } from '../../../zookeeper/index.js';
 import { committedZxid, needsRecovery, type Loss, type Progress } from '../../model/progress.js';
 import type { ProgressCheck, UnsavedMember } from '../checks/check-progress.js';
-import type { MemberCause } from '../../../health/index.js';
+import type { MemberCause } from '../../../servers/health/index.js';
 
 export const describeUnsaved = ({ missing }: UnsavedMember): string =>
   `its files are incomplete, so its data is only in memory (missing or damaged: ${missing.join(', ')})`;

@@ -9,7 +9,7 @@ import {
   type MemberEvaluation,
   type Cluster,
   type Member,
-} from '../../../health/index.js';
+} from '../../../servers/health/index.js';
 import { containerName } from '../../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleRecord } from '../../model/record.js';

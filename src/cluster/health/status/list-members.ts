@@ -1,7 +1,7 @@
 /** `ps`: describes the containers of one ensemble. Queries only the engine. */
 import type { Engine } from '../../../engine/index.js';
 import { describeContainers } from './describe.js';
-import type { Member } from '../../../health/index.js';
+import type { Member } from '../../../servers/health/index.js';
 import { noSuchEnsemble, observe } from '../../observe/observe.js';
 
 /**

@@ -12,7 +12,7 @@ import { isRemoval, userStates, type UserState } from '../../observe/security/us
 import type { UnfinishedChange } from './unfinished.js';
 import type { EnsembleView } from '../view.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
-import type { SecurityState } from '../../../health/index.js';
+import type { SecurityState } from '../../../servers/health/index.js';
 
 /** How long before a user's certificate expires `status` starts to warn about it. */
 const USER_EXPIRY_WARNING_MS = 30 * DAY_MS;

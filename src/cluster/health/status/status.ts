@@ -17,7 +17,7 @@ import {
   type MemberCause,
   type ReadinessResult,
   type CauseKind,
-} from '../../../health/index.js';
+} from '../../../servers/health/index.js';
 import { activePartition } from '../../observe/faults.js';
 import { findNonMembers, suggestLockOut } from '../checks/non-members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';

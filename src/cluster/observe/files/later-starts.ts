@@ -4,7 +4,7 @@
  * data loss afterwards, because every election raises it.
  */
 import type { Engine } from '../../../engine/index.js';
-import { readStarts, type ServerStart } from '../../../server-log/index.js';
+import { readStarts, type ServerStart } from '../../../servers/server-log/index.js';
 
 /** Returns the server's startups after `recordedAt`. The list is empty if the log is gone or has no INFO lines. */
 export function readLaterStarts(engine: Engine, container: string, recordedAt: string): Promise<ServerStart[]> {

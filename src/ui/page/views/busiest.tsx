@@ -1,6 +1,6 @@
 /** The busiest clients and top-level paths of the last interval. */
 import { describeOwner } from '../../../cli/render/owner.js';
-import type { PathLoad, SessionLoad } from '../../../top/index.js';
+import type { PathLoad, SessionLoad } from '../../../operations/top/index.js';
 import { Card, Empty, formatNumber, numberColumn, pathColumn, SessionLink, Table } from '../components.js';
 import { useFeed } from '../live.js';
 

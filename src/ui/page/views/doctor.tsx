@@ -1,5 +1,5 @@
 /** The doctor's findings, and the reasons why checks were skipped. */
-import type { CheckResult, MessageGroup } from '../../../doctor/index.js';
+import type { CheckResult, MessageGroup } from '../../../operations/doctor/index.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { DataOf } from '../../protocol.js';
 import { Badge, formatTime, Suggestions } from '../components.js';

@@ -1,5 +1,5 @@
 /** The timeline of an election, with one lane of phases for each member. */
-import type { TraceEvent } from '../../../server-log/trace/timeline.js';
+import type { TraceEvent } from '../../../servers/server-log/trace/timeline.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { formatTime, numberColumn, Table } from '../components.js';
 

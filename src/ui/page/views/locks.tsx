@@ -1,5 +1,5 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
-import type { Contender, ElectionState, LockState } from '../../../recipes/index.js';
+import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
 import { describeOwner } from '../../../cli/render/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';

@@ -1,5 +1,5 @@
 /** The overview: the members, deadlocks, security, the load, the last election, and the doctor's findings. */
-import type { Member } from '../../../health/status-document.js';
+import type { Member } from '../../../servers/health/status-document.js';
 import { useFeed, useConnection } from '../live.js';
 import { Badge, Card, Empty, Suggestions, type Tone } from '../components.js';
 import { Busiest } from './busiest.js';

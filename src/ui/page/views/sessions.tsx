@@ -1,6 +1,6 @@
 /** The view of sessions, each with its container and its ephemeral znodes. The web UI's own sessions are left out. */
 import { describeOwner } from '../../../cli/render/owner.js';
-import type { Contender } from '../../../recipes/index.js';
+import type { Contender } from '../../../services/recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { urlDecodePath } from '../../../runtime/text/url-decode.js';
 import type { DataOf } from '../../protocol.js';

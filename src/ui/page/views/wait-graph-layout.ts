@@ -1,5 +1,5 @@
 /** Arranges the rows and the arrows of the wait graph. Pure. */
-import type { Contender, LockState } from '../../../recipes/index.js';
+import type { Contender, LockState } from '../../../services/recipes/index.js';
 
 /** The locks that have the same holders, and for which somebody waits. */
 export interface GraphRow {

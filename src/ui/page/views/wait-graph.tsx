@@ -2,8 +2,8 @@
  * The wait graph. Each row has holders on the left, and the queues that wait for them on the right. An arrow in the
  * margin leads from a holder that is waiting itself to the holder that it waits for. Deadlocks come first.
  */
-import type { Contender, LockState } from '../../../recipes/index.js';
-import { contenderName } from '../../../recipes/inspect/contender.js';
+import type { Contender, LockState } from '../../../services/recipes/index.js';
+import { contenderName } from '../../../services/recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/owner.js';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { DataOf } from '../../protocol.js';

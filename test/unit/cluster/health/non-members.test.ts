@@ -1,7 +1,7 @@
 /** On real servers: test/soak/non-members.test.ts. */
 import { describe, expect, it } from 'vitest';
 import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
-import { countUnlisted, readLearnerCounts } from '../../../../src/health/probes/learners.js';
+import { countUnlisted, readLearnerCounts } from '../../../../src/servers/health/probes/learners.js';
 import { checkStatus } from '../../../../src/cluster/health/status/status.js';
 import type { ServerProbe } from '../../../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';

@@ -4,8 +4,8 @@ import {
   lagBehind,
   unprobedHealth,
   type MemberHealth,
-} from '../../../../src/health/probes/probe-member.js';
-import { analyzeLog } from '../../../../src/server-log/analyze.js';
+} from '../../../../src/servers/health/probes/probe-member.js';
+import { analyzeLog } from '../../../../src/servers/server-log/analyze.js';
 import { readSample } from '../../../support/logs/samples.js';
 import { isCrashLoop, selectRelevantLog } from '../../../../src/cluster/health/problems/container-problems.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';

@@ -1,2 +1,0 @@
-/** Loads the readers of a server's log and files, which most commands that select an ensemble do not need. */
-export const loadServerAccess = () => import('../../server-access/index.js');

@@ -1,0 +1,200 @@
+/** Groups the deletions in a tree's history into operations, such as one recursive delete. Pure. */
+import { isWithin } from '../../znodes/index.js';
+import { OP } from '../../zookeeper/jute/index.js';
+import type { LoggedChange, TransactionHeader } from '../../zookeeper/files/index.js';
+import { counterOf } from '../../zookeeper/index.js';
+import type { TransactionStamp } from './log-point.js';
+
+/** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
+export const MAX_PAUSE_MS = 60_000;
+/**
+ * At least this many recently created znodes are remembered. A znode that is no longer remembered counts as created
+ * before any deletion.
+ */
+const MAX_CREATIONS = 50_000;
+const MAX_DELETIONS = 1000;
+
+/** A point to restore to. Restoring the state just before `zxid` brings back `restoredCount` deleted znodes. */
+export interface UndoPoint extends TransactionStamp {
+  restoredCount: number;
+  /** Whether there is a snapshot from before this point, and no gap in the logs since that snapshot. */
+  readonly isRestorable: boolean;
+}
+
+/** A series of deletes that one session made without a long pause. Other writes may lie between them. */
+export interface Deletion {
+  readonly session: bigint;
+  /** The point just before the first delete. */
+  readonly first: UndoPoint;
+  /** The point that restores the most znodes. It is later than `first` if the session also deleted newer znodes. */
+  best: UndoPoint;
+  last: TransactionStamp;
+  lastPath: string;
+  count: number;
+  /** Whether the session deleted a znode together with its children, or the root of the listed tree. */
+  isTree: boolean;
+  /** Whether all deleted znodes have sequence numbers, as those of queues and locks do. */
+  isSequential: boolean;
+  /** Whether the session itself had created all deleted znodes. */
+  isOwn: boolean;
+  /** The zxid at which the oldest deleted znode was created, or 0 if that is unknown. */
+  oldestZxid: bigint;
+  /** Whether at least one of the deletes is in the listed period. */
+  isListed: boolean;
+  /** Whether anything in the tree was created or changed after the first delete. */
+  isFollowedByWrites: boolean;
+  /** Whether earlier deletes may be missing, because the first one closely follows a gap or the start of the logs. */
+  readonly mayStartEarlier: boolean;
+}
+
+interface Creation {
+  readonly zxid: bigint;
+  readonly session: bigint;
+  readonly isEphemeral: boolean;
+}
+
+interface OpenDeletion {
+  readonly deletion: Deletion;
+  /**
+   * The point just before the most recent delete of a znode that was too new for any earlier point to bring it back.
+   */
+  latest: UndoPoint;
+}
+
+export class DeletionTracker {
+  #deletions: Deletion[] = [];
+  readonly #openDeletions = new Map<bigint, OpenDeletion>();
+  #creations = new Map<string, Creation>();
+  #olderCreations = new Map<string, Creation>();
+  /** The first transaction of the logs, or the first one after their last gap. */
+  #resumedAt: TransactionStamp = { zxid: 0n, timeMs: 0 };
+  /** The open sessions that started after `#resumedAt`. */
+  readonly #newSessions = new Set<bigint>();
+  #lastWriteZxid = 0n;
+
+  constructor(
+    private readonly root: string,
+    private readonly snapshots: readonly bigint[],
+  ) {}
+
+  /** Must be called with the first transaction of the logs, and with the first one after each gap. */
+  resumeAt({ zxid, timeMs }: TransactionStamp): void {
+    this.#resumedAt = { zxid, timeMs };
+    this.#newSessions.clear();
+  }
+
+  recordSession({ type, session }: TransactionHeader): void {
+    if (type === OP.open) this.#newSessions.add(session);
+    if (type !== OP.close) return;
+    this.#newSessions.delete(session);
+    this.#endDeletion(session);
+  }
+
+  /** Records a change in the tree. Must also be called for changes before the listed period. */
+  recordChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
+    const { zxid, session, type } = transaction;
+    if (change.type === 'created')
+      this.#recordCreation(change.path, { zxid, session, isEphemeral: change.owner !== null });
+    if (change.type !== 'deleted') {
+      this.#lastWriteZxid = zxid;
+      return;
+    }
+    const creation = this.#takeCreation(change.path);
+    const isByServer = type === OP.close || type === OP.deleteContainer;
+    // Ephemeral znodes are never restored.
+    if (isByServer || creation?.isEphemeral) return;
+    const open = this.#continueOrStart(transaction);
+    this.#creditUndoPoints(open, transaction, creation?.zxid ?? 0n);
+    const { deletion } = open;
+    deletion.isTree ||= change.path === this.root || isAncestor(change.path, deletion.lastPath);
+    deletion.isSequential &&= /\d{10}$/.test(change.path);
+    deletion.isOwn &&= creation?.session === session;
+    deletion.isListed ||= isListed;
+    deletion.last = { zxid, timeMs: transaction.timeMs };
+    deletion.lastPath = change.path;
+  }
+
+  /** Makes the next delete of each session start a new operation. */
+  endDeletions(): void {
+    for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
+  }
+
+  /** Returns the deletions, sorted by their ends. If there are very many, only the latest and the largest are kept. */
+  finish(): Deletion[] {
+    this.endDeletions();
+    for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
+    return this.#deletions.toSorted((a, b) => Number(a.last.zxid - b.last.zxid));
+  }
+
+  #continueOrStart(transaction: TransactionHeader): OpenDeletion {
+    const { session, timeMs } = transaction;
+    const current = this.#openDeletions.get(session);
+    if (current && timeMs - current.deletion.last.timeMs <= MAX_PAUSE_MS) return current;
+    this.#endDeletion(session);
+    const first = this.#pointAt(transaction);
+    const deletion: Deletion = {
+      session,
+      first,
+      best: first,
+      last: first,
+      lastPath: '',
+      count: 0,
+      isTree: false,
+      isSequential: true,
+      isOwn: true,
+      oldestZxid: first.zxid,
+      isListed: false,
+      isFollowedByWrites: false,
+      mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumedAt.timeMs <= MAX_PAUSE_MS,
+    };
+    const open = { deletion, latest: first };
+    this.#openDeletions.set(session, open);
+    return open;
+  }
+
+  /** Counts a deleted znode for each undo point at which it existed. */
+  #creditUndoPoints(open: OpenDeletion, at: TransactionStamp, createdZxid: bigint): void {
+    const { deletion } = open;
+    if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at);
+    for (const point of new Set([deletion.first, deletion.best, open.latest]))
+      if (createdZxid < point.zxid) point.restoredCount += 1;
+    if (open.latest.restoredCount > deletion.best.restoredCount) deletion.best = open.latest;
+    if (createdZxid < deletion.oldestZxid) deletion.oldestZxid = createdZxid;
+    deletion.count += 1;
+  }
+
+  #pointAt({ zxid, timeMs }: TransactionStamp): UndoPoint {
+    const resumed = this.#resumedAt.zxid;
+    // The snapshot that precedes the start of an epoch can have any lower zxid.
+    const oldest = counterOf(resumed) === 1n ? 0n : resumed - 1n;
+    const isRestorable = this.snapshots.some((snapshot) => snapshot >= oldest && snapshot < zxid);
+    return { zxid, timeMs, restoredCount: 0, isRestorable };
+  }
+
+  #endDeletion(session: bigint): void {
+    const open = this.#openDeletions.get(session);
+    if (!open) return;
+    this.#openDeletions.delete(session);
+    this.#deletions.push(open.deletion);
+    if (this.#deletions.length < 2 * MAX_DELETIONS) return;
+    const older = this.#deletions.splice(0, MAX_DELETIONS).filter(({ isListed }) => isListed);
+    const largest = older.sort((a, b) => b.best.restoredCount - a.best.restoredCount).slice(0, 10);
+    this.#deletions = [...largest, ...this.#deletions];
+  }
+
+  #recordCreation(path: string, creation: Creation): void {
+    this.#creations.set(path, creation);
+    if (this.#creations.size < MAX_CREATIONS) return;
+    this.#olderCreations = this.#creations;
+    this.#creations = new Map();
+  }
+
+  #takeCreation(path: string): Creation | undefined {
+    const creation = this.#creations.get(path) ?? this.#olderCreations.get(path);
+    this.#creations.delete(path);
+    this.#olderCreations.delete(path);
+    return creation;
+  }
+}
+
+const isAncestor = (path: string, other: string): boolean => other !== '' && path !== other && isWithin(path, other);

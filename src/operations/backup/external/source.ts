@@ -1,0 +1,117 @@
+/** Makes one external server a source of a backup. */
+import type { Settings } from '../../../cluster/index.js';
+import type { ServerInspector } from '../../../servers/connection/index.js';
+import { hasCode, ZkdError } from '../../../errors.js';
+import { Unavailable, type Scope } from '../../../servers/access/index.js';
+import { formatServer, type Address, type ServerStatus } from '../../../zookeeper/index.js';
+import type { DataCopy } from '../archive.js';
+import type { BackupSource, OpenedSource, SourceFacts } from '../copy-server.js';
+import type { SkippedCheck } from '../formats/manifest.js';
+import { findMissingSettings } from '../required-settings.js';
+import { findServerProcess } from '../sources/member-files.js';
+import { removeAbandonedContainers } from '../sources/temporary-containers.js';
+import { unloadableError, VerificationServer, type LoadedData } from '../verification-server.js';
+import { FileCheck } from './file-check.js';
+import { copyNameOf, type ExternalNames } from './names.js';
+import { toEnsembleSettings } from './server-settings.js';
+import { sendTestWrite, type WriteOptions } from './test-write.js';
+import { verifierFor, type Verifier } from './verifier.js';
+
+/** What an empty server counts: the root twice, and /zookeeper with its two children. */
+const BUILT_IN_ZNODES = 5;
+
+const UNKNOWN_CHARSET: SkippedCheck = {
+  check: 'digest',
+  reason: "they do not match, but names that are not ASCII make them depend on the charset of the server's Java",
+};
+
+export interface SourceOptions extends WriteOptions {
+  readonly names: ExternalNames;
+  readonly inspector: ServerInspector;
+  readonly verifier: Promise<Verifier | SkippedCheck>;
+  /** Whether to do without the temporary server, and describe the backup as if there were one. */
+  readonly isPreview: boolean;
+}
+
+interface CopiedServer {
+  readonly address: Address;
+  readonly names: ExternalNames;
+  readonly status: ServerStatus;
+  readonly settings: Settings;
+  readonly check: FileCheck;
+  readonly verifier: Verifier | SkippedCheck;
+}
+
+export function externalSource(address: Address, options: SourceOptions): BackupSource {
+  return { name: `server ${formatServer(address)}`, open: (scope) => openSource(address, options, scope) };
+}
+
+async function openSource(address: Address, options: SourceOptions, scope: Scope): Promise<OpenedSource> {
+  const { names, inspector, isPreview, signal } = options;
+  const opening = inspector.accessTo(address).then((access) => findServerProcess(access, scope));
+  const writing = sendTestWrite(address, options);
+  // Even if the write fails, the shell must not open after the end of its scope.
+  await Promise.allSettled([writing, opening]);
+  const { status, session } = await writing;
+  const server = requireFiles(await opening);
+  const verifier = verifierFor(status.version, await options.verifier);
+  const settings = toEnsembleSettings(server.facts.settings, status);
+  // The names matter only if a temporary server finds a wrong digest.
+  const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
+  return {
+    files: requireFiles(await server.listFiles()),
+    // If the server has started a snapshot since the test write, only an older log has that write.
+    since: status.zxid ?? undefined,
+    inspector: check,
+    async createVerifier() {
+      if ('check' in verifier || isPreview) return undefined;
+      const { engine, image } = verifier;
+      await removeAbandonedContainers(engine);
+      return VerificationServer.create(engine, { cluster: copyNameOf(names.label), image, settings, signal });
+    },
+    checkCopy: (copy) => check.finish(copy),
+    describe: (copy, loaded) => describeBackup({ address, names, status, settings, check, verifier }, copy, loaded),
+  };
+}
+
+function requireFiles<T>(part: T | Unavailable): T {
+  if (!(part instanceof Unavailable)) return part;
+  const { reason, fix, cause } = part;
+  const code = hasCode(cause, 'denied') ? 'denied' : 'failure';
+  const suggestions = fix === undefined ? [] : [fix];
+  throw new ZkdError(code, `zkd cannot read its files: ${reason}`, { cause, suggestions });
+}
+
+function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData | undefined): SourceFacts {
+  const { address, names, status, check } = server;
+  const skippedCheck = findSkippedCheck(server, loaded);
+  const verified = skippedCheck ? undefined : loaded;
+  if (verified?.inconsistency) throw unloadableError(verified.inconsistency);
+  return {
+    cluster: copyNameOf(names.label),
+    external: {
+      name: names.description,
+      server: formatServer(address),
+      userZnodes: status.nodeCount === null ? null : Math.max(status.nodeCount - BUILT_IN_ZNODES, 0),
+      oldestCreations: check.oldestCreations,
+      skippedCheck,
+    },
+    zookeeper: status.version,
+    settings: withRequiredSettings(server, copy),
+    znodes: verified?.znodes ?? null,
+    digest: verified?.digest ?? null,
+  };
+}
+
+function findSkippedCheck({ verifier, check }: CopiedServer, loaded: LoadedData | undefined): SkippedCheck | null {
+  if ('check' in verifier) return verifier;
+  return loaded?.hasWrongDigest && check.requirements.hasNonAsciiNames ? UNKNOWN_CHARSET : null;
+}
+
+/** Adds the settings that the data shows to be necessary. The server may get them in ways that zkd does not see. */
+function withRequiredSettings({ settings, check, status }: CopiedServer, { largestBytes }: DataCopy): Settings {
+  const { hasTtl, largestZnodeBytes } = check.requirements;
+  const facts = { hasTtl, largestZnodeBytes, largestBytes, hasLegacyTtl: check.hasLegacyTtl };
+  const missing = findMissingSettings(facts, settings, status.version).map(({ key, value }) => [key, value] as const);
+  return { ...settings, set: { ...settings.set, ...Object.fromEntries(missing) } };
+}

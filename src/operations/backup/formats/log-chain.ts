@@ -1,0 +1,108 @@
+/** Follows the transactions through several logs, and finds the places where transactions are missing. Pure. */
+import { counterOf, epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
+import type { CommittedRange } from './committed-range.js';
+import { CONFIDENCE, isRestoreStart, rateEpochChange } from './epoch-change.js';
+import type { LogEnd, LogReader, Transaction } from '../../../zookeeper/files/index.js';
+
+export interface LogFault {
+  /**
+   * - `torn`: a log ends within a record, as it does after a crash. No acknowledged write is known to be missing.
+   * - `restore`: the data continues from an earlier state. It is complete, but the period in between is unknown.
+   * - `loss`: changes are missing or damaged.
+   */
+  readonly kind: 'torn' | 'restore' | 'loss';
+  readonly message: string;
+}
+
+export class LogChain {
+  /** The fault at the end of the previous log. It is dropped if the next log continues with the very next zxid. */
+  #suspectedFault: LogFault | undefined;
+  #previous: Transaction | undefined;
+
+  constructor(
+    /** The last zxid so far, or undefined if the logs may start anywhere. */
+    public zxid: bigint | undefined,
+    /** Zxids that the server is known to have reached. They show what is missing at the end of an epoch. */
+    private readonly known: readonly bigint[],
+    /** The committed zxids. Only set for the logs of an ensemble. */
+    private readonly committed?: CommittedRange,
+  ) {}
+
+  isNew({ zxid }: Transaction): boolean {
+    return this.zxid === undefined || zxid > this.zxid;
+  }
+
+  /**
+   * Adds a new transaction, and returns the fault that precedes it, if any. `snapshots` are the zxids of the snapshots
+   * of the server that logged the transaction. If `snapshots` is omitted, any epoch may follow any other.
+   */
+  add(transaction: Transaction, snapshots?: readonly bigint[]): LogFault | undefined {
+    const { zxid: last } = this;
+    const isNext = last !== undefined && transaction.zxid === last + 1n;
+    const fault = isNext ? undefined : this.#findFaultBefore(transaction, snapshots);
+    this.zxid = transaction.zxid;
+    this.#previous = transaction;
+    this.#suspectedFault = undefined;
+    return fault;
+  }
+
+  #findFaultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
+    const { zxid: last } = this;
+    if (last === undefined) return this.#suspectedFault;
+    if (this.committed?.follows(last, next.zxid)) return findRestoreFault(last, next);
+    const suspected = this.#suspectedFault;
+    if (suspected?.kind === 'loss') return suspected;
+    const gap = this.#describeGap(last, next, snapshots);
+    if (gap === undefined) return findRestoreFault(last, next) ?? suspected;
+    const endsEpoch = this.#previous !== undefined && epochOf(last) !== epochOf(next.zxid);
+    const message = endsEpoch ? `${gap}, and the last ones before the gap may never have been committed` : gap;
+    return { kind: 'loss', message: suspected ? `${suspected.message}, and ${message}` : message };
+  }
+
+  /** Describes the gap before `next`. Returns undefined if `next` starts an epoch, and nothing suggests a gap. */
+  #describeGap(last: bigint, next: Transaction, snapshots: readonly bigint[] | undefined): string | undefined {
+    const changes = `the changes between ${formatHex(last)} and ${formatHex(next.zxid)} (in ${next.file})`;
+    const skipsKnown = this.#knownAfter(last).some((other) => other < next.zxid);
+    if (counterOf(next.zxid) !== 1n || skipsKnown || this.committed?.hasPredecessor(next.zxid))
+      return `${changes} are missing`;
+    if (!snapshots) return undefined;
+    // No member's logs contain both `last` and `next`. So `next` is known to follow `last` only if the member that
+    // logged `next` started from a snapshot at `last`.
+    const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
+    const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
+    if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;
+    return `${changes} may be missing, which happens when a server receives a snapshot`;
+  }
+
+  endLog({ file, usedBytes }: LogReader, end: LogEnd): void {
+    if (this.#suspectedFault?.kind === 'loss') return;
+    if (end.kind === 'damaged')
+      this.#suspectedFault = { kind: 'loss', message: `${file} is damaged at byte ${usedBytes}: ${end.reason}` };
+    if (end.kind === 'torn')
+      this.#suspectedFault = { kind: 'torn', message: `${file} ends in the middle of a record, at byte ${usedBytes}` };
+  }
+
+  /** Returns the fault that follows the last transaction, if any. */
+  finish(snapshots: readonly bigint[] = []): LogFault | undefined {
+    const { zxid } = this;
+    if (zxid === undefined || this.#suspectedFault?.kind === 'loss') return this.#suspectedFault;
+    const ending = `the logs end at ${formatHex(zxid)}`;
+    const [reached] = this.#knownAfter(zxid);
+    if (reached !== undefined)
+      return { kind: 'loss', message: `${ending}, but the server had reached ${formatHex(reached)}` };
+    const received = snapshots.find((snapshot) => snapshot > zxid);
+    if (received === undefined) return this.#suspectedFault;
+    return { kind: 'loss', message: `${ending}, and the server received the snapshot ${formatHex(received)} later` };
+  }
+
+  #knownAfter(zxid: bigint): bigint[] {
+    return this.known.filter((other) => other > zxid && isTransaction(other));
+  }
+}
+
+function findRestoreFault(last: bigint, next: Transaction): LogFault | undefined {
+  if (!isRestoreStart(next)) return undefined;
+  const when = `${formatHex(next.zxid)} (${new Date(next.timeMs).toISOString()})`;
+  const message = `the data was restored or rescued at ${when}, which discarded any changes after ${formatHex(last)}`;
+  return { kind: 'restore', message };
+}

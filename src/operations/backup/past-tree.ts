@@ -1,0 +1,104 @@
+/**
+ * Reads a subtree as it was at a point in time, directly from the files. A temporary server would not show which znodes
+ * are containers or have a TTL, and would remove those while it runs.
+ */
+import { ZkdError } from '../../errors.js';
+import {
+  isReserved,
+  isWithin,
+  PathSorter,
+  relativePath,
+  type PastTree,
+  type Scratch,
+  type TreeRecord,
+} from '../../znodes/index.js';
+import { formatHex, parentPath } from '../../zookeeper/index.js';
+import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
+import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
+import { formatStamp } from './log-point.js';
+import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
+import { readLogs } from './read-logs.js';
+import type { DataSource, ReadContext } from './sources/data-source.js';
+import { step } from '../../runtime/step-observer.js';
+
+/** Collects the changes of a tree and of the parents of its root. */
+class SubtreeVisitor implements DataVisitor {
+  readonly changes: PathSorter<NodeChange>;
+
+  constructor(
+    private readonly root: string,
+    scratch: Scratch,
+  ) {
+    this.changes = new PathSorter(scratch, REPLAY_RULES);
+  }
+
+  visit(change: LoggedChange): void {
+    if (this.#isRelated(change.path)) this.changes.add(toNodeChange(change));
+    this.recordCounter(change);
+  }
+
+  recordCounter(change: LoggedChange): void {
+    if (change.type !== 'created' || change.parentSequence === undefined) return;
+    const parent = parentPath(change.path);
+    if (parent !== null && this.#isRelated(parent)) this.changes.add(counterChange(parent, change.parentSequence));
+  }
+
+  #isRelated(path: string): boolean {
+    return (isWithin(this.root, path) || isWithin(path, this.root)) && !isReserved(path, null);
+  }
+}
+
+/**
+ * Reads the tree at `root`. Rejects with `not-found` if that znode did not exist, or was ephemeral. The records can be
+ * read as long as `scratch` is open, even after the source is closed.
+ */
+export async function readPastTree(
+  source: DataSource,
+  root: string,
+  request: LoadRequest,
+  context: ReadContext & { readonly scratch: Scratch },
+): Promise<PastTree & { readonly zxid: string }> {
+  const state = await loadData(source, request, () => new SubtreeVisitor(root, context.scratch), context);
+  if (request.before) await recordLaterCounters(source, state, context);
+  const readNodes = await sortChanges(state.visitor.changes, context);
+  const parents = new Map<string, TreeRecord>();
+  let rootRecord: TreeRecord | undefined;
+  // The parents sort before the root.
+  for await (const { path, record } of readNodes()) {
+    if (path === root) rootRecord = record;
+    if (isWithin(root, path)) break;
+    parents.set(path, record);
+  }
+  if (!rootRecord || rootRecord.kind === 'ephemeral') {
+    const problem = rootRecord ? 'was ephemeral' : 'did not exist';
+    throw new ZkdError('not-found', `Znode "${root}" ${problem} at ${formatStamp(state)}`, {
+      suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
+      details: { path: root },
+    });
+  }
+  async function* readRecords(): AsyncGenerator<TreeRecord, void, undefined> {
+    for await (const { path, record } of readNodes())
+      if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
+  }
+  return { readRecords, parents, zxid: formatHex(state.zxid) };
+}
+
+/** Records the sequence counters after the restored point, so that no sequence number is used a second time. */
+async function recordLaterCounters(
+  source: DataSource,
+  { zxid, visitor }: LoadedState<SubtreeVisitor>,
+  { signal }: ReadContext,
+): Promise<void> {
+  for await (const { transactions } of readLogs(source, zxid)) {
+    signal.throwIfAborted();
+    for (const change of transactions.flatMap(changesOf)) visitor.recordCounter(change);
+  }
+}
+
+function sortChanges(
+  changes: PathSorter<NodeChange>,
+  context: ReadContext,
+): Promise<() => AsyncGenerator<NodeChange, void, undefined>> {
+  const sort = async () => changes.finish(context.signal);
+  return changes.needsMergePass ? step(context, 'sort the znodes', sort) : sort();
+}

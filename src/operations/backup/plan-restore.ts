@@ -1,0 +1,254 @@
+/** Reads and checks everything that a restore needs, before anything is changed. */
+import { createHash } from 'node:crypto';
+import {
+  DEFAULT_SETTINGS,
+  imageVersion,
+  planRestoredMembers,
+  SETTING_KEYS,
+  SETTINGS,
+  mergeSettings,
+  valueOfSetting,
+  type ExplicitSettings,
+  type MembersPlan,
+  type RestoreTarget,
+  type Settings,
+} from '../../cluster/index.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { step, type StepObserver } from '../../runtime/step-observer.js';
+import { formatHex } from '../../zookeeper/index.js';
+import { tapChunks } from './archive.js';
+import { checkRestoredImage } from './downgrade.js';
+import { adaptToTarget, verifyRestoredData, type RestoredData, type VerifiedData } from './verify-restore.js';
+import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../../zookeeper/files/index.js';
+import { describeBackupLoss, type BackupFile, type BackupManifest } from './formats/manifest.js';
+import { loadData, type LoadedState } from './load-data.js';
+import { DataRequirements, findMissingSettings } from './required-settings.js';
+import type { RestoreRequest } from './restore-request.js';
+import { sourceOf, type DataSource } from './sources/data-source.js';
+import type { SourceContext } from './sources/engine-locations.js';
+import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
+import { chooseTemporaryImage, removeAbandonedContainers } from './sources/temporary-containers.js';
+import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
+import type { ActionContext } from '../../action-context.js';
+import { DEFAULT_IMAGE } from '../../engine/images/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+
+export interface RestorePlan {
+  readonly data: DataSource;
+  /** Describes the data, whether or not it comes from a backup. */
+  readonly backup: BackupManifest;
+  readonly state: LoadedState;
+  readonly explicitSettings: ExplicitSettings;
+  readonly members: MembersPlan;
+}
+
+/**
+ * Returns the request for the `up` that creates the members. The user has confirmed the restore before that `up` runs.
+ */
+export const toUpRequest = (
+  { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
+  { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
+) => ({
+  name,
+  pull,
+  wait,
+  timeoutMs,
+  keepOnFailure,
+  explicitSettings,
+  yes: true,
+  // Clients expect the ensemble at its previous port.
+  preferredPort: name === backup.cluster ? backup.firstPort : undefined,
+});
+
+/** Returns whether an image is missing only because a dry run pulls nothing. */
+export const isPullSkipped = (
+  error: unknown,
+  { dryRun, pull }: Pick<RestoreRequest, 'dryRun' | 'pull'>,
+): error is ZkdError => dryRun && pull !== 'never' && hasReason(error, 'image-unavailable');
+
+/**
+ * Checks the data and plans the members. A snapshot can have a valid checksum and still crash a server. In that case
+ * the older snapshots are tried.
+ */
+export async function planRestore(
+  request: RestoreRequest & { readonly name: string },
+  opened: OpenedData,
+  target: RestoreTarget,
+  context: ActionContext & SourceContext,
+): Promise<RestorePlan> {
+  try {
+    return await planWithNewestSnapshot(request, opened, target, context);
+  } catch (error) {
+    const { files } = opened.source;
+    const [newest, ...older] = snapshotsIn([...files.data.keys()]);
+    if (!hasReason(error, 'unloadable') || older.length === 0) throw error;
+    context.observer.warn(`${messageOf(error)}. Retrying without ${newest}`);
+    const data = new Map([...files.data].filter(([name]) => name !== newest));
+    const source = { ...opened.source, files: { ...files, data } };
+    return planRestore(request, { ...opened, source }, target, context);
+  }
+}
+
+async function planWithNewestSnapshot(
+  request: RestoreRequest & { readonly name: string },
+  opened: OpenedData,
+  target: RestoreTarget,
+  context: ActionContext & SourceContext,
+): Promise<RestorePlan> {
+  const { name, before, dryRun } = request;
+  const { source, backup, ensemble = { cluster: name, zookeeper: null, settings: DEFAULT_SETTINGS } } = opened;
+  const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
+  const image = chosen.image ?? target.image;
+  if (backup?.unacceptedLoss)
+    context.observer.warn(
+      `When this backup was made, ensemble "${backup.cluster}" ${describeBackupLoss(backup.unacceptedLoss)}. An older backup may have them`,
+    );
+  const state = await loadData(source, request, () => new DataRequirements(), context);
+  await checkRestoredImage(image, { data: state.source, backup: ensemble }, request, context);
+  // Containers stay with the ensemble of their name. The registry is loaded only for data that may have drains.
+  if (name === ensemble.cluster && state.visitor.ownPaths.size > 0) {
+    const { announceDrains } = await import('./restored-drains.js');
+    await announceDrains(state.visitor.ownPaths, name, context);
+  }
+  const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
+  const explicit = request.settings({});
+  const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));
+  const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit, version }, context.observer);
+  const up = toUpRequest(request, { backup: ensemble, explicitSettings });
+  const members = await planRestoredMembers(up, context);
+  const { data, files } = backup
+    ? { data: state.source, files: backup.files }
+    : await copyToTemporaryFile(state.source, context);
+  const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
+  const manifest = isAsBackedUp ? backup : describeState(ensemble, state, files);
+  // A new ensemble needs no temporary server: its members verify the backup by loading it, and no data is at risk.
+  // The data of external servers does need one, which finds the charset of their digests.
+  const isLoadedByMembers = !target.exists && backup?.external === undefined;
+  const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || isLoadedByMembers);
+  const restored: RestoredData = {
+    data,
+    state,
+    source: opened.ensemble?.settings,
+    target: mergeSettings(settings, explicitSettings),
+    hasDisputedDigests: manifest.hasDisputedDigests,
+  };
+  const verified = isTrusted ? undefined : await verifyInServer(restored, { ...request, image }, context);
+  return {
+    data: dryRun ? data : await adaptToTarget(restored, verified, context),
+    backup: verified ? { ...manifest, znodes: verified.znodes, digest: verified.digest } : manifest,
+    state,
+    explicitSettings,
+    members,
+  };
+}
+
+/** Returns a manifest for data that does not come from a backup, or differs from the state in the backup. */
+function describeState(ensemble: EnsembleFacts, state: LoadedState, files: readonly BackupFile[]): BackupManifest {
+  return {
+    version: 1,
+    createdAt: new Date().toISOString(),
+    ...ensemble,
+    zxid: formatHex(state.zxid),
+    lastChangeAt: state.timeMs === undefined ? null : new Date(state.timeMs).toISOString(),
+    znodes: null,
+    digest: null,
+    files,
+  };
+}
+
+interface TargetServers {
+  readonly settings: Settings;
+  /** The settings that the user has passed. */
+  readonly explicit: ExplicitSettings;
+  /** The release of ZooKeeper, or null if it is unknown. */
+  readonly version: string | null;
+}
+
+/** Adds the settings that the data requires. Throws `refused` if the user has explicitly set other values. */
+function withRequiredSettings(
+  explicitSettings: ExplicitSettings,
+  { visitor, largestBytes, hasLegacyTtl }: LoadedState<DataRequirements>,
+  { settings, explicit, version }: TargetServers,
+  observer: StepObserver,
+): ExplicitSettings {
+  const { hasTtl, largestZnodeBytes } = visitor;
+  const missing = findMissingSettings({ hasTtl, hasLegacyTtl, largestBytes, largestZnodeBytes }, settings, version);
+  const isExplicit = (key: string): boolean => valueOfSetting(explicit, key) !== undefined;
+  const required = missing.filter(({ key, isOptional }) => !(isOptional && isExplicit(key)));
+  const additions = required.map(({ key, value, reason }) => {
+    if (isExplicit(key))
+      throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
+        suggestions: [`--set ${key}=${value}`],
+      });
+    observer.warn(`The data contains ${reason}, so the ensemble gets the setting ${key}=${value}`);
+    return [key, value] as const;
+  });
+  if (additions.length === 0) return explicitSettings;
+  return { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(additions) } };
+}
+
+/** Copies the files of a server, so that all members get the same data even if the server writes or is removed. */
+function copyToTemporaryFile(
+  source: DataSource,
+  context: SourceContext,
+): Promise<{ data: DataSource; files: BackupFile[] }> {
+  return step(context, 'copy the data', async () => {
+    const location = await TemporaryStore.open(context.defer);
+    const files: BackupFile[] = [];
+    for (const folder of FOLDERS) {
+      for (const name of source.files[folder].keys()) files.push(await copyFile(source, folder, name, location));
+    }
+    return { data: sourceOf({ data: { location, path: 'data' }, datalog: { location, path: 'datalog' } }), files };
+  });
+}
+
+async function copyFile(source: DataSource, folder: Folder, name: string, store: TemporaryStore): Promise<BackupFile> {
+  const size = source.files[folder].get(name) ?? 0;
+  const hash = createHash('sha256');
+  const content = tapChunks(source.read(folder, name), (chunk) => hash.update(chunk));
+  await store.add(`${folder}/${name}`, content);
+  if (store.folders.get(folder)?.get(name) !== size)
+    throw new ZkdError('failure', `${name} has changed since it was checked`, {
+      suggestions: ['Run the same command again'],
+    });
+  return { path: archivePath(folder, name), sizeBytes: size, usedBytes: size, sha256: hash.digest('hex') };
+}
+
+interface VerificationRequest extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
+  readonly name: string;
+  readonly image: string | undefined;
+}
+
+async function verifyInServer(
+  restored: RestoredData,
+  request: VerificationRequest,
+  context: ActionContext,
+): Promise<VerifiedData | undefined> {
+  const { engine, observer } = context;
+  const pull = request.dryRun ? 'never' : request.pull;
+  const image = await chooseTemporaryImage(engine, { ...request, pull }, context).catch(
+    ignoreError('A dry run does not pull the image', { only: (error) => isPullSkipped(error, request) }),
+  );
+  if (image === undefined) {
+    observer.warn('The data is not verified in a temporary server, because a dry run does not pull the image');
+    return undefined;
+  }
+  if (!request.dryRun) await removeAbandonedContainers(engine);
+  return verifyRestoredData(restored, { ...request, image }, context);
+}
+
+/**
+ * Returns the settings that a new ensemble takes from a backup. Settings that describe where the original ensemble ran
+ * are left out.
+ */
+function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
+  const localKeys = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
+  // The default image is omitted, because zkd can fall back to another image only if no image is set explicitly.
+  const omittedKeys: readonly string[] = settings.image === DEFAULT_IMAGE ? [...localKeys, 'image'] : localKeys;
+  const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
+  // Applications that connect to the original ensemble must not write to this one.
+  if (name !== cluster) return { ...restored, clientPort: 'auto' };
+  // Backups of earlier releases have no aliases.
+  const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
+  return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
+}

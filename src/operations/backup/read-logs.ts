@@ -1,0 +1,97 @@
+/** Reads the logs of a server or an ensemble as one sequence of transactions. */
+import type { CommittedRange } from './formats/committed-range.js';
+import { snapshotZxids, type Transaction } from '../../zookeeper/files/index.js';
+import { LogChain, type LogFault } from './formats/log-chain.js';
+import type { DataSource } from './sources/data-source.js';
+import { readLogFiles, type LogEvent } from './sources/log-files.js';
+
+/** Consecutive transactions. Reading them in batches is several times faster than one by one. */
+export interface LogBatch {
+  /** The fault between the previous batch and this one, if any. */
+  readonly fault?: LogFault;
+  readonly transactions: readonly Transaction[];
+  /** The server whose files contain the transactions. */
+  readonly server: DataSource;
+}
+
+/** Yields the transactions after the zxid `after`, or from the oldest log. For `known`, see {@link LogChain}. */
+export async function* readLogs(
+  source: DataSource,
+  after?: bigint,
+  known: readonly bigint[] = [],
+): AsyncGenerator<LogBatch, void, undefined> {
+  const { files, completeUntil, ensemble } = source;
+  const snapshots = snapshotZxids(files.data);
+  const reachedZxids = [...known, ...snapshots, completeUntil?.zxid ?? 0n];
+  const chain = new LogChain(after, reachedZxids, ensemble?.committed);
+  const mentionUnreadMembers = (fault: LogFault | undefined): LogFault | undefined =>
+    fault?.kind === 'loss' && ensemble?.unread ? { ...fault, message: `${fault.message} (${ensemble.unread})` } : fault;
+  const events = ensemble
+    ? readMembers(ensemble.members, ensemble.committed, { after, before: ensemble.committed.last + 1n })
+    : readLogFiles(source, (after ?? -1n) + 1n);
+  let truncation: LogFault | undefined;
+  for await (const event of events) {
+    if ('transactions' in event) {
+      for (const batch of splitAtFaults(event.transactions, event.server, chain))
+        yield { ...batch, fault: mentionUnreadMembers(batch.fault) };
+      continue;
+    }
+    const { reader, end, isLast } = event;
+    chain.endLog(reader, end);
+    if (isLast && end.kind === 'bare' && !completeUntil)
+      truncation = {
+        kind: 'torn',
+        message: `${reader.file} may be truncated: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper preallocates`,
+      };
+  }
+  yield { fault: mentionUnreadMembers(chain.finish(snapshots)) ?? truncation, transactions: [], server: source };
+}
+
+function splitAtFaults(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogBatch[] {
+  if (transactions.length === 0) return [];
+  const snapshots = snapshotZxids(server.files.data);
+  const batches: (LogBatch & { readonly transactions: Transaction[] })[] = [];
+  for (const transaction of transactions) {
+    if (!chain.isNew(transaction)) continue;
+    const fault = chain.add(transaction, snapshots);
+    if (fault || batches.length === 0) batches.push({ fault, transactions: [], server });
+    batches.at(-1)?.transactions.push(transaction);
+  }
+  return batches;
+}
+
+/**
+ * Yields the committed transactions between two zxids from the first member's logs. Gaps in those logs are filled from
+ * the other members.
+ */
+async function* readMembers(
+  [server, ...others]: readonly DataSource[],
+  committed: CommittedRange,
+  { after, before }: { readonly after: bigint | undefined; readonly before: bigint },
+): AsyncGenerator<LogEvent, void, undefined> {
+  let last = after;
+  const isComplete = (): boolean => last !== undefined && committed.follows(last, before);
+  if (!server || isComplete()) return;
+  for await (const event of readLogFiles(server, (after ?? -1n) + 1n)) {
+    if ('end' in event) {
+      yield event;
+      continue;
+    }
+    let transactions: Transaction[] = [];
+    for (const transaction of event.transactions) {
+      const { zxid } = transaction;
+      if (zxid >= before) break;
+      if ((last !== undefined && zxid <= last) || !committed.has(zxid)) continue;
+      if (last !== undefined && !committed.follows(last, zxid)) {
+        yield { server, transactions };
+        yield* readMembers(others, committed, { after: last, before: zxid });
+        transactions = [];
+      }
+      transactions.push(transaction);
+      last = zxid;
+    }
+    yield { server, transactions };
+    if (isComplete() || (event.transactions.at(-1)?.zxid ?? 0n) >= before) break;
+  }
+  yield* readMembers(others, committed, { after: last, before });
+}

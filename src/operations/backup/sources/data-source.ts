@@ -1,0 +1,87 @@
+/** An interface to the snapshots and logs of a server or an ensemble, wherever they are stored. */
+import { posix } from 'node:path';
+import type { Bytes } from '../../../runtime/streams/tar.js';
+import { formatSize } from '../../../runtime/text/quantities.js';
+import type { DataLocation, Listing } from '../../../servers/access/index.js';
+import type { CommittedRange } from '../formats/committed-range.js';
+import { isDataFile, type Folder } from '../../../zookeeper/files/index.js';
+import type { ActionContext } from '../../../action-context.js';
+
+export interface DataSource {
+  readonly files: Readonly<Record<Folder, Listing>>;
+  /** Yields a file up to the size that it had when it was listed. The caller may stop early. */
+  read(folder: Folder, name: string): Bytes;
+  /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
+  readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
+  /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
+  readonly endsAt?: bigint;
+  /** The highest zxid in the files of all servers that these files were compared with. */
+  readonly knownZxid?: bigint;
+  /** A warning about the state in these files that loading them would not reveal. */
+  readonly warning?: string;
+  /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
+  readonly ensemble?: EnsembleLogs;
+}
+
+export interface EnsembleLogs {
+  /** The files of each member. A member's logs are read only to fill the gaps in the logs of the members before it. */
+  readonly members: readonly DataSource[];
+  readonly committed: CommittedRange;
+  /** Names the members whose files cannot be read. It is added to the message about a gap. */
+  readonly unread?: string;
+}
+
+export interface LocatedFolder {
+  readonly location: DataLocation;
+  readonly path: string;
+}
+
+export function sourceOf(folders: Readonly<Record<Folder, LocatedFolder | undefined>>): DataSource {
+  const list = (folder: Folder): Listing => {
+    const located = folders[folder];
+    const entries = [...(located?.location.folders.get(located.path) ?? [])];
+    return new Map(entries.filter(([name]) => isDataFile(folder, name)));
+  };
+  const files = { data: list('data'), datalog: list('datalog') };
+  return {
+    files,
+    async *read(folder, name) {
+      const located = folders[folder];
+      const size = files[folder].get(name);
+      if (located && size) yield* takeBytes(located.location.read(posix.join(located.path, name), size), size);
+    },
+  };
+}
+
+export async function* takeBytes(content: Bytes, length: number): AsyncGenerator<Uint8Array, void, undefined> {
+  let remaining = length;
+  for await (const chunk of content) {
+    yield chunk.subarray(0, remaining);
+    remaining -= chunk.length;
+    if (remaining <= 0) return;
+  }
+}
+
+export type ReadContext = Pick<ActionContext, 'observer' | 'signal'>;
+
+/** Wraps a source so that reading reports its progress once a second, and stops when the signal aborts. */
+export function withProgress(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
+  let bytes = 0;
+  let reportedAt = performance.now();
+  const trackProgress = (inner: DataSource): DataSource => ({
+    ...inner,
+    ...(inner.ensemble && { ensemble: { ...inner.ensemble, members: inner.ensemble.members.map(trackProgress) } }),
+    async *read(folder, name) {
+      for await (const chunk of inner.read(folder, name)) {
+        signal.throwIfAborted();
+        bytes += chunk.length;
+        if (performance.now() - reportedAt > 1000) {
+          reportedAt = performance.now();
+          onProgress(`${formatSize(bytes)} read, now at ${name}`);
+        }
+        yield chunk;
+      }
+    },
+  });
+  return trackProgress(source);
+}

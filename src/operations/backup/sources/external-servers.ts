@@ -1,0 +1,111 @@
+/** Opens the files of running servers that zkd does not manage. */
+import {
+  loadServerInspector,
+  PASS_EACH_SERVER,
+  type Connection,
+  type InspectorOptions,
+} from '../../../servers/connection/index.js';
+import { hasCode, messageOf, ZkdError } from '../../../errors.js';
+import { Unavailable } from '../../../servers/access/index.js';
+import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
+import type { DataSource } from './data-source.js';
+import type { SourceContext } from './engine-locations.js';
+import { readLogFiles } from './log-files.js';
+import { openServerFiles } from './member-files.js';
+import {
+  listUnread,
+  surveyServers,
+  type Marker,
+  type ServingServer,
+  type Survey,
+  type UnreadServer,
+} from './survey-servers.js';
+
+export interface ExternalServers {
+  readonly connection: Connection;
+  readonly inspectorOptions: InspectorOptions;
+}
+
+const USE_OTHER_FILES = 'To read a copy of the files, use --backup FILE, --from-dir DIR or --from-container NAME';
+
+/**
+ * Returns the combined files of all servers that serve and can be read, and warns about the others. The source ends at
+ * the ensemble's latest zxid, so reading it reveals any change that these servers are missing.
+ */
+export async function openExternalServers(
+  { connection, inspectorOptions }: ExternalServers,
+  context: SourceContext,
+): Promise<DataSource> {
+  const { observer, signal } = context;
+  const timeMs = Date.now();
+  const survey = await surveyServers(connection, signal);
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, inspectorOptions);
+  const open = async ({ server, zxid }: ServingServer): Promise<MemberFiles | UnreadServer> => {
+    const access = await inspector.accessTo(server.address);
+    const files = await openServerFiles(access, context);
+    // A pod or a container is the server by construction, but the user's command may lead anywhere.
+    const source = access.kind === 'host' ? await verifyOrigin(files, survey.marker) : files;
+    if (!(source instanceof Unavailable)) return { source, zxid };
+    return { name: server.name, reason: source.reason, fix: source.fix, isDenied: hasCode(source.cause, 'denied') };
+  };
+  const results = await Promise.all(survey.serving.map(open));
+  signal.throwIfAborted();
+  const members = results.filter((result) => 'source' in result);
+  const unread = [...results.filter((result) => 'reason' in result), ...survey.down];
+  if (members.length === 0) throw unreadableError(unread, survey);
+  for (const warning of listWarnings(unread, survey)) observer.warn(warning);
+  const sources = sortByOldestLog(members).map(({ source }) => source);
+  return combineMembers(sources, { timeMs, zxid: survey.zxid }, describeUnread(unread, survey));
+}
+
+/** Returns the files if their logs have the marker. Otherwise a restore could import another ZooKeeper's data. */
+async function verifyOrigin(
+  files: DataSource | Unavailable,
+  marker: Marker | undefined,
+): Promise<DataSource | Unavailable> {
+  if (files instanceof Unavailable || !marker) return files;
+  try {
+    for await (const event of readLogFiles(files, marker.since)) {
+      if ('transactions' in event && event.transactions.some(({ session }) => session === marker.session)) return files;
+    }
+  } catch (error) {
+    if (!hasCode(error, 'failure')) throw error;
+    return new Unavailable(messageOf(error), { cause: error });
+  }
+  return new Unavailable(
+    "its logs do not contain zkd's test write, so it lags or they are those of another ZooKeeper",
+    {
+      fix: 'Check that --exec-via leads to the host of this server',
+    },
+  );
+}
+
+const describeOmission = (hosts: readonly string[]): string =>
+  `The ensemble has ${hosts.length} members (${hosts.join(', ')}), and the connection string does not list each of them`;
+
+function listWarnings(unread: readonly UnreadServer[], { memberHosts, isCurrent }: Survey): string[] {
+  const warnings = unread.map(({ name, reason, fix }) =>
+    [`The files of ${name} are not read: ${reason}`, ...(fix === undefined ? [] : [fix])].join('. '),
+  );
+  if (memberHosts) warnings.push(`${describeOmission(memberHosts)}. The others may have older logs`);
+  if (!isCurrent)
+    warnings.push('zkd cannot check that the logs have the latest changes, because the leader did not respond');
+  return warnings;
+}
+
+function describeUnread(unread: readonly UnreadServer[], { memberHosts }: Survey): string | undefined {
+  const names = unread.map(({ name }) => name);
+  if (memberHosts) names.push('the members that the connection string omits');
+  return names.length === 0 ? undefined : `zkd did not read ${names.join(', ')}`;
+}
+
+function unreadableError(unread: readonly UnreadServer[], { memberHosts }: Survey): ZkdError {
+  const summary = "This command requires a server's data files, but zkd cannot read those of any server";
+  const fixes = new Set(unread.flatMap(({ fix }) => fix ?? []));
+  if (memberHosts) fixes.add(`${describeOmission(memberHosts)}. ${PASS_EACH_SERVER}`);
+  const code = unread.some(({ isDenied }) => isDenied) ? 'denied' : 'usage';
+  return new ZkdError(code, [summary, ...listUnread(unread)].join('\n'), {
+    suggestions: [...fixes, USE_OTHER_FILES],
+  });
+}

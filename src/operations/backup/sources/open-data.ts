@@ -1,0 +1,105 @@
+/** Opens the data that a command names. */
+import { findBackupMembers, firstPort, memberIds, type BackupMember } from '../../../cluster/index.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
+import type { Bytes } from '../../../runtime/streams/tar.js';
+import type { Scope } from '../../../servers/access/index.js';
+import type { Folder } from '../../../zookeeper/files/index.js';
+import type { BackupManifest } from '../formats/manifest.js';
+import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
+import type { DataSource } from './data-source.js';
+import type { SourceContext } from './engine-locations.js';
+import { openExternalServers, type ExternalServers } from './external-servers.js';
+import { findData, type NamedLocation } from './find-data.js';
+import { openSnapshotFile } from './local-files.js';
+import { copyIfPipe } from './piped-file.js';
+import { backupSource, readBackup } from './read-backup.js';
+import { openMemberFiles } from './member-files.js';
+
+/**
+ * Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. If
+ * `stdin` is set, it has the content of the file.
+ */
+export type DataOrigin =
+  | { readonly file: string; readonly stdin?: Bytes }
+  | { readonly places: readonly NamedLocation[] }
+  | { readonly cluster: string };
+
+/** The history can also come from running servers that zkd does not manage. */
+export type HistoryOrigin = DataOrigin | ExternalServers;
+
+export type EnsembleFacts = Pick<
+  BackupManifest,
+  'cluster' | 'zookeeper' | 'settings' | 'firstPort' | 'hasDisputedDigests'
+>;
+
+export interface OpenedData {
+  readonly source: DataSource;
+  /** The ensemble that the data comes from. It is unknown for the data of external servers. */
+  readonly ensemble?: EnsembleFacts;
+  readonly backup?: BackupManifest;
+}
+
+export async function openData(
+  from: HistoryOrigin,
+  requiredFolders: readonly Folder[],
+  context: SourceContext,
+): Promise<OpenedData> {
+  if ('cluster' in from) return openEnsemble(from.cluster, context);
+  if ('connection' in from) return { source: await openExternalServers(from, context) };
+  if ('places' in from) {
+    const [only, ...others] = from.places;
+    const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
+    return { source: snapshot || (await findData(from.places, requiredFolders, context)) };
+  }
+  const copy = await copyIfPipe(from.file, from.stdin, context);
+  const snapshot = !copy && (await openSnapshotFile(from.file));
+  if (snapshot) return { source: snapshot };
+  const backup = await readBackup(from.file, copy);
+  return { source: backupSource(from.file, backup, copy), ensemble: backup, backup };
+}
+
+export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): EnsembleFacts => ({
+  ...(hasDisputedDigests && { hasDisputedDigests }),
+  cluster: record.cluster,
+  zookeeper: version,
+  settings: record.settings,
+  firstPort: firstPort(record),
+});
+
+async function openEnsemble(name: string, context: SourceContext): Promise<OpenedData> {
+  const timeMs = Date.now();
+  const engine = await context.openEngine();
+  const members = await findBackupMembers(engine, name, context);
+  const opened = await openMembers(members, context);
+  // Each member has applied all writes that were acknowledged before it was queried, so the lowest zxid is enough.
+  const { zxid } = members.reduce((lowest, other) => (other.zxid < lowest.zxid ? other : lowest));
+  const sources = opened.map(({ source }) => source);
+  const source = await combineMembers(sources, { timeMs, zxid }, describeUnread(members));
+  return { source, ensemble: factsOf(members[0]) };
+}
+
+/**
+ * Describes the members that were not read. zkd cannot verify the logs of a member that is stopped or whose data
+ * differs from the others, so only the user can decide to read those logs.
+ */
+function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): string | undefined {
+  const [{ record }] = members;
+  const unread = memberIds(record).filter((id) => !members.some((member) => member.id === id));
+  if (unread.length === 0) return undefined;
+  const readableMembers = record.hosts ? 'healthy members on the host of this engine' : 'healthy members';
+  return `zkd reads only ${readableMembers}, and did not read ${formatMemberIds(unread)}`;
+}
+
+interface OpenedMember extends MemberFiles {
+  readonly member: BackupMember;
+}
+
+/** Lists the files of each member, starting with the member that has the oldest logs. */
+export async function openMembers(members: readonly BackupMember[], scope: Scope): Promise<OpenedMember[]> {
+  const open = async (member: BackupMember): Promise<OpenedMember> => ({
+    member,
+    zxid: member.zxid,
+    source: await openMemberFiles(member.access, scope),
+  });
+  return sortByOldestLog(await Promise.all(members.map(open)));
+}

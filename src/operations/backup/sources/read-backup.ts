@@ -1,0 +1,96 @@
+/** Reads a backup. It may be as zkd wrote it, decompressed, repacked, or unpacked into a folder. */
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf, ZkdError } from '../../../errors.js';
+import { readTar, type Bytes } from '../../../runtime/streams/tar.js';
+import { archivePath, decompress, type Folder } from '../../../zookeeper/files/index.js';
+import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
+import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
+import type { FileCopy } from './piped-file.js';
+
+/** Matches the files of a backup, also if they were repacked inside another folder. */
+const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
+
+/**
+ * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
+ * not a backup, or is damaged or incomplete. If there is a `copy`, it is read in place of the file.
+ */
+export async function readBackup(file: string, copy?: FileCopy): Promise<BackupManifest> {
+  const checksums = new Map<string, string>();
+  let manifest: BackupManifest | undefined;
+  for await (const { name, read } of withReadErrors(file, readEntries(file, copy))) {
+    if (checksums.has(name)) throw unreadableError(file, `it contains ${name} twice`);
+    const hash = createHash('sha256');
+    const text: Uint8Array[] = [];
+    for await (const chunk of withReadErrors(file, read())) {
+      hash.update(chunk);
+      if (name === MANIFEST_NAME) text.push(chunk);
+    }
+    checksums.set(name, hash.digest('hex'));
+    if (name === MANIFEST_NAME) manifest = parseManifest(Buffer.concat(text), file);
+  }
+  if (!manifest) throw notABackupError(file);
+  const damaged = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
+  if (!damaged) return manifest;
+  const reason = checksums.has(damaged.path) ? 'does not match the checksum in the manifest' : 'is missing';
+  throw unreadableError(file, `${damaged.path} ${reason}`);
+}
+
+export function backupSource(file: string, { files, createdAt, zxid }: BackupManifest, copy?: FileCopy): DataSource {
+  async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const entry of readEntries(file, copy)) {
+      if (entry.name !== path) continue;
+      yield* entry.read();
+      return;
+    }
+  }
+  const locateFolder = (folder: Folder): LocatedFolder => {
+    const path = archivePath(folder, '');
+    const sizes = files
+      .filter((backupFile) => backupFile.path.startsWith(path))
+      .map((backupFile) => [backupFile.path.slice(path.length), backupFile.usedBytes] as const);
+    return {
+      path,
+      location: { folders: new Map([[path, new Map(sizes)]]), read: (name) => withReadErrors(file, read(name)) },
+    };
+  };
+  const completeUntil = { timeMs: Date.parse(createdAt), zxid: BigInt(zxid) };
+  return { ...sourceOf({ data: locateFolder('data'), datalog: locateFolder('datalog') }), completeUntil };
+}
+
+async function* readEntries(
+  file: string,
+  copy: FileCopy | undefined,
+): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
+  if (!copy && existsSync(join(file, MANIFEST_NAME))) {
+    for (const name of await readdir(file, { recursive: true }))
+      if (BACKUP_ENTRY_NAME.exec(name)?.[0] === name) yield { name, read: () => createReadStream(join(file, name)) };
+    return;
+  }
+  for await (const { name: path, type, content } of readTar(decompress(copy?.() ?? createReadStream(file)))) {
+    const name = BACKUP_ENTRY_NAME.exec(path)?.[0];
+    if (type === 'file' && name !== undefined) yield { name, read: () => content };
+  }
+}
+
+/** The explanations of system errors, which do not mean that the backup is damaged. */
+const SYSTEM_ERROR_REASONS: ReadonlyMap<string, string> = new Map([
+  ['ENOENT', 'the file does not exist'],
+  ['EISDIR', 'it is a folder'],
+  ['EACCES', 'permission denied'],
+]);
+
+/** Yields `parts`, and turns an error into one that says which backup cannot be read, and why. */
+async function* withReadErrors<T>(file: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+  try {
+    yield* parts;
+  } catch (error) {
+    const systemReason = SYSTEM_ERROR_REASONS.get((error as NodeJS.ErrnoException).code ?? '');
+    throw unreadableError(file, systemReason ?? `it is damaged or incomplete (${messageOf(error)})`, error);
+  }
+}
+
+const unreadableError = (file: string, reason: string, cause?: unknown): ZkdError =>
+  new ZkdError('usage', `Backup "${file}" cannot be read: ${reason}`, { cause, details: { file } });

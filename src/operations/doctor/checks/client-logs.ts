@@ -1,0 +1,117 @@
+/** Checks the saved logs of clients, and compares them with the logs of the servers. Pure. */
+import {
+  classifyClientEntry,
+  explainFromServers,
+  formatAt,
+  type ClientLog,
+  type ClientProblem,
+  type ServerLog,
+  type ServerSide,
+} from '../../../servers/client-log/index.js';
+import { formatCount } from '../../../runtime/text/plural.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { findWindowStart, groupMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
+import type { LogEntry } from '../../../servers/server-log/index.js';
+import type { SavedLogs } from '../examine-saved-logs.js';
+import type { Facts } from '../facts.js';
+import { combineFindings, fail, pass, prefixServerNames, unknown, warn, type Finding } from '../finding.js';
+import { mergeGroups } from '../message-groups.js';
+import { evaluateGroups } from './log-groups.js';
+
+const MAX_NAMED_SERVERS = 3;
+/** A client that keeps failing logs an attempt at least this often. */
+const MAX_RETRY_PAUSE_MS = 120_000;
+
+export function checkClientLogs(saved: SavedLogs, facts: Facts | undefined): Finding | undefined {
+  if (saved.clients.length === 0) return undefined;
+  const servers = listServerLogs(saved, facts);
+  const logs = saved.clients.map((log) => ({ ...log, groups: groupClientMessages(log) }));
+  const results = logs.map((log) => ({ name: log.name, finding: checkClient(log, log.groups, servers) }));
+  return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(logs) };
+}
+
+function listServerLogs({ servers }: SavedLogs, facts: Facts | undefined): ServerLog[] {
+  const live = facts?.servers.flatMap(({ name, log }) => (log ? [{ name, analysis: log, hasTimeZone: true }] : []));
+  return [...servers.filter(({ author }) => author === 'server'), ...(live ?? [])];
+}
+
+function groupClientMessages({ analysis: { entries, problems } }: ClientLog): LogGroup[] {
+  const windowStart = findWindowStart(entries, entries.at(-1)?.timeMs ?? NaN);
+  const recentFrom = Math.min(windowStart, ...problems.map(({ first }) => first.lineIndex));
+  const delays = problems.filter(({ isStartupDelay }) => isStartupDelay);
+  const isDuringDelay = ({ lineIndex }: LogEntry): boolean => delays.some(({ last }) => lineIndex <= last.lineIndex);
+  const hasRecovered = (faults: readonly LogEntry[]): boolean => faults.every(isDuringDelay);
+  return groupMessages(entries, { classify: classifyClientEntry, recentFrom, hasRecovered });
+}
+
+function checkClient(client: ClientLog, groups: readonly LogGroup[], servers: readonly ServerLog[]): Finding {
+  const { problems, connects } = client.analysis;
+  const faults = problems.filter(({ isStartupDelay }) => !isStartupDelay);
+  if (faults.length > 0) return evaluateProblems(faults, client, servers);
+  const [unexplained] = evaluateGroups(groups.filter(({ nature }) => nature === 'unknown'));
+  if (unexplained) return unexplained;
+  const connect = connects.at(-1);
+  if (!connect) return unknownWithoutSession(client);
+  const attempts = problems.reduce((sum, { count }) => sum + count, 0);
+  const delay = problems[0] ? ` after ${formatCount(attempts, 'failed attempt')} ("${problems[0].quote}")` : '';
+  return pass(`the client connected${formatAt(connect.entry.timeMs)}${delay}, and logged no problem with ZooKeeper`);
+}
+
+function unknownWithoutSession({ analysis }: ClientLog): Finding {
+  const hasSaslNote = analysis.entries.some((entry) => classifyClientEntry(entry)?.family === 'no-sasl');
+  const note = hasSaslNote ? '. "Will not attempt to authenticate using SASL" is harmless' : '';
+  return unknown(
+    `the log has no known problem, but does not show that the client has connected${note}`,
+    'Save more of the log, at level INFO',
+  );
+}
+
+/** Reports the problems of one client in one finding, because a cause may be over while its consequence lasts. */
+function evaluateProblems(
+  problems: readonly ClientProblem[],
+  client: ClientLog,
+  servers: readonly ServerLog[],
+): Finding {
+  const serverSide = servers.length > 0 ? explainFromServers(problems, client, servers) : undefined;
+  const message = [...problems.map(describeProblem), ...(serverSide?.texts ?? [])].join('; ');
+  const report = problems.some((problem) => isOngoing(problem, client)) ? fail : warn;
+  return report(message, ...suggestFixes(problems, serverSide));
+}
+
+/** A symptom gets no advice of its own if the log of the client or of a server shows a cause. */
+function suggestFixes(problems: readonly ClientProblem[], serverSide: ServerSide | undefined): string[] {
+  const causes = problems.filter(({ row }) => row.nature === 'cause');
+  const forCauses = [...causes.flatMap(({ row }) => row.fix ?? []), ...(serverSide?.fixes ?? [])];
+  if (forCauses.length > 0) return [...new Set(forCauses)];
+  if (serverSide?.showsEvent) return [];
+  const fixes = problems.flatMap(({ row }) => row.fix ?? []);
+  const needsServers = !serverSide && problems.some(({ row }) => row.fix === undefined || row.family === 'expired');
+  return needsServers ? [...fixes, "Save the servers' logs, and pass them with --log too"] : fixes;
+}
+
+const describeProblem = (problem: ClientProblem): string =>
+  `${problem.row.explanation} (${[`"${problem.quote}"`, ...describeCircumstances(problem)].join(', ')})`;
+
+function describeCircumstances({ row, servers, count, last, recovery }: ClientProblem): string[] {
+  const named = row.scope === 'connection' ? servers.slice(0, MAX_NAMED_SERVERS) : [];
+  const at = formatAt(last.timeMs);
+  const parts = [
+    named.length > 0 ? `server ${named.join(' and ')}` : '',
+    count > 1 ? `${count} times` : '',
+    count > 1 && at !== '' ? `last${at}` : at.trim(),
+    recovery && row.scope === 'connection' ? describeRecovery(recovery.timeMs - last.timeMs) : '',
+  ];
+  return parts.filter(Boolean);
+}
+
+const describeRecovery = (delayMs: number): string =>
+  Number.isNaN(delayMs) ? 'connected again later' : `connected again ${formatDurationMs(delayMs)} later`;
+
+/**
+ * Returns whether the client has no connection at the end of its log. At level WARN, a client does not log that it has
+ * connected, but it stops logging failures.
+ */
+function isOngoing({ row, last, recovery }: ClientProblem, { analysis }: ClientLog): boolean {
+  if (row.scope !== 'connection' || row.family === 'jaas-section' || recovery) return false;
+  return !(analysis.endMs - last.timeMs > MAX_RETRY_PAUSE_MS);
+}

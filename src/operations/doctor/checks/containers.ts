@@ -1,0 +1,70 @@
+/** Checks what the engine knows about the containers of the servers. Pure. */
+import { formatCount } from '../../../runtime/text/plural.js';
+import type { ContainerRun, ServerRuntime } from '../../../servers/access/index.js';
+import { quoteLog, RECENT_LOG_MS } from '../../../servers/server-log/index.js';
+import type { Facts } from '../facts.js';
+import {
+  checkEachServer,
+  combineFindings,
+  fail,
+  pass,
+  unknownWithoutAccess,
+  warn,
+  type Finding,
+  type OptionalCheck,
+} from '../finding.js';
+import type { ServerFacts } from '../server-facts.js';
+import { formatAgo } from './age.js';
+import { explainOutage } from './log.js';
+import { CRASH_LOOP_RESTARTS, SEE_MEMORY } from './pods.js';
+
+const CHECK_HEALTH_CHECK =
+  'The server works, so check that the health check uses an installed program, the right port and an allowed four-letter word';
+
+export const checkContainers: OptionalCheck = (facts) =>
+  facts.servers.some(({ runtime }) => runtime?.container) ? checkEachServer(checkContainer)(facts) : undefined;
+
+function checkContainer(server: ServerFacts, facts: Facts): Finding {
+  const { runtime, log, hasCommitted } = server;
+  if (!runtime?.container) return unknownWithoutAccess(server, 'it is not a container');
+  const { container, restarts, state } = runtime;
+  // The log has the clock of the engine.
+  const runningMs = (log?.nowMs ?? facts.nowMs) - (container.startedAtMs ?? NaN);
+  const wasRestarted = restarts > 0 && runningMs < RECENT_LOG_MS;
+  const isLooping = container.isRestarting || (wasRestarted && restarts >= CRASH_LOOP_RESTARTS && !hasCommitted);
+  if (state === 'stopped' && !container.isRestarting)
+    return explain(warn(`its container ${describeExit(runtime)}`), server, runtime, facts);
+  if (isLooping) {
+    const exit = state === 'stopped' ? `: it ${describeExit(runtime)}` : '';
+    const loop = fail(`its container keeps restarting (${formatCount(restarts, 'restart')})${exit}`);
+    return explain(loop, server, runtime, facts);
+  }
+  if (state === 'paused') return warn('its container is paused', 'Unpause the container');
+  const restart = `its container exited and was restarted ${formatAgo(runningMs)} (${formatCount(restarts, 'restart')})`;
+  const problems = [
+    ...(wasRestarted ? [warn(restart, runtime.logCommand)] : []),
+    ...(runtime.health === 'unhealthy' ? [reportUnhealthy(container, hasCommitted)] : []),
+  ];
+  if (problems.length > 0) return combineFindings(problems);
+  return pass('the container is running, is not unhealthy, and had no automatic restart in the last 10 minutes');
+}
+
+function describeExit({ isOutOfMemory, exitCode }: ServerRuntime): string {
+  if (exitCode === undefined) return 'is not running';
+  return `exited with code ${exitCode}${isOutOfMemory ? ', because it ran out of memory' : ''}`;
+}
+
+/** Adds the cause from the log to the finding about a container that does not run its server. */
+function explain(finding: Finding, server: ServerFacts, runtime: ServerRuntime, facts: Facts): Finding {
+  if (runtime.isOutOfMemory) return { ...finding, cures: [SEE_MEMORY] };
+  const logged = explainOutage(server, facts);
+  if (!logged) return { ...finding, cures: [runtime.logCommand] };
+  return { ...finding, message: `${finding.message}, and its log shows that ${logged.cause}`, cures: logged.fixes };
+}
+
+function reportUnhealthy({ healthCheckOutput }: ContainerRun, isServing: boolean): Finding {
+  const output = quoteLog(healthCheckOutput).replace(/\s+/g, ' ').trim();
+  const detail = output === '' ? 'fails without output' : `fails with "${output}"`;
+  const fix = isServing ? CHECK_HEALTH_CHECK : 'See the check "quorum"';
+  return warn(`its container is unhealthy: its health check ${detail}`, fix);
+}

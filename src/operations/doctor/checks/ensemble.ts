@@ -1,0 +1,202 @@
+/** Checks the ensemble as a whole. Pure. */
+import { describeNonMembers } from '../../../servers/health/index.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { uniqueSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { Reason } from '../../../servers/server-log/elections/index.js';
+import { joinLiveLogs } from '../ensemble-logs.js';
+import type { Facts } from '../facts.js';
+import { SLOW_WRITE_MS, type ServerFacts } from '../server-facts.js';
+import {
+  suggestChange,
+  checkEachServer,
+  fail,
+  metricOf,
+  isLeader,
+  unknownWithoutWord,
+  NO_RESPONSE,
+  pass,
+  numericSetting,
+  suggestSetting,
+  tickLimitMs,
+  unknown,
+  warn,
+  type Check,
+  type Finding,
+} from '../finding.js';
+import { explainOutage, type Explanation } from './log.js';
+import { explainPodOutage } from './pods.js';
+import { formatCount } from '../../../runtime/text/plural.js';
+
+const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s';
+const LIST_ALL_MEMBERS = 'Pass all members to --connect';
+export const NEEDS_LEADER_METRICS = unknown('requires the metrics of the leader', LIST_ALL_MEMBERS);
+
+/** Lists each cause once, prefixed with the servers that have it. */
+export function describeCauses(servers: readonly ServerFacts[]): string {
+  const causes = new Set(servers.map(({ cause }) => cause));
+  const texts = [...causes].map((cause) => {
+    const names = servers.filter((server) => server.cause === cause).map(({ name }) => name);
+    return `${names.join(', ')}: ${cause ?? 'no write succeeds'}`;
+  });
+  return texts.join('; ');
+}
+
+/** Explains why a server closes connections although its container or its AdminServer shows that it is running. */
+function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts): Explanation | undefined {
+  if (!status && listensOnLoopback)
+    return {
+      cause: 'its client port listens only on the loopback address of its container',
+      fixes: ['Use 0.0.0.0 in clientPortAddress, and after the ";" of its server.N line'],
+    };
+  const mode = metrics?.text('server_state');
+  if (status || mode === undefined) return undefined;
+  return {
+    cause: `it runs in mode ${mode}, but its client port closes connections`,
+    fixes: [
+      'Check that clientPort and clientPortAddress match the port that you connect to, and whether it requires TLS',
+    ],
+  };
+}
+
+/** Returns the cause that the probes found, refined with the server's pod, its log or its AdminServer. */
+function explainFailure(server: ServerFacts, facts: Facts): Explanation {
+  const podOutage = explainPodOutage(server, facts);
+  if (podOutage) return podOutage;
+  const probedCause = server.cause ?? 'no write succeeds';
+  const logged = explainOutage(server, facts);
+  if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };
+  if (probedCause.includes(logged.cause)) return { ...logged, cause: probedCause };
+  // If the port does not respond, the cause from the probes is only a guess, so the log replaces it.
+  const state = server.isLooking || server.status ? probedCause : 'it does not respond';
+  return { ...logged, cause: `${state}, and its log shows that ${logged.cause}` };
+}
+
+function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
+  if (facts.statusFixes.length > 0) return facts.statusFixes;
+  return uniqueSuggestions(servers.flatMap((server) => explainFailure(server, facts).fixes));
+}
+
+export const SAVE_LOGS = 'Save the logs of these servers, for example with kubectl logs, and pass them with --log';
+
+const suggestLog = ({ runtime }: ServerFacts): Suggestion => runtime?.logCommand ?? SAVE_LOGS;
+
+export const checkQuorum: Check = (facts) => {
+  const { servers } = facts;
+  const unavailable = servers
+    .filter(({ hasCommitted, isAtLimit }) => !hasCommitted && !isAtLimit)
+    .map((server) => ({ ...server, cause: explainFailure(server, facts).cause }));
+  const hasTimeouts = unavailable.some(
+    (server) => server.hasTimedOut && !explainOutage(server, facts) && !explainPodOutage(server, facts),
+  );
+  const fixes = [...(hasTimeouts ? [RAISE_TIMEOUT] : []), ...suggestRepairs(facts, unavailable)];
+  if (unavailable.length === servers.length)
+    return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${describeCauses(unavailable)}`, ...fixes);
+  if (unavailable.length > 0) return warn(describeCauses(unavailable), ...fixes);
+  return checkVoterCount(facts);
+};
+
+/** Checks that all voting members serve requests, and that there are enough of them to tolerate a failure. */
+function checkVoterCount({ servers, voters, identity }: Facts): Finding {
+  const synced = servers
+    .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
+    .map((followers) => followers + 1);
+  const committing = servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted);
+  const serving = Math.max(committing.length, ...synced);
+  const message = `${serving} of ${voters} voting members are confirmed to be serving requests`;
+  if (serving < voters) {
+    const report = synced.length > 0 ? warn : unknown;
+    return report(message, LIST_ALL_MEMBERS);
+  }
+  const isManaged = identity === undefined && servers.some(({ runtime }) => runtime?.ensemble !== undefined);
+  if (voters === 1 && isManaged)
+    return pass('the only voting member is serving requests (--size 1 tolerates no failure)');
+  const size = Math.max(voters + 1, 3);
+  const growth = { flags: ['--size', String(size), '--yes'], general: `Run ${size} voting members` };
+  const fixes = servers.slice(0, 1).map((server) => suggestChange(server, growth));
+  if (voters < 3)
+    return warn(`with ${formatCount(voters, 'voting member')}, the ensemble tolerates no failure`, ...fixes);
+  if (voters % 2 === 0) return warn(`${voters} voting members tolerate no more failures than ${voters - 1}`, ...fixes);
+  return pass(message);
+}
+
+export const checkNonMembers: Check = ({ servers, nonMembers }) => {
+  if (nonMembers && nonMembers.count > 0) return warn(describeNonMembers(nonMembers), nonMembers.fix);
+  const leader = servers.find(isLeader);
+  if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
+  if (nonMembers) return pass('all followers and observers of the leader are members of the ensemble');
+  if (!servers.some(({ status }) => status)) return NO_RESPONSE;
+  if (!leader) return NEEDS_LEADER_METRICS;
+  return leader.metrics
+    ? unknown('requires a single leader that lists its members and followers')
+    : unknownWithoutWord(leader, 'mntr');
+};
+
+export const checkWrites = checkEachServer((server, facts) => {
+  if (server.loginError !== undefined)
+    return warn(
+      `it commits writes, but rejects your credentials: ${server.loginError}`,
+      'Check ZKD_AUTH or --auth-file, and see the check "log"',
+    );
+  const writeMs = server.ownSession?.writeMs ?? 0;
+  if (writeMs >= SLOW_WRITE_MS)
+    return warn(
+      `a write now takes ${formatDurationMs(writeMs)}`,
+      'A write waits for the disks of a majority, and for the network between them: see "slow-disk" and "load"',
+    );
+  if (server.hasCommitted) return pass('a write was committed');
+  if (server.status?.isReadOnly)
+    return fail(
+      'it is in read-only mode: it serves reads, which may be stale, and rejects writes',
+      'It leaves this mode when it reaches a majority of the members: see "quorum"',
+    );
+  if (!server.status?.mode || server.isAtLimit) return NO_RESPONSE;
+  return fail(
+    `it reports mode ${server.status.mode}, but did not commit a write in time`,
+    ...suggestRepairs(facts, [server]),
+  );
+});
+
+/**
+ * Returns the peak of a metric, or its average if there is no peak. The peak may be missing because the Prometheus
+ * provider drops its quantiles after ten minutes.
+ */
+function longestDurationOf({ metrics }: ServerFacts, name: string): number | undefined {
+  const summary = metrics?.summary(name);
+  return metrics?.peak(name) ?? (summary && summary.sum / Math.max(summary.count, 1));
+}
+
+/** Returns the slow fsync or the pause that has delayed a server while it last joined its leader. */
+function findStallAtJoin(server: ServerFacts, facts: Facts): Reason | undefined {
+  const { history, nowMs } = joinLiveLogs(facts);
+  return history.findStall(nowMs - (metricOf(server, 'uptime') ?? 0));
+}
+
+export const checkCatchUp = checkEachServer((server, facts) => {
+  if (server.status?.mode === 'standalone') return pass('a single server does not have to catch up');
+  const initLimit = numericSetting(server, 'initLimit') ?? 10;
+  const raiseLimit = suggestSetting(server, 'initLimit', 3 * initLimit, 'ZOO_INIT_LIMIT');
+  const report = (message: string, ...fixes: readonly Suggestion[]): Finding => {
+    const stall = findStallAtJoin(server, facts);
+    return stall?.fix === undefined ? warn(message, ...fixes) : warn(`${message}, and ${stall.cause}`, stall.fix);
+  };
+  if (server.isLooking && facts.servers.some(({ hasCommitted }) => hasCommitted)) {
+    const outage = explainOutage(server, facts);
+    if (outage) return warn(`it does not join the leader, and its log shows that ${outage.cause}`, ...outage.fixes);
+    // Its log would show a timeout, so a higher limit would not help.
+    if (server.log) return report('it does not join the leader', ...suggestRepairs(facts, [server]));
+    return report(
+      'it does not join the leader',
+      'If its log shows timeouts while it syncs with the leader:',
+      raiseLimit,
+    );
+  }
+  const syncMs = longestDurationOf(server, 'follower_sync_time');
+  const limitMs = tickLimitMs(server, 'initLimit');
+  if (syncMs === undefined || limitMs === undefined)
+    return unknownWithoutWord(server, syncMs === undefined ? 'mntr' : 'conf');
+  const tookMs = Math.max(syncMs, longestDurationOf(server, 'dbinittime') ?? 0);
+  const allowed = `of the allowed ${formatDurationMs(limitMs)}`;
+  return tookMs > limitMs / 2
+    ? report(`loading and syncing the data took ${formatDurationMs(tookMs)} ${allowed}`, raiseLimit)
+    : pass(`loading and syncing the data took less than half ${allowed}`);
+});

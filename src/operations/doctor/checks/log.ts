@@ -1,0 +1,151 @@
+/** Checks the logs of the servers. Pure. */
+import { groupServerMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
+import { quoteLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../../servers/server-log/index.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { joinLiveLogs } from '../ensemble-logs.js';
+import type { Facts } from '../facts.js';
+import {
+  prefixServerNames,
+  fail,
+  pass,
+  appliesVariables,
+  combineFindings,
+  unknown,
+  unknownBecause,
+  warn,
+  type Check,
+  type Finding,
+} from '../finding.js';
+import { mergeGroups } from '../message-groups.js';
+import type { ServerFacts } from '../server-facts.js';
+import { formatAgo } from './age.js';
+import { evaluateGroups } from './log-groups.js';
+import { explainTimeouts } from './symptoms.js';
+
+const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
+  log?.findings.some((finding) => finding.kind === kind) === true;
+
+export const reportsFullDisk = (server: ServerFacts): boolean => hasLogged(server, 'disk-full');
+export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(server, 'heap-full');
+
+const NOTHING_FOUND = `no problem was logged in the last ${RECENT_LOG_MS / 60_000} minutes`;
+
+export const checkLog: Check = (facts) => {
+  const { history } = joinLiveLogs(facts);
+  const results = facts.servers.map((server) => {
+    const log = server.log && explainTimeouts(server.log, history);
+    const groups = server.log ? groupServerMessages(server.log) : [];
+    return { name: server.name, groups, finding: checkServerLog({ ...server, log }, groups, facts) };
+  });
+  return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(results) };
+};
+
+function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts: Facts): Finding {
+  if (!server.log) return unknownWithoutLog(server);
+  const fromPatterns = server.log.findings.map((logFinding) =>
+    evaluate(logFinding, suggestFixes(logFinding, server, facts)),
+  );
+  const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
+  const fromGroups = knowsOutageCause(server.log) ? [] : evaluateGroups(groups, hasExited);
+  // The fixes of `cluster status` take the other members into account.
+  const usesStatusFixes = !server.hasCommitted && facts.statusFixes.length > 0;
+  const findings = [
+    ...fromPatterns,
+    ...fromGroups.map((finding) => (usesStatusFixes ? { ...finding, cures: facts.statusFixes } : finding)),
+  ];
+  if (findings.length > 0) return combineFindings(findings);
+  const seemsHealthy = facts.portDenial ? server.runtime?.state === 'running' : server.hasCommitted;
+  return seemsHealthy ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
+}
+
+/** Returns whether a pattern knows why the server is down. The other messages are then only its consequences. */
+const knowsOutageCause = ({ findings }: LogAnalysis): boolean =>
+  findings.some(({ kind, explainsOutage }) => explainsOutage && kind !== 'exception');
+
+function unknownWithoutLog({ unavailable, runsIn }: ServerFacts): Finding {
+  const { reason = "requires the server's log", fix } = unavailable.log ?? {};
+  if (runsIn !== undefined && unavailable.log) return unknownBecause(unavailable.log);
+  if (fix === undefined) return unknown(reason, 'Save the log to a file, and pass it with --log');
+  return unknown(reason, `${fix}, or save the log to a file and pass it with --log`);
+}
+
+/**
+ * Evaluates a saved log, without any other information about its server. `isLauncher` means that the log has no line
+ * of the server itself, so a cause in it has kept the server from starting.
+ */
+export function checkSavedLog(
+  analysis: LogAnalysis,
+  groups: readonly LogGroup[] = groupServerMessages(analysis),
+  isLauncher = false,
+): Finding {
+  const { state, findings } = analysis;
+  const fromGroups = knowsOutageCause(analysis) ? [] : evaluateGroups(groups, isLauncher || state === 'stopped');
+  const fromPatterns = findings.map((logFinding) => {
+    // At log level WARN, a successful startup cannot be told from a startup that has not failed yet.
+    if (state === undefined && logFinding.explainsOutage && logFinding.precedesLastStart)
+      return warn(
+        `before its last start, ${logFinding.cause}; the log does not show whether it is serving now`,
+        logFinding.fix.general,
+      );
+    return evaluate(logFinding, [logFinding.fix.general]);
+  });
+  const evaluated = [...fromPatterns, ...fromGroups];
+  const namesCause = groups.some(({ fix, isRecent }) => fix !== undefined && isRecent);
+  if (namesCause || findings.some(({ explainsOutage }) => explainsOutage)) return combineFindings(evaluated);
+  if (state === 'stopped' || state === 'not-serving') {
+    const ending = state === 'stopped' ? 'has exited' : 'is not serving';
+    const message = `the server ${ending} at the end of its log`;
+    if (findings.length > 0) return combineFindings([warn(message), ...evaluated]);
+    const unexplained = warn(`${message}, which does not show why`, 'Check the logs of the other members too');
+    return combineFindings([unexplained, ...evaluated]);
+  }
+  if (evaluated.length > 0) return combineFindings(evaluated);
+  if (state === 'serving') return pass(`${NOTHING_FOUND} of the log`);
+  const advice = 'Save more of the log, at level INFO, or query the server with --connect';
+  if (groups.some(({ isRecent }) => isRecent))
+    return unknown('the log has only harmless warnings, but does not show whether the server is serving', advice);
+  const lastLine = quoteLog(analysis.entries.at(-1)?.message ?? '');
+  return unknown(
+    `the log has no recent warning, but does not show whether the server is serving. It ends with "${lastLine}"`,
+    advice,
+  );
+}
+
+export interface Explanation {
+  readonly cause: string;
+  readonly fixes: readonly Suggestion[];
+}
+
+/**
+ * Returns why a server does not serve requests, and how to fix that. Returns undefined if its log does not show a
+ * reason.
+ */
+export function explainOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
+  // A server that has run out of a resource may still report that it is serving.
+  const logFinding = server.log?.findings.find(
+    ({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !server.hasCommitted),
+  );
+  return logFinding && { cause: logFinding.cause, fixes: suggestFixes(logFinding, server, facts) };
+}
+
+function evaluate({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {
+  if (explainsOutage) return fail(cause, ...fixes);
+  if (ageMs === undefined) return warn(cause, ...fixes);
+  const times = count > 1 ? `${count} times, last ` : '';
+  return warn(`${cause} (${times}${formatAgo(ageMs)})`, ...fixes);
+}
+
+function suggestFixes(
+  { fix, explainsOutage }: LogFinding,
+  server: ServerFacts,
+  { statusFixes, voters }: Facts,
+): readonly Suggestion[] {
+  const cluster = server.runtime?.ensemble;
+  if (cluster === undefined)
+    return [fix.image !== undefined && appliesVariables(server, fix.image) ? fix.image : fix.general];
+  // The fixes of `cluster status` take the other members into account.
+  if (explainsOutage && statusFixes.length > 0) return statusFixes;
+  // With one or two voters, a change causes a short outage, which the user must confirm.
+  const consent = voters > 2 ? [] : ['--yes'];
+  return [fix.flags ? cmd`zkd cluster up ${cluster} ${fix.flags} ${consent}` : fix.general];
+}

@@ -1,0 +1,155 @@
+/** Checks disks, memory and file descriptors. Pure. */
+import { findConfiguredHeap, findHeapOptionVariable, NON_HEAP_MEMORY_BYTES } from '../../../runtime/java-memory.js';
+import { formatSize } from '../../../runtime/text/quantities.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ServerFacts } from '../server-facts.js';
+import {
+  suggestChange,
+  checkEachServer,
+  fail,
+  IN_POD_TEMPLATE,
+  metricOf,
+  unknownWithoutAccess,
+  unknownWithoutWord,
+  pass,
+  numericSetting,
+  suggestSetting,
+  combineFindings,
+  warn,
+  type Finding,
+} from '../finding.js';
+import { reportsFullDisk, reportsFullHeap } from './log.js';
+import { findRecentExit } from './pods.js';
+import { MIB } from '../../../runtime/bytes.js';
+
+export const NO_DISKS = 'the disks of its data folders are unknown';
+
+function suggestFreeingSpace({ runsIn, runtime }: ServerFacts): Suggestion {
+  if (runsIn === 'pod') return 'Free up space on the volume that holds the data, or expand its PersistentVolumeClaim';
+  const general = 'Free up space on the disk that holds the data';
+  if (runtime?.ensemble === undefined) return general;
+  return advice`${general}. To remove old snapshots and logs: ${cmd`zkd cluster purge ${runtime.ensemble}`}`;
+}
+
+export const checkDisk = checkEachServer((server) => {
+  const freeSpaceFix = suggestFreeingSpace(server);
+  if (!server.hasCommitted && reportsFullDisk(server))
+    return fail('its log says "No space left on device"', freeSpaceFix);
+  if (!server.disks) return unknownWithoutAccess(server, NO_DISKS);
+  const space = server.disks.map(({ folder, usedBytes, freeBytes }) => {
+    const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
+    const message = `${folder} is ${percent} % full, ${formatSize(freeBytes)} are free`;
+    if (freeBytes < 128 * MIB) return fail(message, freeSpaceFix);
+    return percent > 80 ? warn(message, freeSpaceFix) : pass('the disk is at most 80 % full');
+  });
+  const purge = suggestSetting(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
+  return combineFindings([
+    ...space,
+    numericSetting(server, 'autopurge.purgeInterval')
+      ? pass('old files are purged')
+      : warn('old snapshots and logs are never purged', purge),
+  ]);
+});
+
+/** Parses a size as it appears in `-Xmx256m` or `os.memory.max=256MB`. */
+function parseBytes(text = ''): number | undefined {
+  const [, digits, unit = ''] = /^(\d+)([kmg]?)b?$/i.exec(text) ?? [];
+  if (digits === undefined) return undefined;
+  const exponent = ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
+  return Number(digits) * 1024 ** exponent;
+}
+
+/** Twice a tiny heap would still be too small. */
+const MIN_SUGGESTED_HEAP_MIB = 128;
+/** The heap that ZooKeeper's start script sets. */
+const DEFAULT_HEAP_BYTES = 1000 * MIB;
+
+function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {
+  const mib = Math.max(Math.ceil((2 * heapBytes) / MIB), MIN_SUGGESTED_HEAP_MIB);
+  const optionVariable = findHeapOptionVariable(server.runtime?.env ?? {});
+  return suggestChange(server, {
+    flags: ['--heap', `${mib}m`],
+    variable: optionVariable ? undefined : `ZK_SERVER_HEAP=${mib}`,
+    general: `Start Java with -Xmx${mib}m${optionVariable ? ` in ${optionVariable}` : ''}`,
+  });
+}
+
+function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes = DEFAULT_HEAP_BYTES): Suggestion {
+  const mib = Math.ceil(Math.max(2 * limitBytes, 1.5 * heapBytes) / MIB);
+  if (server.runsIn === 'pod') return `${IN_POD_TEMPLATE}, set resources.limits.memory to ${mib}Mi, or reduce the heap`;
+  return suggestChange(server, {
+    flags: ['--memory', `${mib}m`],
+    general: `Create the container with --memory ${mib}m, or with a smaller heap`,
+  });
+}
+
+export const checkMemory = checkEachServer((server, facts) => {
+  const { runtime, settings } = server;
+  const maxHeap = parseBytes(settings.get('os.memory.max'));
+  const configuredHeap = runtime?.pod ? runtime.pod.heap : findConfiguredHeap(runtime?.env ?? {});
+  const heap = parseBytes(settings.get('heap')) ?? maxHeap ?? parseBytes(configuredHeap);
+  const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
+  const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
+  const limit = runtime?.memoryLimitBytes ?? 0;
+  const largerHeap = suggestLargerHeap(server, heap);
+  const largerLimit = suggestLargerLimit(server, limit, heap);
+  if (findRecentExit(server, facts)?.isOutOfMemory) return reportKilledPod(server, limit, heap);
+  if (runtime?.isOutOfMemory)
+    return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
+  if (reportsFullHeap(server)) {
+    const report = server.hasCommitted ? warn : fail;
+    return report('its log shows an OutOfMemoryError', largerHeap);
+  }
+  if (maxHeap && usedHeap > 0.8 * maxHeap)
+    return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
+  const hostMemory = server.runsIn === 'host' ? parseBytes(settings.get('host memory')) : undefined;
+  if (heap !== undefined && hostMemory !== undefined) return checkHostMemory(heap, hostMemory);
+  if (!runtime || heap === undefined) return unknownWithoutAccess(server, 'the size of its heap is unknown');
+  const limitText = limit === 0 ? 'no memory limit' : `a memory limit of ${formatSize(limit)}`;
+  const message = `the server has a heap of ${formatSize(heap)} and ${limitText}`;
+  const killer = runtime.pod ? 'Kubernetes' : 'the engine';
+  return isTight(limit, heap) ? warn(`${message}: ${killer} may kill it`, largerLimit) : pass(message);
+});
+
+const isTight = (limitBytes: number, heapBytes: number): boolean =>
+  limitBytes > 0 && heapBytes > 0.75 * limitBytes && limitBytes - heapBytes < NON_HEAP_MEMORY_BYTES;
+
+function reportKilledPod(server: ServerFacts, limitBytes: number, heapBytes: number | undefined): Finding {
+  const report = server.hasCommitted ? warn : fail;
+  const heap = heapBytes === undefined ? '' : `, with a heap of ${formatSize(heapBytes)}`;
+  if (limitBytes === 0)
+    return report(
+      `it was killed because its node ran out of memory (OOMKilled)${heap}`,
+      `${IN_POD_TEMPLATE}, set resources.requests.memory to more than the heap`,
+    );
+  return report(
+    `it was killed (OOMKilled) under a memory limit of ${formatSize(limitBytes)}${heap}`,
+    suggestLargerLimit(server, limitBytes, heapBytes),
+  );
+}
+
+function checkHostMemory(heapBytes: number, memoryBytes: number): Finding {
+  const message = `the server has a heap of ${formatSize(heapBytes)} on a host with ${formatSize(memoryBytes)} of memory`;
+  if (!isTight(memoryBytes, heapBytes)) return pass(message);
+  return warn(`${message}: the host may swap, or kill it`, 'Give the host more memory, or reduce the heap (-Xmx)');
+}
+
+export const checkFileDescriptors = checkEachServer((server) => {
+  const open = metricOf(server, 'open_file_descriptor_count');
+  const limit = metricOf(server, 'max_file_descriptor_count');
+  if (open === undefined || limit === undefined || open < 0 || limit <= 0) return unknownWithoutWord(server, 'mntr');
+  if (open < 0.8 * limit) return pass('less than 80 % of the file descriptors are in use');
+  const higherLimit = Math.max(65_536, 4 * limit);
+  const report = open >= 0.95 * limit ? fail : warn;
+  return report(
+    `${open} of ${limit} file descriptors are in use; at the limit the server can neither accept clients nor write snapshots`,
+    cmd`zkd session ls`,
+    `Unless a client leaks connections, ${adviseFileLimit(server, higherLimit)}`,
+  );
+});
+
+function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): string {
+  if (runsIn === 'pod') return `raise the limit of the nodes' container runtime: LimitNOFILE=${limit} for systemd`;
+  if (runtime) return `raise the limit of the container or its engine: --ulimit nofile=${limit}`;
+  return `raise the limit: ulimit -n ${limit}, or LimitNOFILE=${limit} for systemd`;
+}

@@ -1,0 +1,149 @@
+/** Checks what Kubernetes knows about the pods of the servers. Pure. */
+import { formatCount } from '../../../runtime/text/plural.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import {
+  Unavailable,
+  type ContainerExit,
+  type PodObstacle,
+  type PodState,
+  type ProbeFailure,
+  type ServerRuntime,
+} from '../../../servers/access/index.js';
+import { RECENT_LOG_MS } from '../../../servers/server-log/index.js';
+import type { Facts } from '../facts.js';
+import {
+  checkEachServer,
+  fail,
+  pass,
+  unknown,
+  unknownWithoutAccess,
+  warn,
+  type Finding,
+  type OptionalCheck,
+} from '../finding.js';
+import type { ServerFacts } from '../server-facts.js';
+import { formatAgo } from './age.js';
+import { explainOutage, type Explanation } from './log.js';
+
+interface ObstacleText {
+  readonly cause: string;
+  readonly fix?: string;
+}
+
+const OBSTACLES: Readonly<Record<PodObstacle['kind'], ObstacleText>> = {
+  missing: { cause: 'its pod does not exist' },
+  terminating: { cause: 'its pod is being deleted' },
+  failed: { cause: 'its pod has failed' },
+  unscheduled: {
+    cause: 'its pod is pending, because no node can run it',
+    fix: "Provide the node or the volume that the pod waits for, or relax the pod's requests and constraints",
+  },
+  image: {
+    cause: 'its pod cannot get its image',
+    fix: "Check the image's name, the imagePullPolicy and the imagePullSecrets",
+  },
+  init: { cause: 'its pod is pending, because an init container fails' },
+  blocked: { cause: 'its container cannot be created' },
+  starting: { cause: 'its pod is starting' },
+};
+/** The obstacles that every restart of a pod has for a short time. */
+const PASSING_OBSTACLES: readonly PodObstacle['kind'][] = ['terminating', 'starting'];
+/** With this many restarts, a container that is not ready again counts as a crash loop even while it runs. */
+export const CRASH_LOOP_RESTARTS = 2;
+/** A busy node makes a probe fail now and then. On a ready pod, only a series of failures is reported. */
+const MIN_PROBE_FAILURES = 3;
+const MAX_PROBE_FAILURE_GAP_MS = 60_000;
+export const SEE_MEMORY = 'See the check "memory"';
+const CHECK_PROBE =
+  'Check that the probe uses the right port and an allowed four-letter word, and that its timeout suits the CPU limit';
+
+const formatDetail = (detail: string | undefined): string => (detail === undefined ? '' : ` (${detail})`);
+const isRecent = (atMs: number, { nowMs }: Facts): boolean => nowMs - atMs < RECENT_LOG_MS;
+const formatAge = (atMs: number, { nowMs }: Facts): string => formatAgo(nowMs - atMs);
+
+/** Returns the last exit of a pod's container, unless the container has been running for a while since. */
+export function findRecentExit({ runtime }: ServerFacts, facts: Facts): ContainerExit | undefined {
+  const exit = runtime?.pod?.lastExit;
+  return exit && (runtime.state !== 'running' || isRecent(exit.atMs, facts)) ? exit : undefined;
+}
+
+const describeExit = ({ isOutOfMemory, code, detail }: ContainerExit): string =>
+  isOutOfMemory ? 'ran out of memory (OOMKilled)' : `exited with code ${code}${formatDetail(detail)}`;
+
+export const checkPods: OptionalCheck = (facts) =>
+  facts.servers.some(({ runsIn }) => runsIn === 'pod') ? checkEachServer(checkPod)(facts) : undefined;
+
+function checkPod(server: ServerFacts, facts: Facts): Finding {
+  const { runtime } = server;
+  if (!runtime?.pod) return unknownWithoutAccess(server, 'it is not a pod');
+  const { pod } = runtime;
+  const outage = explainPodOutage(server, facts);
+  if (outage) {
+    const report = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) ? warn : fail;
+    return report(outage.cause, ...outage.fixes);
+  }
+  const listedCount = Number(server.settings.get('listed servers'));
+  // With a quorum, the servers report the other members, and each missing pod has its own finding.
+  if (!server.hasCommitted && listedCount > facts.servers.length) {
+    const podCount = formatCount(facts.servers.length, 'pod');
+    const fix = `Scale the StatefulSet to ${listedCount} replicas, unless the other servers run elsewhere`;
+    return fail(`its configuration lists ${listedCount} servers, but this ZooKeeper has only ${podCount}`, fix);
+  }
+  const exit = findRecentExit(server, facts);
+  const probes = selectProbeFailures(pod, facts).filter(
+    (failure) => keepsFailing(failure, pod) || (exit && restartsContainer(failure)),
+  );
+  const problems = [
+    ...(exit ? [`its container ${describeExit(exit)} ${formatAge(exit.atMs, facts)}, and was restarted`] : []),
+    ...(pod.readySinceMs === undefined ? ['its pod is not ready'] : []),
+    ...probes.map((failure) => describeProbeFailure(failure, facts)),
+  ];
+  const hidden = pod.probeFailures instanceof Unavailable ? pod.probeFailures : undefined;
+  if (problems.length > 0) {
+    const fixes = [...(exit ? [suggestForExit(exit, runtime)] : []), ...(probes.length > 0 ? [CHECK_PROBE] : [])];
+    const note = hidden ? ` (reading its events ${hidden.reason})` : '';
+    return warn(`${problems.join(', and ')}${note}`, ...fixes, pod.describeCommand);
+  }
+  if (!hidden)
+    return pass('the pod is ready, and had no restart and no series of failed probes in the last 10 minutes');
+  const fixes = hidden.fix === undefined ? [] : [hidden.fix];
+  return unknown(`the pod is ready, but its probes were not checked: ${hidden.reason}`, ...fixes);
+}
+
+/** Returns why a pod does not run its server, with the cause from the log of a crashed container. */
+export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const { runtime } = server;
+  if (!runtime?.pod) return undefined;
+  const { obstacle, describeCommand, readySinceMs } = runtime.pod;
+  if (obstacle) {
+    const { cause, fix } = OBSTACLES[obstacle.kind];
+    return { cause: `${cause}${formatDetail(obstacle.detail)}`, fixes: [...(fix ? [fix] : []), describeCommand] };
+  }
+  const exit = findRecentExit(server, facts);
+  const isLooping = runtime.restarts >= CRASH_LOOP_RESTARTS && readySinceMs === undefined && !server.hasCommitted;
+  if (!exit || (runtime.state === 'running' && !isLooping)) return undefined;
+  const loop = runtime.restarts > 0 ? `is in a crash loop (${formatCount(runtime.restarts, 'restart')}): it ` : '';
+  const crash = `its container ${loop}${describeExit(exit)}`;
+  const logged = exit.isOutOfMemory ? undefined : explainOutage(server, facts);
+  if (logged) return { cause: `${crash}, and its log shows that ${logged.cause}`, fixes: logged.fixes };
+  const probe = selectProbeFailures(runtime.pod, facts).find(restartsContainer);
+  if (!probe || exit.isOutOfMemory) return { cause: crash, fixes: [suggestForExit(exit, runtime)] };
+  return { cause: `${crash}, and ${describeProbeFailure(probe, facts)}`, fixes: [CHECK_PROBE, describeCommand] };
+}
+
+const suggestForExit = ({ isOutOfMemory }: ContainerExit, { logCommand }: ServerRuntime): Suggestion =>
+  isOutOfMemory ? SEE_MEMORY : logCommand;
+
+function keepsFailing({ count, firstAtMs, lastAtMs }: ProbeFailure, { readySinceMs }: PodState): boolean {
+  if (readySinceMs === undefined) return true;
+  const isSeries = count >= MIN_PROBE_FAILURES && (lastAtMs - firstAtMs) / count <= MAX_PROBE_FAILURE_GAP_MS;
+  return isSeries && lastAtMs > readySinceMs;
+}
+
+const restartsContainer = ({ probe }: ProbeFailure): boolean => probe !== 'readiness';
+
+const selectProbeFailures = ({ probeFailures }: PodState, facts: Facts): readonly ProbeFailure[] =>
+  probeFailures instanceof Unavailable ? [] : probeFailures.filter(({ lastAtMs }) => isRecent(lastAtMs, facts));
+
+const describeProbeFailure = ({ probe, detail, lastAtMs }: ProbeFailure, facts: Facts): string =>
+  `its ${probe} probe failed ${formatAge(lastAtMs, facts)}${formatDetail(detail)}`;

@@ -1,0 +1,137 @@
+/** Compares the settings of the servers with each other. Pure. */
+import { compare } from '../../../runtime/compare.js';
+import { readLoggedSettings } from '../../../servers/server-log/index.js';
+import { parseServerLine } from '../../../zookeeper/index.js';
+import type { SavedLogs } from '../examine-saved-logs.js';
+import type { Facts } from '../facts.js';
+import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
+import type { ServerFacts } from '../server-facts.js';
+
+/** The values that are known of one server. */
+interface ServerSettings {
+  readonly name: string;
+  readonly values: ReadonlyMap<string, string>;
+}
+
+const ALIGN_LIMITS = 'Use the same tickTime, initLimit and syncLimit on all members, or they time out on each other';
+const ALIGN_CLIENT_LIMITS = 'Use the same limits on all members, because a client may connect to any of them';
+/** The fix for each setting that is compared. */
+const FIXES: Readonly<Record<string, string>> = {
+  tickTime: ALIGN_LIMITS,
+  initLimit: ALIGN_LIMITS,
+  syncLimit: ALIGN_LIMITS,
+  minSessionTimeout: ALIGN_CLIENT_LIMITS,
+  maxSessionTimeout: ALIGN_CLIENT_LIMITS,
+  maxClientCnxns: ALIGN_CLIENT_LIMITS,
+  'jute.maxbuffer':
+    'Start all members with the largest of these values for -Djute.maxbuffer, or a large write stops the others',
+  version: 'Unless an upgrade is in progress, run the same version on all members',
+};
+const KEYS = Object.keys(FIXES);
+const MEMBER_KEY = /^(?:configured )?server\.(\d+)$/;
+const WILDCARD = /^(?:0\.0\.0\.0|[0:]+)$/;
+
+export const checkSettings: Check = ({ servers }) => {
+  if (!servers.some(({ status, settings }) => status !== undefined || settings.size > 0)) return NO_RESPONSE;
+  if (servers.every(({ status }) => status?.mode === 'standalone') && servers.length === 1)
+    return pass('there is only one server');
+  if (servers.length === 1) return unknown('requires several members', 'Pass all members to --connect');
+  const known = servers.map(readSettings);
+  const differences = [...findDifferences(known), ...findAddressDifferences(servers)];
+  if (differences.length > 0) return combineFindings(differences);
+  const unread = KEYS.filter((key) => known.some(({ values }) => !values.has(key)));
+  if (servers.some((server) => readMemberAddresses(server).size === 0)) unread.push('the addresses of the members');
+  if (unread.length === 0) return pass('all servers have the same addresses, ticks, limits and version');
+  return unknown(`no difference was found, but zkd could not read from every server: ${unread.join(', ')}`);
+};
+
+/** Compares what the logs of different members show at their last startup. */
+export function checkSavedSettings({ servers }: SavedLogs, facts: Facts | undefined): Finding | undefined {
+  const oldestFirst = servers.toSorted((a, b) => a.analysis.nowMs - b.analysis.nowMs);
+  const byMember = new Map<number | undefined, ServerSettings>();
+  for (const { name, memberIds, analysis } of oldestFirst) {
+    const values = readLoggedSettings(analysis.entries);
+    if (memberIds.length === 1 && values.size > 0) byMember.set(memberIds[0], { name, values });
+  }
+  const known = [...byMember.values()].sort((a, b) => compare(a.name, b.name));
+  const differences = findDifferences(known);
+  if (differences.length > 0) return combineFindings(differences);
+  const compared = KEYS.filter((key) => known.every(({ values }) => values.has(key)));
+  // Running servers show more settings than their logs, so their result stays.
+  if (facts || known.length < 2 || compared.length === 0) return undefined;
+  return pass(`the logs of ${known.length} members show the same ${compared.join(', ')}`);
+}
+
+/** Returns the values of a server whose zoo.cfg and Java options do not set them. */
+function listDefaults(tickTime: number): [string, string][] {
+  const defaults = {
+    maxClientCnxns: 60,
+    'jute.maxbuffer': 1_048_575,
+    minSessionTimeout: 2 * tickTime,
+    maxSessionTimeout: 20 * tickTime,
+  };
+  return Object.entries(defaults).flatMap(([key, value]) => (Number.isNaN(value) ? [] : [[key, String(value)]]));
+}
+
+function readSettings({ name, settings, status, log }: ServerFacts): ServerSettings {
+  const defaults = settings.has('pid') ? listDefaults(Number(settings.get('tickTime'))) : [];
+  const values = new Map([...defaults, ...settings]);
+  // A log has the values in use, whereas zoo.cfg may have changed since the startup.
+  for (const [key, value] of readLoggedSettings(log?.entries ?? [])) values.set(key, value);
+  // In `conf`, this key is the version of the list of members.
+  values.delete('version');
+  if (status?.version) values.set('version', status.version);
+  return { name, values };
+}
+
+function findDifferences(servers: readonly ServerSettings[]): Finding[] {
+  return Object.entries(FIXES).flatMap(([key, fix]) => {
+    const values = servers.flatMap(({ name, values: all }) => {
+      const value = all.get(key);
+      // Java also accepts hexadecimal numbers.
+      return value === undefined ? [] : { name, value: value.startsWith('0x') ? String(Number(value)) : value };
+    });
+    return reportDifference(key, values, fix);
+  });
+}
+
+function findAddressDifferences(servers: readonly ServerFacts[]): Finding[] {
+  const lists = servers.map((server) => ({ server, addresses: readMemberAddresses(server) }));
+  const ids = new Set(lists.flatMap(({ addresses }) => [...addresses.keys()]));
+  return [...ids].flatMap((id) => {
+    const values = lists.flatMap(({ server, addresses }) => {
+      const address = addresses.get(id);
+      const ownId = server.settings.get('serverId');
+      // A server's own line is the address on which it listens, so it may differ from what the others use.
+      const isOwn = ownId === undefined ? WILDCARD.test(address?.host ?? '') : ownId === id;
+      return address === undefined || isOwn ? [] : { name: server.name, value: address.text };
+    });
+    return reportDifference(`the address of member ${id}`, values, `Use the same line server.${id} on all members`);
+  });
+}
+
+/** Returns the addresses by member id, from `conf` or else from zoo.cfg. The AdminServer reports no addresses. */
+function readMemberAddresses({ settings }: ServerFacts): Map<string, { readonly host: string; readonly text: string }> {
+  const addresses = new Map<string, { readonly host: string; readonly text: string }>();
+  for (const [key, line] of settings) {
+    const id = MEMBER_KEY.exec(key)?.[1];
+    if (id === undefined) continue;
+    const { host, quorumPort, electionPort } = parseServerLine(line.toLowerCase());
+    if (host !== undefined) addresses.set(id, { host, text: `${host}:${quorumPort}:${electionPort}` });
+  }
+  return addresses;
+}
+
+function reportDifference(
+  subject: string,
+  values: readonly { readonly name: string; readonly value: string }[],
+  fix: string,
+): Finding[] {
+  const distinct = [...new Set(values.map(({ value }) => value))];
+  if (distinct.length < 2) return [];
+  const groups = distinct.map((value) => {
+    const names = values.filter((other) => other.value === value).map(({ name }) => name);
+    return `${value} on ${names.join(', ')}`;
+  });
+  return [warn(`${subject} is ${groups.join(', but ')}`, fix)];
+}

@@ -1,0 +1,81 @@
+/** The facts that the doctor collects. A value is undefined if it could not be read. */
+import type { NonMembers } from '../../servers/health/index.js';
+import type { Advice, Suggestion } from '../../runtime/text/suggestion.js';
+import type { Unavailable } from '../../servers/access/index.js';
+import type { ServerFacts } from './server-facts.js';
+
+/** The highest value of a measurement, such as a size or a counter, and the znode that has that value. */
+export interface Peak {
+  readonly path: string;
+  readonly value: number;
+}
+
+/** The facts from a walk through the whole tree. */
+export interface TreeFacts {
+  readonly bytes: number;
+  readonly largestData: Peak;
+  /** The largest list of children, in bytes. */
+  readonly largestList: Peak;
+  /** The highest version or next sequence number. */
+  readonly highestCounter: Peak;
+  /** The znodes that have reached their last sequence number. */
+  readonly exhaustedParents: readonly string[];
+  /** The child of the root with the most znodes. */
+  readonly largestSubtree: Peak;
+  /** The total size of the paths of each session's ephemeral znodes, in bytes. */
+  readonly ephemeralBytes: ReadonlyMap<string, number>;
+  /** Whether all znodes could be read, with none hidden by its ACL. */
+  readonly isComplete: boolean;
+}
+
+export interface Certificate {
+  readonly subject: string;
+  readonly expiresAt: string;
+  readonly fix: Suggestion;
+}
+
+export interface NonMemberFacts extends NonMembers {
+  readonly fix: Suggestion;
+}
+
+/** An address that reaches a different server with each connection. */
+export interface Balancer {
+  readonly name: string;
+  /** What is wrong with the servers behind the balancer, as `cluster status` reports it. */
+  readonly cause: string | undefined;
+  /** Whether the servers behind the balancer belong to different ensembles. */
+  readonly isMixed: boolean;
+}
+
+export interface IdentityFacts {
+  /** The names of the servers that commit writes, by ensemble. Undefined if they could not be compared. */
+  readonly ensembles: readonly (readonly string[])[] | undefined;
+  readonly balancers: readonly Balancer[];
+}
+
+export interface Facts {
+  readonly nowMs: number;
+  readonly servers: readonly ServerFacts[];
+  /** Why zkd may not connect to the servers. Only what their platform knows was read then. */
+  readonly portDenial?: Unavailable;
+  /** Which servers belong together. Undefined if zkd manages the ensemble, because its members are then known. */
+  readonly identity?: IdentityFacts;
+  /** The chroot of the connection. Paths in the facts include it, and paths in suggested commands do not. */
+  readonly chroot?: string;
+  /** The number of voting members, including those that are not in the connection string. */
+  readonly voters: number;
+  /** The fixes that `cluster status` suggests. Empty unless zkd manages the ensemble. */
+  readonly statusFixes: readonly Suggestion[];
+  readonly ephemeralBytes: ReadonlyMap<string, number> | undefined;
+  /** Ephemeral znodes whose session does not exist. */
+  readonly orphans: readonly string[] | undefined;
+  /** The containers or pods of recently expired sessions, by session id. */
+  readonly clientNames?: ReadonlyMap<string, string>;
+  readonly tree: TreeFacts | undefined;
+  /** Servers that follow the leader without being members. Their count may be 0. */
+  readonly nonMembers: NonMemberFacts | undefined;
+  /** The warnings of `cluster status` about ports, keys and users. Undefined unless zkd manages the ensemble. */
+  readonly security: readonly Advice[] | undefined;
+  /** The certificates of the servers and of the client, or undefined without TLS. */
+  readonly certificates: readonly Certificate[] | undefined;
+}

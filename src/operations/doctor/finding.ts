@@ -1,0 +1,193 @@
+/** Defines the result of a check, and the helpers that checks share. Pure. */
+import type { Facts } from './facts.js';
+import type { MessageGroup } from './message-groups.js';
+import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
+import type { Unavailable } from '../../servers/access/index.js';
+import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../../zookeeper/index.js';
+import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+
+/** The statuses of a check, the worst first. An unknown result never counts as passed. */
+export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
+
+export interface Finding<Text = Suggestion> {
+  readonly status: (typeof STATUSES)[number];
+  /** What the check has found, with the evidence. */
+  readonly message: string;
+  /** The suggested fixes. For the status `unknown`, they say what would make the check possible. */
+  readonly cures: readonly Text[];
+  /** The warnings and errors of the logs. Only the checks of logs have them. */
+  readonly groups?: readonly MessageGroup[];
+}
+
+export type Check = (facts: Facts) => Finding;
+/** A check that returns undefined if it does not apply to these servers. */
+export type OptionalCheck = (facts: Facts) => Finding | undefined;
+
+const findingFactory =
+  (status: Finding['status']) =>
+  (message: string, ...fixes: readonly Suggestion[]): Finding => ({ status, message, cures: fixes });
+export const fail = findingFactory('fail');
+export const warn = findingFactory('warn');
+export const unknown = findingFactory('unknown');
+export const pass = findingFactory('pass');
+
+/** The finding of a check that cannot be made, because the server does not respond. */
+export const NO_RESPONSE = unknown('no response');
+
+/** Returns whether a finding says nothing except that the servers do not respond. */
+export const isNoResponse = (finding: Finding): boolean => finding === NO_RESPONSE;
+
+/**
+ * Merges findings into one that has the worst of their statuses. Keeps the messages of the findings with that status,
+ * and those of all warnings.
+ */
+export function combineFindings(findings: readonly Finding[]): Finding {
+  if (findings.length > 0 && findings.every(isNoResponse)) return NO_RESPONSE;
+  const status = STATUSES.find((candidate) => findings.some((finding) => finding.status === candidate)) ?? 'unknown';
+  const relevant = findings.filter((finding) => finding.status === status || finding.status === 'warn');
+  const hasGroups = findings.some(({ groups }) => groups);
+  return {
+    status,
+    message: [...new Set(relevant.map(({ message }) => message))].join('; '),
+    cures: uniqueSuggestions(relevant.flatMap(({ cures }) => cures)),
+    ...(hasGroups && { groups: findings.flatMap(({ groups = [] }) => groups) }),
+  };
+}
+
+/**
+ * Prefixes each message with the names of the servers for which it was reported. A message that was reported for all
+ * servers gets no prefix.
+ */
+export function prefixServerNames(results: readonly { readonly name: string; readonly finding: Finding }[]): Finding[] {
+  return results.map(({ finding }) => {
+    const names = results.filter((other) => other.finding.message === finding.message).map(({ name }) => name);
+    if (names.length === results.length) return finding;
+    return { ...finding, message: `${names.join(', ')}: ${finding.message}` };
+  });
+}
+
+/** Turns the check of one server into a check of all servers. */
+export function checkEachServer(check: (server: ServerFacts, facts: Facts) => Finding): Check {
+  return (facts) => {
+    const results = facts.servers.map((server) => ({ name: server.name, finding: check(server, facts) }));
+    return combineFindings(prefixServerNames(results));
+  };
+}
+
+const parseNumber = (text: string | undefined): number | undefined =>
+  text && Number.isFinite(Number(text)) ? Number(text) : undefined;
+export const metricOf = ({ metrics }: ServerFacts, key: string): number | undefined => metrics?.value(key);
+export const numericSetting = ({ settings }: ServerFacts, key: string): number | undefined =>
+  parseNumber(settings.get(key));
+export const isLeader = ({ status }: ServerFacts): boolean =>
+  status?.mode === 'leader' || status?.mode === 'standalone';
+
+/** Returns a limit that is configured in ticks, in milliseconds. */
+export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): number | undefined {
+  const count = numericSetting(server, limit);
+  const tickMs = numericSetting(server, 'tickTime');
+  return count && tickMs ? count * tickMs : undefined;
+}
+
+export const IN_POD_TEMPLATE = 'In the pod template, or in the values of its chart or operator';
+
+/** Variables of the official image that hold several settings. */
+const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
+
+/**
+ * Returns whether the official image would apply the environment variables that `text` mentions. The image ignores
+ * `ZOO_*` variables if the user provides a zoo.cfg.
+ */
+export function appliesVariables({ runtime, settings }: ServerFacts, text: string): boolean {
+  if (!runtime?.env['ZOO_CONF_DIR'] || runtime.pod) return false;
+  return !settings.has('provided config') || !text.includes('ZOO_');
+}
+
+/**
+ * Suggests a change in the form that fits the server: as flags of `cluster up`, as a variable of the official image, or
+ * else as the `general` advice.
+ */
+export function suggestChange(
+  server: ServerFacts,
+  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
+): Suggestion {
+  const { runtime } = server;
+  const cluster = runtime?.ensemble;
+  if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
+  if (variants.variable === undefined || !runtime) return variants.general;
+  const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
+  // The image of a pod is unknown, so a variable is suggested only if the pod already has it.
+  if (runtime.pod && name in runtime.env && !LIST_VARIABLES.includes(name))
+    return `${IN_POD_TEMPLATE}, set ${variants.variable}`;
+  if (!appliesVariables(server, variants.variable)) return variants.general;
+  // The current value is not shown, because it may contain a password.
+  if (LIST_VARIABLES.includes(name) && runtime.env[name])
+    return `Add ${value} to the container's ${name}, and recreate the container`;
+  return `Create the container with ${variants.variable}`;
+}
+
+/** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */
+export const suggestSetting = (
+  server: ServerFacts,
+  key: string,
+  value: string | number,
+  variable = `ZOO_CFG_EXTRA=${key}`,
+): Suggestion =>
+  suggestChange(server, {
+    flags: ['--set', `${key}=${value}`],
+    variable: `${variable}=${value}`,
+    general: `In zoo.cfg, set ${key}=${value}`,
+  });
+
+/** The four-letter words that the doctor uses, and `ruok` for health checks and Solr. */
+const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
+
+/** Suggests a whitelist that keeps the words that are allowed now. */
+export function suggestWhitelist(server: ServerFacts): Suggestion {
+  const { settings, isKeeper } = server;
+  // The current whitelist can be read only through a shell. If `disks` is set, zkd was able to use one.
+  if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
+  const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
+  return suggestSetting(
+    server,
+    WHITELIST_KEY,
+    extendWhitelist(currentWhitelist, REQUIRED_WORDS),
+    'ZOO_4LW_COMMANDS_WHITELIST',
+  );
+}
+
+/** Returns whether the server is known to allow a four-letter word. */
+function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): boolean {
+  if (MONITORING_WORDS.includes(word)) return !rejectedWords.includes(word);
+  const allowed = (settings.get(WHITELIST_KEY) ?? '').split(',').map((entry) => entry.trim());
+  return allowed.includes('*') || allowed.includes(word);
+}
+
+/** Returns the finding of a check that is missing the response to a four-letter word. */
+export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
+  if (!server.status) return NO_RESPONSE;
+  const hasResponse = word === 'mntr' ? server.metrics !== undefined : word === 'conf' && server.isKeeper;
+  if (hasResponse) return unknown(`this server's "${word}" does not report the required values`);
+  if (isAllowed(server, word)) return unknown(`no response to "${word}"`);
+  const alternatives = server.isKeeper ? [] : ['Or pass --admin-url'];
+  return unknown(`requires the response to "${word}"`, suggestWhitelist(server), ...alternatives);
+}
+
+/**
+ * Returns the finding of a check that needs the server's runtime state or the facts of its process. `missing` is the
+ * message if zkd could read both, but they do not have the required value.
+ */
+export function unknownWithoutAccess({ unavailable, runsIn }: ServerFacts, missing: string): Finding {
+  const part = runsIn === 'host' ? unavailable.process : (unavailable.runtime ?? unavailable.process);
+  return part ? unknownBecause(part) : unknown(missing);
+}
+
+export const unknownBecause = ({ reason, fix }: Unavailable): Finding =>
+  fix === undefined ? unknown(reason) : unknown(reason, fix);
+
+/** Returns the finding of a check that needs the whole tree. `known` says what was found without it. */
+export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {
+  if (tree) return unknown(`${known}; ACLs hide part of the tree`, 'Pass credentials with --auth-file');
+  if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;
+  return unknown(`${known}; the full check requires reading the whole tree`, cmd`zkd doctor --deep`);
+}

@@ -1,0 +1,87 @@
+/** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
+import type { Disk, ServerAccess, ServerRuntime, Unavailable } from '../../servers/access/index.js';
+import type { LogAnalysis } from '../../servers/server-log/index.js';
+import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
+import type { CauseKind } from '../../servers/health/index.js';
+
+/** The four-letter words of monitoring tools: exporters send `mntr`, health checks `ruok`, and Solr all three. */
+export const MONITORING_WORDS = ['mntr', 'ruok', 'conf'];
+
+/** A write that takes at least this long is slow. */
+export const SLOW_WRITE_MS = 200;
+
+/** What the doctor has learned from a session of its own. */
+export interface OwnSession {
+  /** How much longer a write took than a read. */
+  readonly writeMs: number;
+  /**
+   * The longest session timeout that the server grants. Set only if the doctor has requested a very long session to
+   * find out.
+   */
+  readonly longestTimeoutMs: number | undefined;
+}
+
+export interface BusyClient {
+  readonly session: string;
+  readonly address: string;
+  readonly container?: string;
+  /** `namespace/name` */
+  readonly pod?: string;
+  readonly requestsPerSecond: number;
+}
+
+/** What a server did during the check. */
+export interface Activity {
+  /** The responses to `srvr` from the start, the middle and the end of the interval. */
+  readonly samples: readonly ServerStatus[];
+  /** The last response to `mntr`. */
+  readonly metrics: Metrics | undefined;
+  readonly interval: MetricsInterval | undefined;
+  readonly connections: readonly ClientConnection[] | undefined;
+  readonly busiestClient: BusyClient | undefined;
+  readonly ownSession: OwnSession | undefined;
+  /** Why the server has rejected the user's credentials. */
+  readonly loginError?: string;
+}
+
+export interface ServerFacts extends Activity {
+  /** `host:port` */
+  readonly name: string;
+  /** The response to `srvr`. */
+  readonly status: ServerStatus | undefined;
+  /** Why the server is not healthy, as `cluster status` reports it. */
+  readonly cause: string | undefined;
+  readonly causeKind?: CauseKind;
+  readonly isVoter: boolean;
+  /** Whether the server is running, but is not part of a quorum. */
+  readonly isLooking: boolean;
+  readonly hasCommitted: boolean;
+  /** Whether a probe got no response in time. */
+  readonly hasTimedOut: boolean;
+  /** Whether the server is serving, but accepts no more connections from this machine. */
+  readonly isAtLimit: boolean;
+  readonly sameData: boolean | null;
+  /** The ids in the server's list of members. */
+  readonly members: string | undefined;
+  /** Whether it is ClickHouse Keeper, which has other settings and fewer metrics. */
+  readonly isKeeper: boolean;
+  /** The monitoring words that the server's whitelist does not allow. */
+  readonly rejectedWords: readonly string[];
+  /** The settings from `conf`, `envi` and the server's process. */
+  readonly settings: ReadonlyMap<string, string>;
+  readonly runsIn?: ServerAccess['kind'];
+  readonly runtime: ServerRuntime | undefined;
+  /** The IP address of each client connection, from the sockets of the server's host. */
+  readonly clientHosts?: readonly string[];
+  /** The disks of the data folders, or undefined if no command could be run next to the server. */
+  readonly disks: readonly Disk[] | undefined;
+  readonly log: LogAnalysis | undefined;
+  /** Why the runtime state, the settings and disks of the process, or the log could not be read. */
+  readonly unavailable: Partial<Record<'runtime' | 'process' | 'log', Unavailable>>;
+  /** Whether the client port listens only on the container's loopback address, where no published port reaches it. */
+  readonly listensOnLoopback?: boolean;
+  /** Whether other machines can reach the client port. */
+  readonly isExposed: boolean | undefined;
+  /** Whether a client without credentials or a certificate may create znodes in the root. */
+  readonly allowsAnonymousWrites: boolean | undefined;
+}

@@ -1,0 +1,92 @@
+/** Sends one four-letter word to several servers. */
+import { hasReason, ZkdError } from '../../errors.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { findSimilarWords } from '../../runtime/text/similar-words.js';
+import type { FourLetterProbe } from '../../zookeeper/index.js';
+import { explainError, nameOf, type Target } from './targets.js';
+
+const CHEAP_WORDS = ['conf', 'cons', 'dirs', 'envi', 'gtmk', 'hash', 'isro', 'mntr', 'ruok', 'srvr', 'stat', 'wchs'];
+/** These words list all watches or ephemeral znodes, which can stall a server, so they go to one server at a time. */
+const EXPENSIVE_WORDS = ['dump', 'wchc', 'wchp'];
+/** The words that change a server, with what they reset. */
+const RESET_WORDS: ReadonlyMap<string, string> = new Map([
+  ['crst', 'the counters of all connections'],
+  ['srst', 'the request counters and latencies'],
+]);
+const SUPPORTED_WORDS = [...CHEAP_WORDS, ...EXPENSIVE_WORDS, ...RESET_WORDS.keys()].toSorted();
+const MAX_CONCURRENT_SERVERS = 9;
+
+export const isResettingWord = (word: string): boolean => RESET_WORDS.has(word);
+
+/** Throws unless the word can be sent. ZooKeeper would log an unknown word as an oversized request. */
+export function checkWord(word: string, nextArgument = ''): void {
+  if (SUPPORTED_WORDS.includes(word)) return;
+  if (SUPPORTED_WORDS.includes(nextArgument))
+    throw new ZkdError('usage', `Put "${nextArgument}" before the name of the ensemble`);
+  if (word === 'stmk') {
+    throw new ZkdError('usage', 'zkd does not send "stmk": it requires a binary trace mask, and changes the server', {
+      suggestions: ["Use the AdminServer's command set_trace_mask"],
+    });
+  }
+  const similar = findSimilarWords(word.toLowerCase(), SUPPORTED_WORDS).map((other) => `Did you mean ${other}?`);
+  throw new ZkdError('usage', "The first argument is not one of ZooKeeper's four-letter words", {
+    suggestions: [...similar.slice(0, 1), `Use one of ${SUPPORTED_WORDS.join(', ')}`],
+  });
+}
+
+export interface MemberResponse {
+  /** The server's id, or null if it does not report one. */
+  readonly id: number | null;
+  readonly address: string;
+  /** The outcome of the query. It is `skipped` in a dry run. */
+  readonly status: 'answered' | 'not-allowed' | 'unavailable' | 'skipped';
+  /** The response as the server sent it. */
+  readonly answer: string | null;
+  readonly error: string | null;
+}
+
+export interface Query {
+  readonly word: string;
+  readonly targets: readonly Target[];
+  readonly probe: FourLetterProbe;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Plans the query. Only a word that resets counters has steps and a question. */
+export function planQuery(query: Query): ChangePlan<MemberResponse[]> {
+  const { word, targets } = query;
+  const counters = RESET_WORDS.get(word);
+  return {
+    ...(counters !== undefined && {
+      steps: targets.map((target) => `Reset ${counters} of ${nameOf(target)}`),
+      questions: [{ text: `Reset ${counters}? Monitoring systems that read them will see a drop.` }],
+    }),
+    preview: () => targets.map(({ id, address }) => ({ id, address, status: 'skipped', answer: null, error: null })),
+    apply: () => queryAll(query),
+  };
+}
+
+async function queryAll(query: Query): Promise<MemberResponse[]> {
+  const responses: MemberResponse[] = [];
+  const concurrency = EXPENSIVE_WORDS.includes(query.word) ? 1 : MAX_CONCURRENT_SERVERS;
+  await forEachConcurrently([...query.targets.entries()], concurrency, async ([index, target]) => {
+    responses[index] = await queryOne(target, query);
+  });
+  return responses;
+}
+
+async function queryOne(target: Target, { word, probe, timeoutMs, signal }: Query): Promise<MemberResponse> {
+  const { id, address, server, unavailableReason } = target;
+  if (unavailableReason !== null) return { id, address, status: 'unavailable', answer: null, error: unavailableReason };
+  try {
+    const answer = await probe(server, word, { timeoutMs, signal });
+    return { id, address, status: 'answered', answer, error: null };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof ZkdError)) throw error;
+    const status = hasReason(error, 'not-whitelisted') ? 'not-allowed' : 'unavailable';
+    return { id, address, status, answer: null, error: explainError(error) };
+  }
+}

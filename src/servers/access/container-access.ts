@@ -1,0 +1,120 @@
+/** Reaches a server that runs in a container, through the engine. */
+import { describeState, type AttachedExec, type ContainerDetails, type Engine } from '../../engine/index.js';
+import { messageOf } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { collectLog, createLogCursor } from './log-stream.js';
+import type {
+  DataLocation,
+  LogCursor,
+  LogOptions,
+  LogStream,
+  LogStreamOptions,
+  ServerAccess,
+  ServerLog,
+  ServerRuntime,
+} from './server-access.js';
+import { openFilesThroughShell } from './shell-files.js';
+import { Shell, type Scope, type ShellProcess } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+const ANONYMOUS_VOLUME_NAME = /^[0-9a-f]{64}$/;
+
+/** Returns the reason for a part that needs a container which this engine does not provide. */
+const withoutContainer = (cause?: unknown): Unavailable =>
+  new Unavailable("requires access to the server's container", {
+    fix: "If it runs in a container that has bash, set --docker-host to that container's engine",
+    cause,
+  });
+
+/** The runtime state and the log are available in every state. The shell and the files need a running container. */
+export class ContainerAccess implements ServerAccess {
+  protected readonly engine: Engine;
+  protected readonly id: string;
+  readonly #details: ContainerDetails | undefined;
+
+  /** `container` is an id, or the result of an inspection, which is then not repeated. */
+  constructor(engine: Engine, container: string | ContainerDetails) {
+    this.engine = engine;
+    this.id = typeof container === 'string' ? container : container.id;
+    this.#details = typeof container === 'string' ? undefined : container;
+  }
+
+  async readRuntime(): Promise<ServerRuntime | Unavailable> {
+    try {
+      const details = this.#details ?? (await this.engine.findContainer(this.id));
+      return details ? toRuntime(details) : new Unavailable('its container is gone');
+    } catch (error) {
+      return withoutContainer(error);
+    }
+  }
+
+  async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
+    const lines = await collectLog(this.streamLog(createLogCursor(), options));
+    return lines instanceof Unavailable ? lines : { lines, readClock: () => this.engine.readClock() };
+  }
+
+  async *streamLog({ position }: LogCursor, options: Partial<LogStreamOptions>): LogStream {
+    const since = position.since ?? options.since;
+    position.reopen();
+    try {
+      for await (const line of this.engine.logs(this.id, { ...options, since })) if (position.isNew(line)) yield line;
+    } catch (error) {
+      // For example, some log drivers do not support reading.
+      yield new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
+  async openShell(scope: Scope): Promise<Shell | Unavailable> {
+    const state = this.#details?.state ?? 'running';
+    if (state !== 'running') return new Unavailable(`its container ${describeState(state)}`);
+    try {
+      const exec = await this.engine.attachExec(this.id, { command: ['sh'], env: { LC_ALL: 'C' }, hasInput: true });
+      return new Shell(toShellProcess(exec), scope);
+    } catch (error) {
+      return withoutContainer(error);
+    }
+  }
+
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
+    return openFilesThroughShell(this, roots, scope);
+  }
+}
+
+function toRuntime(container: ContainerDetails): ServerRuntime {
+  const { name, state, ports, volumes } = container;
+  const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => ANONYMOUS_VOLUME_NAME.test(volume));
+  return {
+    name,
+    state: state === 'running' || state === 'paused' ? state : 'stopped',
+    restarts: container.restarts,
+    exitCode: container.exitCode ?? undefined,
+    isOutOfMemory: container.outOfMemory,
+    health: container.health ?? undefined,
+    memoryLimitBytes: container.memoryBytes === 0 ? undefined : container.memoryBytes,
+    env: container.env,
+    publishedPorts: ports.map(({ containerPort, ...host }) => ({ serverPort: containerPort, ...host })),
+    anonymousVolumes: anonymousVolumes.map(([mountPoint]) => mountPoint),
+    ensemble: container.labels['zkd.cluster'],
+    logCommand: cmd`docker logs --tail 50 ${name}`,
+    container: {
+      startedAtMs: parseTime(container.startedAt),
+      finishedAtMs: parseTime(container.finishedAt),
+      isRestarting: state === 'restarting',
+      healthCheckOutput: container.lastHealthCheck?.output ?? '',
+    },
+  };
+}
+
+const parseTime = (time: string | null): number | undefined => (time === null ? undefined : Date.parse(time));
+
+function toShellProcess(exec: AttachedExec): ShellProcess {
+  async function* readStdout(): AsyncGenerator<Buffer, void, undefined> {
+    for await (const { stream, data } of exec.output) if (stream === 'stdout') yield data;
+  }
+  return {
+    description: 'the shell in the container',
+    stdout: readStdout(),
+    write: (bytes) => exec.write(bytes),
+    close: () => exec.close(),
+  };
+}

@@ -1,0 +1,71 @@
+/** Reaches a server through the user's command for `--exec-via`, such as ssh. */
+import type { ChildExit } from '../../runtime/process/child-socket.js';
+import { GuardedProcess } from '../../runtime/process/guarded-process.js';
+import { lastLineOf } from '../../runtime/text/lines.js';
+import type { ServerAddress } from '../../zookeeper/index.js';
+import { readHostLog, streamHostLog } from './host-log.js';
+import { openProgramShell, SHELL_START_TIMEOUT_MS } from './program-shell.js';
+import type {
+  DataLocation,
+  LogCursor,
+  LogOptions,
+  LogStream,
+  LogStreamOptions,
+  ServerAccess,
+  ServerLog,
+} from './server-access.js';
+import { openFilesThroughShell } from './shell-files.js';
+import type { Scope, Shell } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+const CHECK_COMMAND =
+  'The command of --exec-via must run "sh" on the server when zkd appends that word, without a prompt or a terminal';
+
+export class HostAccess implements ServerAccess {
+  readonly kind = 'host';
+  readonly clientPort: number;
+  readonly #host: string;
+  readonly #command: string;
+  readonly #env: NodeJS.ProcessEnv;
+
+  /** `command` is a shell command that runs its arguments on the server. */
+  constructor(command: string, server: ServerAddress, env: NodeJS.ProcessEnv) {
+    this.clientPort = server.port;
+    this.#host = server.host;
+    this.#command = command;
+    this.#env = env;
+  }
+
+  async readRuntime(): Promise<Unavailable> {
+    return new Unavailable('applies only to containers and pods');
+  }
+
+  readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
+    return readHostLog(this, options);
+  }
+
+  streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream {
+    return streamHostLog(this, cursor, options);
+  }
+
+  openShell(scope: Scope): Promise<Shell | Unavailable> {
+    const program = new GuardedProcess(['/bin/sh', '-c', `${this.#command} sh`], { env: this.#env });
+    return openProgramShell(
+      { program, description: `the command of --exec-via for ${this.#host}`, explainFailure },
+      scope,
+    );
+  }
+
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
+    return openFilesThroughShell(this, roots, scope);
+  }
+}
+
+/** The reason does not show the command, which may contain a token. */
+function explainFailure(exit: ChildExit | undefined): Unavailable {
+  const options = { fix: CHECK_COMMAND };
+  if (!exit)
+    return new Unavailable(`--exec-via did not start a shell within ${SHELL_START_TIMEOUT_MS / 1000}s`, options);
+  const cause = lastLineOf(exit.stderr) ?? `it exited with code ${exit.status ?? 'unknown'} and no message`;
+  return new Unavailable(`--exec-via failed: ${cause}`, options);
+}

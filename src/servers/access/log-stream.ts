@@ -1,0 +1,35 @@
+/** Helpers for the implementations of {@link ServerAccess.streamLog}. */
+import { StringDecoder } from 'node:string_decoder';
+import type { LogLine } from '../../engine/index.js';
+import { LogPosition } from '../../runtime/text/log-position.js';
+import type { LogCursor, LogStream } from './server-access.js';
+import { Unavailable } from './unavailable.js';
+
+/** Longer lines are split, so that a file without line ends cannot fill the memory. */
+const MAX_LINE_LENGTH = 1024 * 1024;
+
+export const createLogCursor = (): LogCursor => ({ position: new LogPosition() });
+
+/** Returns all lines of a stream that does not follow its log. */
+export async function collectLog(stream: LogStream): Promise<LogLine[] | Unavailable> {
+  const lines: LogLine[] = [];
+  for await (const item of stream) {
+    if (item instanceof Unavailable) return item;
+    lines.push(item);
+  }
+  return lines;
+}
+
+/** Yields the lines of UTF-8 text, without their line ends. */
+export async function* decodeLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
+  const decoder = new StringDecoder();
+  let rest = '';
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.write(chunk)).split(/\r?\n/);
+    const last = lines.pop() ?? '';
+    yield* lines;
+    rest = last.length > MAX_LINE_LENGTH ? '' : last;
+    if (rest !== last) yield last;
+  }
+  if (rest !== '') yield rest;
+}

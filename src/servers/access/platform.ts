@@ -1,0 +1,24 @@
+/** The interface to the system that runs servers which zkd does not manage. */
+import type { ServerAddress } from '../../zookeeper/index.js';
+import type { ServerAccess } from './server-access.js';
+import type { Unavailable } from './unavailable.js';
+
+/** Kubernetes, or the hosts that `--exec-via` reaches. The containers of the engine need no platform. */
+export interface Platform {
+  accessTo(server: ServerAddress): ServerAccess;
+  /** Finds the pods that have these IP addresses now. Only Kubernetes has this method. */
+  findClientPods?(addresses: readonly string[]): Promise<ClientPods | Unavailable>;
+}
+
+export interface ClientPods {
+  /** The pods by their addresses. */
+  readonly pods: ReadonlyMap<string, PodAtAddress>;
+  /** Why an address without a pod may still belong to one. */
+  readonly limitation: string | undefined;
+}
+
+export interface PodAtAddress {
+  readonly namespace: string;
+  readonly name: string;
+  readonly startedAtMs: number;
+}

@@ -1,0 +1,54 @@
+/** Opens a shell through a program of this machine, such as ssh or kubectl. */
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { ChildSocket, type ChildExit } from '../../runtime/process/child-socket.js';
+import type { GuardedProcess } from '../../runtime/process/guarded-process.js';
+import { Shell, type Scope, type ShellProcess } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+/** How long a program may take to log in and start the shell. */
+export const SHELL_START_TIMEOUT_MS = 20_000;
+
+const FIRST_COMMAND = 'export LC_ALL=C';
+/** Only a terminal echoes a command. */
+const HAS_TERMINAL = new Unavailable('its shell has a terminal, which would alter the data', {
+  fix: 'Remove -t from the command of --exec-via',
+});
+
+export interface ShellProgram {
+  /** The program, which runs `sh` with its own stdin and stdout. */
+  readonly program: GuardedProcess;
+  /** Names the shell in errors. */
+  readonly description: string;
+  /** Explains why the shell has not started. `exit` is undefined if the program has not responded in time. */
+  explainFailure(exit: ChildExit | undefined): Unavailable;
+}
+
+/** Returns the shell after it has run a first command, so that a failed login makes it unavailable. */
+export async function openProgramShell(options: ShellProgram, scope: Scope): Promise<Shell | Unavailable> {
+  const { program, description } = options;
+  let exit: ChildExit | undefined;
+  const socket = new ChildSocket(program.child, (result) => {
+    exit = result;
+    return undefined;
+  });
+  const shellProcess: ShellProcess = {
+    description,
+    stdout: socket,
+    write: (bytes) => new Promise((resolve) => socket.write(bytes, () => resolve())),
+    close: () => void program.stop(),
+  };
+  const shell = new Shell(shellProcess, scope);
+  try {
+    // This also discards what a login script has printed.
+    const output = await waitAtMost(SHELL_START_TIMEOUT_MS, shell.readText(FIRST_COMMAND));
+    if (output?.includes(FIRST_COMMAND)) return HAS_TERMINAL;
+    if (output !== undefined) return shell;
+  } catch (error) {
+    scope.signal.throwIfAborted();
+    logIgnoredError('The exit of the program explains why the shell has not started', error);
+  }
+  const failure = options.explainFailure(exit);
+  await program.stop();
+  return failure;
+}

@@ -1,0 +1,122 @@
+/** The interface to what lies beyond the client port of a server, wherever that server runs. */
+import type { LogLine } from '../../engine/index.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
+import type { LogPosition } from '../../runtime/text/log-position.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { PodState } from './pod-state.js';
+import type { Scope, Shell } from './shell.js';
+import type { Unavailable } from './unavailable.js';
+
+/**
+ * Reads from one server, and changes nothing. A part that cannot be reached is returned as {@link Unavailable}, and
+ * does not affect the other parts. Once a shell or the files are open, a failure to read from them is an error.
+ */
+export interface ServerAccess {
+  /** What runs the server, if that is not a container. It determines the terms of zkd's advice. */
+  readonly kind?: 'pod' | 'host';
+  /** The server's client port, which identifies its process if the shell sees several ZooKeeper servers. */
+  readonly clientPort?: number;
+  readRuntime(): Promise<ServerRuntime | Unavailable>;
+  readLog(options?: LogOptions): Promise<ServerLog | Unavailable>;
+  /** Yields the lines that were not yet read with this cursor, without keeping them in memory. */
+  streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream;
+  /** Starts a shell that sees the server's processes, files and network. */
+  openShell(scope: Scope): Promise<Shell | Unavailable>;
+  /** Lists ZooKeeper's data files below `roots`, and possibly other files. A root that does not exist is empty. */
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable>;
+}
+
+/** What the system that runs a server knows about it. */
+export interface ServerRuntime {
+  /** The name under which that system knows the server. */
+  readonly name: string;
+  /** A server that waits for its next restart counts as stopped. */
+  readonly state: 'running' | 'paused' | 'stopped';
+  /** The number of automatic restarts. */
+  readonly restarts: number;
+  /** The exit code of the last run, if it is known. */
+  readonly exitCode: number | undefined;
+  /** Whether the server was killed at its memory limit. */
+  readonly isOutOfMemory: boolean;
+  /** The result of the health check, if there is one. */
+  readonly health: 'healthy' | 'unhealthy' | 'starting' | undefined;
+  readonly memoryLimitBytes: number | undefined;
+  readonly env: Readonly<Record<string, string>>;
+  readonly publishedPorts: readonly PublishedPort[];
+  /** The mount points of the volumes that have no name, so that a replacement of the server would not get them. */
+  readonly anonymousVolumes: readonly string[];
+  /** The name of the server's ensemble, if zkd manages it. */
+  readonly ensemble: string | undefined;
+  /** The command with which the user can read the end of the log. */
+  readonly logCommand: Suggestion;
+  readonly pod?: PodState;
+  readonly container?: ContainerRun;
+}
+
+/** What an engine knows about the runs of a server's container. Times are in Unix milliseconds. */
+export interface ContainerRun {
+  readonly startedAtMs: number | undefined;
+  /** When the last completed run has ended. */
+  readonly finishedAtMs: number | undefined;
+  /** Whether the engine is about to restart the container. */
+  readonly isRestarting: boolean;
+  /** What the last health check has printed. It may contain secrets. */
+  readonly healthCheckOutput: string;
+}
+
+/** A port of the server that is reachable at an address of its host. */
+export interface PublishedPort {
+  readonly serverPort: number;
+  readonly hostAddress: string;
+  readonly hostPort: number;
+}
+
+export interface LogOptions {
+  /** The number of lines to read from the end. By default, all lines are read. */
+  readonly tail?: number;
+  /** The time of the earliest lines to read, in ISO 8601 format with nanoseconds and in UTC. */
+  readonly since?: string;
+  readonly signal?: AbortSignal;
+}
+
+export interface LogStreamOptions extends LogOptions {
+  /** Whether to wait for new lines. The stream may still end, for example when the server stops. */
+  readonly follow?: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** The lines of a log. If the log cannot be read to its end, the last item is the reason. */
+export type LogStream = AsyncIterable<LogLine | Unavailable>;
+
+/** How far a log was read. A stream updates it, so that the next stream continues there. */
+export interface LogCursor {
+  /** The position in a log whose lines were timed when they were collected. */
+  readonly position: LogPosition;
+  file?: FilePosition;
+}
+
+export interface FilePosition {
+  readonly path: string;
+  readonly inode: string;
+  /** The number of bytes that were read. */
+  offset: number;
+  /** The time of the last line, which the next line gets if it has none. */
+  time: string | undefined;
+}
+
+export interface ServerLog {
+  /** The lines, each with its time in ISO 8601 format if that was recorded separately from the text. */
+  readonly lines: readonly { readonly line: string; readonly time?: string }[];
+  /** Returns the current time of the clock that has timed the lines, in Unix milliseconds. */
+  readClock(): Promise<number>;
+}
+
+/** The sizes of files by their names. */
+export type Listing = ReadonlyMap<string, number>;
+
+/** A folder, a volume or a server that may contain ZooKeeper's files, at any depth. */
+export interface DataLocation {
+  /** The listing of each folder, by its path. */
+  readonly folders: ReadonlyMap<string, Listing>;
+  read(path: string, size: number): Bytes;
+}

@@ -1,0 +1,65 @@
+/** Reads the files of a server through its shell, one at a time. */
+import { messageOf, ZkdError } from '../../errors.js';
+import { MIB } from '../../runtime/bytes.js';
+import { asShellWord } from '../../runtime/text/encode-text.js';
+import type { DataLocation, Listing, ServerAccess } from './server-access.js';
+import type { Scope, Shell } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+/** The number of 1 MiB blocks per request. It limits how much is wasted if the caller stops reading early. */
+const MAX_BLOCKS_PER_READ = 8;
+
+/** Implements {@link ServerAccess.openFiles} for any server that has a shell with `ls` and `dd`. */
+export async function openFilesThroughShell(
+  server: Pick<ServerAccess, 'openShell'>,
+  roots: readonly string[],
+  scope: Scope,
+): Promise<DataLocation | Unavailable> {
+  const shell = await server.openShell(scope);
+  if (shell instanceof Unavailable) return shell;
+  try {
+    return await listFiles(shell, roots);
+  } catch (error) {
+    scope.signal.throwIfAborted();
+    return new Unavailable(`its files are unavailable: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+async function listFiles(shell: Shell, roots: readonly string[]): Promise<DataLocation> {
+  const text = await shell.readText(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`);
+  const errorLine = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
+  if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list ZooKeeper's data files: ${errorLine}`);
+  return { folders: parseListing(text), read: (path, size) => readThroughShell(shell, path, size) };
+}
+
+/** Yields a file of this size. A file that cannot be read looks empty. */
+export async function* readThroughShell(
+  shell: Shell,
+  path: string,
+  size: number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const blocks = Math.ceil(size / MIB);
+  for (let first = 0; first < blocks;) {
+    // Most logs are short and followed by zeros, so the first request is small.
+    const count = Math.min(blocks - first, first === 0 ? 1 : MAX_BLOCKS_PER_READ);
+    yield* shell.run(`dd if=${asShellWord(path)} bs=${MIB} skip=${first} count=${count} 2>/dev/null`);
+    first += count;
+  }
+}
+
+/** Parses the output of `ls -lnR` into the regular files of each folder. A folder starts with its path and a colon. */
+function parseListing(text: string): ReadonlyMap<string, Listing> {
+  const folders = new Map<string, Map<string, number>>();
+  let files = new Map<string, number>();
+  for (const line of text.split('\n')) {
+    const folder = /^(\/.*):$/.exec(line)?.[1];
+    // The columns are mode, links, owner, group, size, the time (several words), and name.
+    const [, size, name] = /^-\S+ +\d+ +\d+ +\d+ +(\d+) .* (\S+)$/.exec(line) ?? [];
+    if (folder !== undefined) {
+      files = new Map<string, number>();
+      folders.set(folder, files);
+    }
+    if (name !== undefined) files.set(name, Number(size));
+  }
+  return folders;
+}

@@ -1,0 +1,39 @@
+/** The value for a part of a server that zkd cannot reach. */
+import { ZkdError } from '../../errors.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+
+interface UnavailableOptions {
+  readonly fix?: string;
+  readonly cause?: unknown;
+}
+
+export class Unavailable {
+  /** What the user can do to make the part available. */
+  readonly fix: string | undefined;
+  /** The error of the attempt to reach the part, if there was an attempt. */
+  readonly cause: unknown;
+
+  /** `reason` completes the sentence "server zk-1: ...", for example with "its container has exited". */
+  constructor(
+    readonly reason: string,
+    { fix, cause }: UnavailableOptions = {},
+  ) {
+    this.fix = fix;
+    this.cause = cause;
+  }
+}
+
+/** Returns a part that a command can do without, or undefined if it is unavailable. */
+export function ifAvailable<T>(part: T | Unavailable): T | undefined {
+  if (!(part instanceof Unavailable)) return part;
+  if (part.cause !== undefined) logIgnoredError('A part of the server is unavailable', part.cause);
+  return undefined;
+}
+
+/** Returns a part that a command needs. If it is unavailable, throws its cause, which has the right exit code. */
+export function requireAvailable<T>(part: T | Unavailable): T {
+  if (!(part instanceof Unavailable)) return part;
+  if (part.cause instanceof Error) throw part.cause;
+  const suggestions = part.fix === undefined ? [] : [part.fix];
+  throw new ZkdError('failure', `The server cannot be read: ${part.reason}`, { suggestions });
+}

@@ -1,0 +1,130 @@
+/** Finds the problems in the log of a client, and separates causes from their consequences. Pure. */
+import { REDACTED } from '../../runtime/text/redact.js';
+import { quoteLog, RECENT_LOG_MS, type LogEntry } from '../server-log/index.js';
+import { isClientEntry } from './classify.js';
+import { readClientHistory, type Connect, type Incident } from './incidents.js';
+import type { ClientRow } from './tables/row.js';
+
+export interface ClientProblem {
+  readonly row: ClientRow;
+  /** The deciding line, without secrets. */
+  readonly quote: string;
+  readonly first: LogEntry;
+  readonly last: LogEntry;
+  readonly count: number;
+  /** The servers that the client used or tried. */
+  readonly servers: readonly string[];
+  readonly session: string | undefined;
+  /** The entry which shows that the client has connected after the last failure. */
+  readonly recovery: LogEntry | undefined;
+  /** Whether the client only had to wait for a server before its first connection. */
+  readonly isStartupDelay: boolean;
+}
+
+export interface ClientAnalysis {
+  /** The entries that are about ZooKeeper, without the data of requests. */
+  readonly entries: readonly LogEntry[];
+  /** The problems of the last ten minutes that had any. Causes come first. */
+  readonly problems: readonly ClientProblem[];
+  readonly connects: readonly Connect[];
+  /** The time of the application's last entry, or NaN. */
+  readonly endMs: number;
+}
+
+const MAX_PROBLEMS = 4;
+/** These failures say only that a connection has ended, which every cause in the connection explains. */
+const VAGUE_FAMILIES = ['disconnected', 'handshake-closed', 'reconnect-closed', 'no-response', 'connect-timeout'];
+/** A client that does not authenticate gets these errors. */
+const DENIALS = ['no-auth', 'invalid-acl', 'auth-required'];
+/** The families that replace a family, because they describe the same failure more precisely. */
+const MORE_PRECISE: Readonly<Record<string, readonly string[]>> = {
+  'auth-failed': ['kerberos-principal', 'kerberos-clock', 'kerberos-ticket', 'jaas-login', 'sasl-fips'],
+  'kerberos-ticket': ['kerberos-principal', 'kerberos-clock'],
+  // ZooKeeper 3.4 does not log that a lookup has failed, but 3.5 does.
+  'old-client': ['unresolved-name'],
+  'connection-loss': ['not-connected'],
+  suspended: ['not-connected', 'connection-loss', 'expired'],
+};
+/** An application may report a failed request shortly after its client has connected again. */
+const AFTERMATH_MS = 10_000;
+
+export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysis {
+  const entries = allEntries.filter(isClientEntry).map(withoutUserData);
+  const { incidents, connects } = readClientHistory(entries, allEntries);
+  const problems = groupByFamily(selectRecent(incidents)).flatMap((series) => toProblem(series, connects) ?? []);
+  const relevant = problems.filter((problem) => !isExplained(problem, problems));
+  const rank = ({ row }: ClientProblem): number => ['cause', 'transient', 'symptom'].indexOf(row.nature);
+  const endMs = allEntries.at(-1)?.timeMs ?? NaN;
+  return { entries, connects, endMs, problems: relevant.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_PROBLEMS) };
+}
+
+/**
+ * An application may log for hours after its last problem, so the period ends with that problem. Errors of requests may
+ * be routine, so they do not push a failure of the connection out of the period.
+ */
+function selectRecent(incidents: readonly Incident[]): Incident[] {
+  const endMs = {
+    connection: incidents.findLast(({ row }) => row.scope === 'connection')?.entry.timeMs ?? NaN,
+    request: incidents.at(-1)?.entry.timeMs ?? NaN,
+  };
+  return incidents.filter(({ row, entry }) => !(endMs[row.scope] - entry.timeMs > RECENT_LOG_MS));
+}
+
+function groupByFamily(incidents: readonly Incident[]): Incident[][] {
+  const families = new Set(incidents.map(({ row }) => row.family));
+  return [...families].map((family) => incidents.filter(({ row }) => row.family === family));
+}
+
+function toProblem(series: readonly Incident[], connects: readonly Connect[]): ClientProblem | undefined {
+  const [first] = series;
+  const last = series.at(-1);
+  if (!first || !last) return undefined;
+  const recovery = connects.find(({ entry }) => entry.lineIndex > last.entry.lineIndex);
+  const isBeforeFirstSession = recovery !== undefined && recovery === connects[0] && first.session === undefined;
+  return {
+    row: first.row,
+    quote: quoteLog(first.line),
+    first: first.entry,
+    last: last.entry,
+    count: series.length,
+    servers: [...new Set(series.flatMap(({ server }) => server ?? []))],
+    session: first.session,
+    recovery: recovery?.entry,
+    isStartupDelay: first.row.nature === 'transient' && isBeforeFirstSession,
+  };
+}
+
+/** Returns whether another problem explains this one, or makes it irrelevant. */
+function isExplained(problem: ClientProblem, problems: readonly ClientProblem[]): boolean {
+  const { row } = problem;
+  const others = problems.filter((other) => other !== problem && !other.isStartupDelay);
+  const hasFamily = (families: readonly string[] = []): boolean =>
+    others.some((other) => families.includes(other.row.family));
+  if (hasFamily(MORE_PRECISE[row.family])) return true;
+  // Many applications have a JAAS file for other purposes, so this matters only if the servers need SASL.
+  if (row.family === 'jaas-section') return others.length > 0 && !hasFamily(DENIALS);
+  if (row.nature === 'cause' || row.family === 'expired') return false;
+  if (row.scope === 'request') return others.some((other) => other.row.nature === 'cause');
+  const hasCause = others.some((other) => endsConnection(other.row) && !isOverBefore(other, problem));
+  if (row.nature === 'transient') return hasCause && VAGUE_FAMILIES.includes(row.family);
+  return hasCause || others.some((other) => other.row.nature === 'transient' && !isOverBefore(other, problem));
+}
+
+/** A server closes the connection after a request that it does not know. */
+const endsConnection = ({ nature, scope, family }: ClientRow): boolean =>
+  nature === 'cause' && (scope === 'connection' || family === 'unimplemented');
+
+/** Returns whether the client had recovered from one problem well before another one started. */
+const isOverBefore = ({ recovery }: ClientProblem, later: ClientProblem): boolean =>
+  later.first.timeMs - (recovery?.timeMs ?? NaN) > AFTERMATH_MS;
+
+/** The clients print a whole request with these errors, and its data may be a secret. */
+const PACKET = /(?<=for a packet with details|occurred for the packet|deserialization of request).*/;
+/** Matches the credentials of the scheme `digest`, as in an ACL or a command of zkCli.sh. */
+const DIGEST = /(?<=\bdigest\W{1,4}[\w.@-]{1,100}:)[^\s'",]+/g;
+
+const redact = (line: string): string => line.replace(PACKET, '').replace(DIGEST, REDACTED);
+
+function withoutUserData(entry: LogEntry): LogEntry {
+  return { ...entry, message: redact(entry.message), exceptions: entry.exceptions.map(redact) };
+}

@@ -1,0 +1,183 @@
+/** Inspects servers beyond their client port: through their AdminServer, and through a {@link ServerAccess}. */
+import type { Engine } from '../../engine/index.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { WorkPool } from '../../runtime/async/work-pool.js';
+import {
+  BEHIND_TUNNEL,
+  findContainerAccess,
+  ifAvailable,
+  NO_CONTAINER,
+  readProcessFacts,
+  runScript,
+  type ProcessFacts,
+  type ServerAccess,
+  type Unavailable,
+} from '../access/index.js';
+import {
+  formatServer,
+  parseServerStatus,
+  type Address,
+  type FourLetterProbe,
+  type ServerAddress,
+} from '../../zookeeper/index.js';
+import { AdminServer } from './admin-server.js';
+import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
+import type { Connection } from './connection.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+
+export interface InspectorOptions {
+  /** The URLs of the AdminServers. They are matched to the servers by host, or else by order. */
+  readonly adminUrls: readonly URL[];
+  /** Runs a query on the engine. Returns undefined if the engine is unavailable. */
+  readonly queryEngine: <T>(query: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
+  readonly warn: (text: string) => void;
+}
+
+/** What the caller already knows about where a server runs. */
+interface ServerLocation {
+  readonly containerId?: string | null;
+}
+
+const HTTP_GET_SCRIPT = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
+
+export class ServerInspector {
+  readonly #accesses = new Map<string, Promise<ServerAccess>>();
+  readonly #processFacts = new Map<string, Promise<ProcessFacts | Unavailable>>();
+  readonly #urls: ReadonlyMap<string, URL>;
+  readonly #admins = new Map<string, AdminServer>();
+  readonly #verifications = new WorkPool(1);
+  readonly #warnings = new Set<string>();
+  /** The words that the whitelist of each server has rejected. */
+  readonly #rejectedWords = new Map<string, Set<string>>();
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly options: InspectorOptions,
+  ) {
+    this.#urls = urlsByServer(connection.servers, options.adminUrls);
+  }
+
+  /** Sends a four-letter word. It falls back to the AdminServer if the word or the connection is rejected. */
+  readonly probe: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, false);
+
+  /**
+   * Works like `probe`, but for the address of a balancer. The response may come from any server behind the balancer.
+   */
+  readonly probeAnyServer: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, true);
+
+  async #probe(
+    server: Address,
+    word: string,
+    options: Parameters<FourLetterProbe>[2],
+    isAnyServer: boolean,
+  ): Promise<string> {
+    try {
+      return await this.connection.probe(server, word, options);
+    } catch (error) {
+      if (hasReason(error, 'not-whitelisted')) memoize(this.#rejectedWords, server, () => new Set<string>()).add(word);
+      if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
+      // If the client port rejects connections, zkd cannot verify that the AdminServer belongs to the same server.
+      const verifiesServer = !isAnyServer && !hasReason(error, 'closed');
+      const response = await this.#queryAdmin(server, word, options.timeoutMs, verifiesServer);
+      if (response === undefined) throw error;
+      return response;
+    }
+  }
+
+  /** Returns whether the whitelist of a server has rejected this word, even if the AdminServer has then responded. */
+  hasRejected(server: ServerAddress, word: string): boolean {
+    return this.#rejectedWords.get(formatServer(server))?.has(word) === true;
+  }
+
+  /** Returns the access to a server's log, files, shell and runtime state. This selects the implementation. */
+  accessTo(server: ServerAddress, { containerId }: ServerLocation = {}): Promise<ServerAccess> {
+    return memoize(this.#accesses, server, async () => {
+      const { platform } = this.connection;
+      if (platform) return platform.accessTo(server);
+      const access = await this.options.queryEngine((engine) =>
+        findContainerAccess(engine, server, containerId ?? undefined),
+      );
+      return access ?? this.#noAccess;
+    });
+  }
+
+  /** Records that the container at this address, if any, is not the server. For example, it may be a balancer. */
+  ignoreContainer(server: ServerAddress): void {
+    this.#accesses.set(formatServer(server), Promise.resolve(this.#noAccess));
+  }
+
+  get #noAccess(): ServerAccess {
+    return this.connection.tunnel ? BEHIND_TUNNEL : NO_CONTAINER;
+  }
+
+  /** Returns the settings and disks of a server's process. They are read only once. */
+  readProcessFacts(server: ServerAddress): Promise<ProcessFacts | Unavailable> {
+    return memoize(this.#processFacts, server, async () => readProcessFacts(await this.accessTo(server)));
+  }
+
+  #adminAt(url: URL, server: Address): AdminServer {
+    const readStatus = async (timeoutMs: number) =>
+      parseServerStatus(await this.connection.probe(server, 'srvr', { timeoutMs }));
+    return memoize(
+      this.#admins,
+      server,
+      () => new AdminServer({ url, server, readStatus, verifications: this.#verifications }),
+    );
+  }
+
+  async #queryAdmin(
+    server: Address,
+    word: string,
+    timeoutMs: number,
+    verifiesServer: boolean,
+  ): Promise<string | undefined> {
+    const configuredAddress = formatServer({ host: server.name ?? server.host, port: server.port });
+    const url = this.#urls.get(configuredAddress);
+    if (!url) return this.#queryAdminThroughShell(server, word);
+    const admin = this.#adminAt(url, { ...server, tunnel: this.connection.tunnel });
+    try {
+      return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
+    } catch (error) {
+      const reason = messageOf((error as Error).cause ?? error);
+      const warning = `The AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
+      if (!this.#warnings.has(warning)) this.options.warn(warning);
+      this.#warnings.add(warning);
+      return undefined;
+    }
+  }
+
+  async #queryAdminThroughShell(server: Address, word: string): Promise<string | undefined> {
+    const settings = ifAvailable(await this.readProcessFacts(server))?.settings;
+    if (!settings || settings.get('admin.enableServer') === 'false') return undefined;
+    const port = settings.get('admin.serverPort') ?? '8080';
+    const access = await this.accessTo(server);
+    const read: AdminCommand = async (command) => {
+      const response = ifAvailable(await runScript(access, HTTP_GET_SCRIPT, [port, command]));
+      const [, body = ''] = response?.split('\r\n\r\n') ?? [];
+      return body;
+    };
+    return queryAdmin(read, word).catch(ignoreError('The AdminServer is only a fallback for the client port'));
+  }
+}
+
+function memoize<T>(cache: Map<string, T>, server: ServerAddress, find: () => T): T {
+  const value = cache.get(formatServer(server)) ?? find();
+  cache.set(formatServer(server), value);
+  return value;
+}
+
+function urlsByServer(servers: readonly ServerAddress[], urls: readonly URL[]): Map<string, URL> {
+  return new Map(
+    urls.map((url, index) => {
+      const onHost = servers.filter(({ host }) => host === url.hostname);
+      const byOrder = urls.length === servers.length ? servers[index] : undefined;
+      const server = onHost.length === 1 ? onHost[0] : byOrder;
+      if (!server)
+        throw new ZkdError(
+          'usage',
+          `Cannot determine which server ${url.origin} belongs to: pass one --admin-url per server, in the same order`,
+        );
+      return [formatServer(server), url];
+    }),
+  );
+}

@@ -1,0 +1,45 @@
+/** Carries the connections to a ZooKeeper on Kubernetes. Each pod has its own way in, so that any pod may be down. */
+import { findPodOfHost } from '../../kubernetes/index.js';
+import type { ServerAddress } from '../../../zookeeper/index.js';
+import type { Carrier, Channel } from './carrier.js';
+import { PodEntrance } from './pod-entrance.js';
+import type { KubeRoute } from './route.js';
+
+/** After the end of a request, container runtimes forward the response for another 500 to 1000 ms. */
+const CUTOFF_MS = 400;
+
+export class KubeCarrier implements Carrier {
+  /** kubectl may start twice for one connection, and runs the user's login plugin each time. */
+  readonly setupMs = 5000;
+  readonly cutoffMs = CUTOFF_MS;
+  readonly #entrances = new Map<string, PodEntrance>();
+  /** The pod that has responded last, from which zkd reaches the members that are not pods of the workload. */
+  #runningPod: PodEntrance | undefined;
+
+  constructor(private readonly route: KubeRoute) {}
+
+  prepare(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async openChannel(server: ServerAddress): Promise<Channel> {
+    const pod = findPodOfHost(this.route.workload, server.host);
+    if (!pod) return this.#openChannelFromPod(server);
+    const entrance = this.#entrances.get(pod.name) ?? new PodEntrance(this.route.kubectl, pod);
+    this.#entrances.set(pod.name, entrance);
+    const channel = await entrance.openChannel(server.port);
+    channel.stream.once('end', () => {
+      this.#runningPod = entrance;
+    });
+    return channel;
+  }
+
+  #openChannelFromPod(server: ServerAddress): Channel {
+    if (!this.#runningPod) throw new Error('it is not one of the pods');
+    return this.#runningPod.openChannelTo(server);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#entrances.values(), (entrance) => entrance.close()));
+  }
+}

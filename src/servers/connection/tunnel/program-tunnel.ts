@@ -1,0 +1,82 @@
+/** A tunnel to servers that this machine cannot reach. It tracks its connections, so that none outlives the command. */
+import type { Duplex } from 'node:stream';
+import { findPodOfHost } from '../../kubernetes/index.js';
+import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
+import type { ServerAddress, Tunnel } from '../../../zookeeper/index.js';
+import type { Carrier, Channel } from './carrier.js';
+import { CommandCarrier } from './command-carrier.js';
+import { tunnelError } from './failures.js';
+import { KubeCarrier } from './kube-carrier.js';
+import { checkHost, type Route } from './route.js';
+import { SshCarrier } from './ssh-carrier.js';
+import { TunnelSocket } from './tunnel-socket.js';
+
+export interface TunnelOptions {
+  readonly env: NodeJS.ProcessEnv;
+  /** Whether ssh may prompt on the terminal at the first login. */
+  readonly canPrompt: boolean;
+}
+
+/** How long the last requests, such as the one that closes a session, may take to get through. */
+const FLUSH_TIMEOUT_MS = 1500;
+
+function createCarrier(route: Route, { env, canPrompt }: TunnelOptions): Carrier {
+  if (route.kind === 'kube') return new KubeCarrier(route);
+  return route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt) : new CommandCarrier(route, env);
+}
+
+export class ProgramTunnel implements Tunnel {
+  readonly #carrier: Carrier;
+  readonly #sockets = new Set<TunnelSocket>();
+  #isClosed = false;
+
+  constructor(
+    private readonly route: Route,
+    options: TunnelOptions,
+  ) {
+    this.#carrier = createCarrier(route, options);
+  }
+
+  get cutoffMs(): number | undefined {
+    return this.#carrier.cutoffMs;
+  }
+
+  get leadsToPods(): boolean {
+    return this.route.kind === 'kube';
+  }
+
+  certificateNameOf(host: string): string | undefined {
+    return this.route.kind === 'kube' ? findPodOfHost(this.route.workload, host)?.dnsName : undefined;
+  }
+
+  get setupMs(): number {
+    return this.#carrier.setupMs;
+  }
+
+  /** Logs in, if that is needed. Call it before any time limit starts, because it may prompt the user. */
+  prepare(): Promise<void> {
+    return this.#carrier.prepare();
+  }
+
+  connect(server: ServerAddress): Duplex {
+    const socket = new TunnelSocket(this.#openChannel(server));
+    this.#sockets.add(socket);
+    return socket.once('close', () => this.#sockets.delete(socket));
+  }
+
+  async #openChannel(server: ServerAddress): Promise<Channel> {
+    if (this.#isClosed) throw tunnelError(this.route, 'it has been closed');
+    checkHost(server.host);
+    return this.#carrier.openChannel(server);
+  }
+
+  /** Closes all connections, and ends the programs that carry them. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const ending = [...this.#sockets].filter(({ writableEnded }) => writableEnded);
+    const closings = ending.map((socket) => new Promise((resolve) => socket.once('close', resolve)));
+    await waitAtMost(FLUSH_TIMEOUT_MS, Promise.all(closings));
+    for (const socket of this.#sockets) socket.destroy();
+    await this.#carrier.close();
+  }
+}

@@ -1,0 +1,90 @@
+/** Describes how a tunnel reaches the servers: through ssh, kubectl or a command of the user. Pure. */
+import { invalidValue, ZkdError } from '../../../errors.js';
+import type { Kubectl, Workload } from '../../kubernetes/index.js';
+import type { ServerAddress } from '../../../zookeeper/index.js';
+
+export interface SshRoute {
+  readonly kind: 'ssh';
+  /** The URL as the user wrote it. */
+  readonly text: string;
+  readonly host: string;
+  readonly port?: number;
+  readonly user?: string;
+}
+
+export interface CommandRoute {
+  readonly kind: 'command';
+  /** The shell command, with its placeholders. */
+  readonly text: string;
+}
+
+export interface KubeRoute {
+  readonly kind: 'kube';
+  /** The namespace, name and context. */
+  readonly text: string;
+  readonly workload: Workload;
+  readonly kubectl: Kubectl;
+}
+
+export type Route = SshRoute | CommandRoute | KubeRoute;
+
+const HOST_NAME = /^\w[\w.-]*$/;
+const IPV6_ADDRESS = /^[\da-f]*:[\da-f:.]+(%\w[\w.-]*)?$/i;
+const SSH_URL = /^ssh:\/\/(?:(?<user>\w[\w.@+-]*)@)?(?:\[(?<ipv6>[^\]]+)\]|(?<name>[^:]+?))(?::(?<port>\d+))?\/?$/;
+const PLACEHOLDER = /%.?/gs;
+const MAX_PORT = 65_535;
+
+/** Whether a host has only characters that mean nothing to a shell, and cannot be taken for an option. */
+export const isPlainHost = (host: string): boolean => HOST_NAME.test(host) || IPV6_ADDRESS.test(host);
+
+/** Parses `ssh://[USER@]HOST[:PORT]`. `flag` is the name of the flag in the error. */
+export function parseSshRoute(text: string, flag: string): SshRoute {
+  // The value is not shown, because of the password.
+  if (/:[^/]*@/.test(text.replace(/^\w+:\/\//, '')))
+    throw new ZkdError('usage', `${flag} must not contain a password: ssh prompts for it`);
+  const { user, ipv6, name, port: portText } = SSH_URL.exec(text)?.groups ?? {};
+  const host = ipv6 ?? name ?? '';
+  const port = portText === undefined ? undefined : Number(portText);
+  const isValidPort = port === undefined || (port >= 1 && port <= MAX_PORT);
+  if (!isPlainHost(host) || !isValidPort) throw invalidValue(flag, text, 'ssh://[USER@]HOST[:PORT]');
+  return { kind: 'ssh', text, host, port, user };
+}
+
+/** Returns the placeholders of a command. Errors do not show the command, because it may contain a token. */
+export function checkPlaceholders(text: string, flag: string): string[] {
+  const placeholders: string[] = text.match(PLACEHOLDER) ?? [];
+  const unknown = placeholders.find((placeholder) => !['%h', '%p', '%%'].includes(placeholder));
+  if (unknown !== undefined)
+    throw new ZkdError(
+      'usage',
+      `${flag} has the unknown placeholder "${unknown}": use %h, %p, or %% for a percent sign`,
+    );
+  return placeholders;
+}
+
+export function parseCommandRoute(text: string, flag: string): CommandRoute {
+  const placeholders = checkPlaceholders(text, flag);
+  // Otherwise different addresses would reach the same server, and zkd would report it as several.
+  if (!placeholders.includes('%h') || !placeholders.includes('%p')) {
+    throw new ZkdError('usage', `${flag} must contain %h for the server's host and %p for its port`, {
+      suggestions: [`${flag} 'docker exec -i zk1 nc -v %h %p'`, 'For Kubernetes, use --kube NAMESPACE/NAME instead'],
+    });
+  }
+  return { kind: 'command', text };
+}
+
+/** Replaces the placeholders of a shell command. The host must be {@link isPlainHost plain}. */
+export function expandCommand(text: string, { host, port }: ServerAddress): string {
+  const values: Readonly<Record<string, string>> = { '%h': host, '%p': String(port), '%%': '%' };
+  return text.replace(PLACEHOLDER, (placeholder) => values[placeholder] ?? placeholder);
+}
+
+/** Throws `usage` unless a host can be passed to the program of a tunnel. */
+export function checkHost(host: string): void {
+  if (isPlainHost(host)) return;
+  throw invalidValue(
+    'Host',
+    host,
+    'only letters, digits, dots, dashes and underscores for a host in a tunnel or in --exec-via',
+  );
+}

@@ -1,0 +1,54 @@
+/** `wait --connect`: waits until external servers are healthy. */
+import type { ActionContext } from '../../../action-context.js';
+import type { Connection } from '../../connection/index.js';
+import { ZkdError } from '../../../errors.js';
+import { retryUntil } from '../../../runtime/async/retry-until.js';
+import { step } from '../../../runtime/step-observer.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { formatServer } from '../../../zookeeper/index.js';
+import { formatCauses, summarizeCauses, type MemberCause } from '../evaluate.js';
+import type { HealthStatus } from '../status-document.js';
+import { checkExternalServers } from './external-status.js';
+
+interface ReadyResult {
+  readonly cluster: string;
+  readonly for: 'ready';
+  readonly tookMs: number;
+}
+
+/**
+ * Returns the pause between polls. Each poll takes several requests, so polls are frequent only at first, when
+ * the wait is most likely to end.
+ */
+export const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
+
+/** Waits until servers that are known by their addresses are healthy. */
+export async function waitForServers(
+  connection: Connection,
+  timeoutMs: number,
+  { probe, observer, signal }: Omit<ActionContext, 'engine'>,
+): Promise<ReadyResult> {
+  const startedAt = performance.now();
+  const cluster = connection.servers.map(formatServer).join();
+  const stepName = `wait until ${cluster} is ready`;
+  let causes: readonly MemberCause[] = [];
+  const poll = async (): Promise<HealthStatus | undefined> => {
+    const { status } = await checkExternalServers(connection, { probe, signal });
+    causes = status.causes;
+    observer.update(stepName, summarizeCauses(causes));
+    return status.healthy ? status : undefined;
+  };
+  const wait = (): Promise<HealthStatus | undefined> =>
+    retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
+  const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
+  if (!ready) {
+    const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
+    throw new ZkdError('timeout', [headline, ...formatCauses(causes)].join('\n  '), {
+      suggestions: [cmd`zkd doctor`],
+      details: { cluster, causes },
+    });
+  }
+  for (const warning of ready.warnings ?? []) observer.warn(warning);
+  return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
+}

@@ -1,0 +1,92 @@
+/** Turns the messages of kubectl into errors. Pure. */
+import { ZkdError } from '../../errors.js';
+import { linesOf } from '../../runtime/text/lines.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { describeContext, suggestKubectl, type KubeScope } from './scope.js';
+
+/** How kubectl has ended. */
+export interface KubectlExit {
+  readonly status: number | null;
+  readonly stderr: string;
+}
+
+const COMMAND_NOT_FOUND = 127;
+const FORBIDDEN = /cannot (?<verb>[a-z]+) resource \\?"(?<resource>[\w/]+)\\?"/;
+const MISSING_OBJECT = /\b(?<resource>[a-z]+)(?:\.[\w.]+)? "(?<name>[^"]+)" not found/;
+const MISSING_CONTEXT = /context "[^"]*" does not exist|context was not found for specified context/;
+const UNAUTHORIZED = /must be logged in|\(Unauthorized\)|getting credentials/;
+/** The messages of exec, port-forward and logs about a pod that exists, but has no running container. */
+const NOT_RUNNING = new RegExp(
+  [
+    'pod is not running',
+    'container not found',
+    'container .* is not running',
+    'is not in running state',
+    'in a completed pod',
+    'does not have a host assigned',
+    'is waiting to start',
+    'pod does not exist',
+    'cannot exec in a stopped',
+  ].join('|'),
+);
+/** The lines that kubectl logs before its own summary of an error. */
+const LOG_LINE = /^[IWE]\d{4} \d\d:\d\d:\d\d/;
+
+/** Returns the line of kubectl's error output that states the cause. */
+export function summarizeKubectlError({ status, stderr }: KubectlExit): string {
+  const lines = linesOf(stderr);
+  const summary = lines.findLast((line) => !LOG_LINE.test(line)) ?? lines.at(-1);
+  return summary?.replace(/^error: /i, '') ?? `kubectl exited with code ${status ?? 'unknown'} and no message`;
+}
+
+/**
+ * Returns the error for a failed kubectl. Its reason is `kube-forbidden`, `kube-not-found` or `kube-not-running`, or
+ * else `tunnel-failed`, because nothing is then known about the object.
+ */
+export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
+  const { stderr } = exit;
+  if (exit.status === COMMAND_NOT_FOUND && /kubectl: not found|kubectl: command not found/.test(stderr)) {
+    return new ZkdError('usage', 'kubectl is not installed, or not in PATH', {
+      suggestions: ['zkd reaches Kubernetes through your kubectl: https://kubernetes.io/docs/tasks/tools/'],
+      details: { reason: 'tunnel-failed' },
+    });
+  }
+  if (MISSING_CONTEXT.test(stderr)) {
+    return new ZkdError(
+      'usage',
+      scope.context === undefined
+        ? 'The current context of kubectl does not exist'
+        : `kubectl has no context "${scope.context}"`,
+      {
+        suggestions: [cmd`kubectl config get-contexts`],
+        details: { reason: 'tunnel-failed' },
+      },
+    );
+  }
+  const { verb, resource } = FORBIDDEN.exec(stderr)?.groups ?? {};
+  if (verb !== undefined && resource !== undefined) return forbiddenError(verb, resource, stderr, scope);
+  const message = summarizeKubectlError(exit);
+  if (NOT_RUNNING.test(stderr))
+    return new ZkdError('zookeeper-unavailable', message, { details: { reason: 'kube-not-running' } });
+  const missing = MISSING_OBJECT.exec(stderr)?.[0];
+  if (missing !== undefined) return new ZkdError('not-found', missing, { details: { reason: 'kube-not-found' } });
+  return unreachableError(message, scope, UNAUTHORIZED.test(stderr));
+}
+
+function forbiddenError(verb: string, resource: string, stderr: string, scope: KubeScope): ZkdError {
+  // kubectl may report "get" for these, which is only its first attempt. The documented verb is "create".
+  const permission = `${/^pods\/(exec|portforward)$/.test(resource) ? 'create' : verb} ${resource}`;
+  const where = stderr.includes('at the cluster scope') ? 'all namespaces' : `namespace "${scope.namespace}"`;
+  return new ZkdError('denied', `Kubernetes does not allow you to ${permission} in ${where}`, {
+    suggestions: [`Ask for a Role with the permission "${permission}"`],
+    details: { reason: 'kube-forbidden', permission },
+  });
+}
+
+export function unreachableError(cause: string, scope: KubeScope, isDenied = false): ZkdError {
+  const code = isDenied ? 'denied' : 'zookeeper-unavailable';
+  return new ZkdError(code, `kubectl failed in ${describeContext(scope)}: ${cause}`, {
+    suggestions: [suggestKubectl(scope, ['get', 'pods'])],
+    details: { reason: 'tunnel-failed' },
+  });
+}

@@ -1,0 +1,82 @@
+/** Runs the user's own kubectl, so that its configuration and login plugins apply. It always ends with zkd. */
+import { buffer } from 'node:stream/consumers';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { GuardedProcess } from '../../runtime/process/guarded-process.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { lastLineOf } from '../../runtime/text/lines.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
+import { toKubectlError, unreachableError, type KubectlExit } from './failures.js';
+import { scopeOptions, suggestKubectl, type KubeScope } from './scope.js';
+
+export interface KubectlEnvironment {
+  readonly env: NodeJS.ProcessEnv;
+  /** Aborts when the command is interrupted or has ended. */
+  readonly signal: AbortSignal;
+}
+
+const TIMEOUT_SECONDS = 30;
+
+export class Kubectl {
+  constructor(
+    readonly scope: KubeScope,
+    private readonly environment: KubectlEnvironment,
+  ) {}
+
+  /** Starts kubectl. The caller must stop it. */
+  start(args: readonly string[]): GuardedProcess {
+    return new GuardedProcess(['kubectl', ...scopeOptions(this.scope), ...args], { env: this.environment.env });
+  }
+
+  /** Returns the output of kubectl. Rejects with an error from {@link toKubectlError}. */
+  async read(args: readonly string[], signal?: AbortSignal): Promise<string> {
+    const signals = AbortSignal.any([this.environment.signal, ...(signal ? [signal] : [])]);
+    signals.throwIfAborted();
+    const program = this.start(args);
+    const { child } = program;
+    let stderr = '';
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      stderr += text;
+    });
+    child.stdin.on('error', ignoreError('kubectl does not read its input')).end();
+    const closed = new Promise<number | null>((resolve, reject) => child.once('close', resolve).once('error', reject));
+    try {
+      const finished = Promise.all([buffer(child.stdout), closed]);
+      const result = await unlessAborted(waitAtMost(1000 * TIMEOUT_SECONDS, finished), signals);
+      if (!result) throw this.#timeoutError(stderr);
+      const [stdout, status] = result;
+      if (status !== 0) throw this.toError({ status, stderr });
+      return stdout.toString();
+    } finally {
+      await program.stop();
+    }
+  }
+
+  /** Runs `kubectl get`, and returns the object or the list. */
+  async get<T>(args: readonly string[], signal?: AbortSignal): Promise<T> {
+    return JSON.parse(await this.read(['get', ...args, '--output=json'], signal)) as T;
+  }
+
+  toError(exit: KubectlExit): ReturnType<typeof toKubectlError> {
+    return toKubectlError(exit, this.scope);
+  }
+
+  suggest(args: readonly string[]): Advice {
+    return suggestKubectl(this.scope, args);
+  }
+
+  /** A login plugin that waits for the user has printed its instructions, so the error repeats them. */
+  #timeoutError(stderr: string): Error {
+    const message = lastLineOf(stderr);
+    const lastOutput = message === undefined ? '' : `, and last printed: ${message}`;
+    return unreachableError(`it did not finish within ${TIMEOUT_SECONDS}s${lastOutput}`, this.scope);
+  }
+}
+
+/** Returns the current context of kubectl, or undefined if it has none. This contacts no server. */
+export async function readCurrentContext(environment: KubectlEnvironment): Promise<string | undefined> {
+  const kubectl = new Kubectl({ context: undefined, namespace: 'default' }, environment);
+  // Unlike "config current-context", this does not fail if there is none.
+  const output = await kubectl.read(['config', 'view', '--output=jsonpath={.current-context}']);
+  return output === '' ? undefined : output;
+}

@@ -1,0 +1,77 @@
+/** Reaches a server that runs in a pod, through kubectl. It changes no object, and writes no file in the pod. */
+import type { ChildExit } from '../../runtime/process/child-socket.js';
+import {
+  collectLog,
+  createLogCursor,
+  openFilesThroughShell,
+  openProgramShell,
+  Unavailable,
+  type DataLocation,
+  type LogCursor,
+  type LogOptions,
+  type LogStream,
+  type LogStreamOptions,
+  type Scope,
+  type ServerAccess,
+  type ServerLog,
+  type ServerRuntime,
+  type Shell,
+} from '../access/index.js';
+import type { Kubectl } from './kubectl.js';
+import { streamPodLog } from './pod-log.js';
+import type { PodReader } from './pod-reader.js';
+import { toPodRuntime } from './pod-runtime.js';
+import SHELL_SCRIPT from './pod-shell.sh';
+import { toUnavailable } from './unavailable.js';
+import type { ServerPod } from './workload.js';
+
+/** The node of a pod may be unreachable. */
+const LOG_TIMEOUT_SECONDS = 30;
+
+export class PodAccess implements ServerAccess {
+  readonly kind = 'pod';
+  readonly clientPort: number;
+
+  constructor(
+    private readonly kubectl: Kubectl,
+    private readonly pod: ServerPod,
+    private readonly reader: PodReader,
+  ) {
+    this.clientPort = pod.port;
+  }
+
+  async readRuntime(): Promise<ServerRuntime | Unavailable> {
+    const [pod, warnings] = await Promise.all([this.reader.find(this.pod.name), this.reader.readWarnings()]);
+    return pod instanceof Unavailable ? pod : toPodRuntime(this.pod, this.reader.workload, { pod, warnings });
+  }
+
+  async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
+    const timeout = AbortSignal.timeout(1000 * LOG_TIMEOUT_SECONDS);
+    const signal = AbortSignal.any([timeout, ...(options.signal ? [options.signal] : [])]);
+    try {
+      const lines = await collectLog(this.streamLog(createLogCursor(), { ...options, signal }));
+      return lines instanceof Unavailable ? lines : { lines, readClock: async () => Date.now() };
+    } catch (error) {
+      if (!timeout.aborted) throw error;
+      return new Unavailable(`its log did not arrive within ${LOG_TIMEOUT_SECONDS}s`);
+    }
+  }
+
+  async *streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream {
+    const pod = await this.reader.find(this.pod.name);
+    yield* streamPodLog({ kubectl: this.kubectl, server: this.pod, pod }, cursor, options);
+  }
+
+  openShell(scope: Scope): Promise<Shell | Unavailable> {
+    const { name, container } = this.pod;
+    const command = ['bash', '-c', SHELL_SCRIPT, 'zkd-shell'];
+    const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
+    const explainFailure = (exit: ChildExit | undefined): Unavailable =>
+      exit ? toUnavailable(this.kubectl.toError(exit)) : new Unavailable('kubectl exec did not respond');
+    return openProgramShell({ program, description: `the shell in pod ${name}`, explainFailure }, scope);
+  }
+
+  openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
+    return openFilesThroughShell(this, roots, scope);
+  }
+}

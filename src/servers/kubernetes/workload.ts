@@ -1,0 +1,67 @@
+/** Describes a ZooKeeper on Kubernetes by the pods that it should have. Pure. */
+import type { ServerAddress } from '../../zookeeper/index.js';
+import { chooseClientPort, chooseContainer, type LayoutChoice } from './layout.js';
+import type { Pod, PodSpec, StatefulSet } from './objects.js';
+import type { KubeScope } from './scope.js';
+
+/** One server. Its pod may not exist. */
+export interface ServerPod {
+  readonly name: string;
+  readonly container: string;
+  readonly port: number;
+  /** The pod's name in the cluster's DNS, which is the name in its certificate. */
+  readonly dnsName: string | undefined;
+}
+
+export interface Workload extends KubeScope {
+  /** The name of the StatefulSet or Service. */
+  readonly name: string;
+  readonly pods: readonly ServerPod[];
+}
+
+/** Returns the address of a pod in zkd's output. Only the tunnel can resolve it. */
+export const addressOfPod = ({ name, port }: ServerPod): ServerAddress => ({ host: name, port });
+
+/**
+ * Returns the pod that a host names. The servers' own configuration has names such as POD.SERVICE.NAMESPACE.svc, and
+ * may still list a pod that is beyond the replicas of its StatefulSet.
+ */
+export function findPodOfHost({ pods }: Workload, host: string): ServerPod | undefined {
+  // The domain after "svc" differs between clusters.
+  const prefix = `${host}.`.replace(/\.svc\..*/, '.svc.');
+  const isNamed = ({ name, dnsName = '' }: ServerPod): boolean => name === host || dnsName.startsWith(prefix);
+  const ordinal = /^[^.]+-(\d+)\./.exec(host)?.[1];
+  return pods.find(isNamed) ?? pods.flatMap((pod) => withOrdinal(pod, ordinal) ?? []).find(isNamed);
+}
+
+/** Returns another pod of the same StatefulSet. */
+function withOrdinal(pod: ServerPod, ordinal: string | undefined): ServerPod | undefined {
+  if (ordinal === undefined || !pod.dnsName?.startsWith(`${pod.name}.`)) return undefined;
+  const name = pod.name.replace(/-\d+$/, `-${ordinal}`);
+  return { ...pod, name, dnsName: `${name}${pod.dnsName.slice(pod.name.length)}` };
+}
+
+/** Returns the pods that a StatefulSet should have, so that a missing pod counts as a member that is down. */
+export function podsOfStatefulSet({ metadata, spec }: StatefulSet, choice: LayoutChoice): ServerPod[] {
+  const layout = readLayout(spec.template.spec, choice, `StatefulSet "${metadata.name}"`);
+  const firstOrdinal = spec.ordinals?.start ?? 0;
+  return Array.from({ length: spec.replicas ?? 1 }, (_, index) => {
+    const name = `${metadata.name}-${firstOrdinal + index}`;
+    return { name, ...layout, dnsName: toDnsName(name, spec.serviceName, metadata.namespace) };
+  });
+}
+
+export function toServerPod({ metadata, spec }: Pod, choice: LayoutChoice): ServerPod {
+  const { name, namespace } = metadata;
+  const layout = readLayout(spec, choice, `pod "${name}"`);
+  return { name, ...layout, dnsName: toDnsName(spec.hostname ?? name, spec.subdomain, namespace) };
+}
+
+function readLayout(spec: PodSpec, choice: LayoutChoice, owner: string): Pick<ServerPod, 'container' | 'port'> {
+  const container = chooseContainer(spec, choice, owner);
+  return { container: container.name, port: chooseClientPort(container, choice, owner) };
+}
+
+function toDnsName(host: string, service: string | undefined, namespace: string | undefined): string | undefined {
+  return service && namespace ? `${host}.${service}.${namespace}.svc.cluster.local` : undefined;
+}

@@ -1,0 +1,70 @@
+/** Reads the files of the remotes. This is synchronous, because every command with a named target starts with it. */
+import { readFileSync } from 'node:fs';
+import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
+import { compare } from '../../runtime/compare.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { userFile } from '../../runtime/user-file.js';
+import { parseRemotes, remoteIn, type StoredRemotes } from './format.js';
+import type { Remote } from './remote.js';
+
+/** The paths of the files, which never depend on the working directory. */
+export interface RemoteFiles {
+  readonly file: string;
+  /** Has the remotes with `--kube` or `--exec-via`. Release 0.3.0 would misread them, or reject the whole file. */
+  readonly platformFile: string;
+}
+
+export function remoteFiles(env: NodeJS.ProcessEnv): RemoteFiles {
+  return {
+    file: userFile('config', env, 'remotes.json'),
+    platformFile: userFile('config', env, 'platform-remotes.json'),
+  };
+}
+
+/** Reads both files. A missing file has no remotes. */
+export function readRemotes({ file, platformFile }: RemoteFiles): StoredRemotes[] {
+  return [file, platformFile].map((path) => parseRemotes(readText(path), path));
+}
+
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    if (hasSystemCode(error, 'ENOENT', 'ENOTDIR')) return '';
+    throw new ZkdError('usage', `Cannot read the remotes file: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Returns all remotes, sorted by name. A name that is in both files is listed twice. */
+export function listRemotes(env: NodeJS.ProcessEnv): Remote[] {
+  const remotes = readRemotes(remoteFiles(env)).flatMap((stored) =>
+    [...stored.entries.keys()].flatMap((name) => remoteIn(stored, name) ?? []),
+  );
+  return remotes.sort((a, b) => compare(a.name, b.name));
+}
+
+/** Returns the remote with this name, or undefined if there is none. */
+export function findRemote(name: string, env: NodeJS.ProcessEnv): Remote | undefined {
+  try {
+    return selectRemote(readRemotes(remoteFiles(env)), name);
+  } catch (error) {
+    if (!(error instanceof ZkdError) || !hasSystemCode(error.cause, 'EACCES', 'EPERM')) throw error;
+    logIgnoredError('HOME may be the folder of another user, as it often is in containers', error);
+    return undefined;
+  }
+}
+
+/** Both files have a name if release 0.3.0 has added it again, or if zkd was killed while it replaced the remote. */
+export function selectRemote(files: readonly StoredRemotes[], name: string): Remote | undefined {
+  const [remote, other] = files.flatMap((stored) => remoteIn(stored, name) ?? []);
+  if (!other) return remote;
+  const paths = files.map(({ file }) => `"${file}"`).join(' and ');
+  throw new ZkdError('usage', `There are two remotes named "${name}", in ${paths}`, {
+    suggestions: [
+      advice`To compare them: ${cmd`zkd remote ls --output wide`}`,
+      'To keep one, add it again with "zkd remote add --replace"',
+    ],
+    details: { remote: name },
+  });
+}

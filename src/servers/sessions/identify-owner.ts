@@ -1,0 +1,142 @@
+/** Identifies the container or pod that owns a session. Pure. */
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+import type { ClientPods } from '../access/index.js';
+import type { ClientContainer, Clients } from './clients.js';
+import type { DeclaredOwner, Owner, OwnerContainer } from './owner.js';
+import type { MemberConnection, SessionsView } from './read-sessions.js';
+import { isLoopback } from '../../runtime/loopback.js';
+
+/**
+ * The engine records the start of a container slightly late, so a container's first connection can seem older than the
+ * container.
+ */
+const START_TOLERANCE_MS = 1000;
+
+/** Returns the owner of a session. `clients` is undefined if no engine was available. */
+export function identifyOwner(
+  session: string | null,
+  declared: DeclaredOwner | null,
+  view: SessionsView,
+  clients: Clients | undefined,
+): Owner {
+  const connection = session === null ? undefined : view.connections.get(session);
+  const details = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
+  if (connection) return { ...details, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
+  const unidentified = unknownOwner(explainMissingConnection(session, view));
+  // If the session certainly has no connection, what the client wrote about itself may be out of date.
+  if (view.isComplete) return { ...details, ...unidentified };
+  return { ...details, ...withDeclared(unidentified, declared, clients) };
+}
+
+type Identification = Pick<Owner, 'container' | 'pod' | 'certainty' | 'cause'>;
+
+const unknownOwner = (cause: string | null): Identification => ({
+  container: null,
+  pod: null,
+  certainty: 'unknown',
+  cause,
+});
+
+export function identifyConnection(
+  { address, establishedAtMs }: Pick<MemberConnection, 'address' | 'establishedAtMs'>,
+  clients: Clients | undefined,
+): Identification {
+  if (!clients) return unknownOwner('no container engine was queried');
+  const ip = hostOf(address);
+  if (clients.kubernetes) return identifyPod(ip, establishedAtMs, clients.kubernetes);
+  const running = clients.containers.filter(({ state }) => state === 'running' || state === 'paused');
+  const container = running.find(({ addresses }) => addresses.includes(ip));
+  if (!container) {
+    if (isHostAddress(ip, clients.gateways))
+      return {
+        container: null,
+        pod: null,
+        certainty: 'gateway',
+        cause: 'a process on the host, or a client that connects through a published port',
+      };
+    return unknownOwner(`no container of this engine has the address ${ip}`);
+  }
+  if (
+    establishedAtMs !== null &&
+    container.startedAtMs !== null &&
+    container.startedAtMs > establishedAtMs + START_TOLERANCE_MS
+  ) {
+    return unknownOwner(`"${container.name}" has the address now, but was started after the connection was made`);
+  }
+  const sharing = running.filter(
+    ({ networkOf }) => networkOf !== null && (networkOf === container.name || container.id.startsWith(networkOf)),
+  );
+  if (sharing.length === 0) return { container: toOwner(container), pod: null, certainty: 'exact', cause: null };
+  const names = sharing.map(({ name }) => `"${name}"`).join(', ');
+  return {
+    container: toOwner(container),
+    pod: null,
+    certainty: 'shared-namespace',
+    cause: `or ${names}, in the same network namespace`,
+  };
+}
+
+function identifyPod(ip: string, establishedAtMs: number | null, { pods, limitation }: ClientPods): Identification {
+  if (isLoopback(ip)) return unknownOwner("a port-forward, or a process in the server's pod");
+  const pod = pods.get(ip);
+  if (!pod) return unknownOwner(limitation ?? `no pod has ${ip} as its own address`);
+  const { namespace, name, startedAtMs } = pod;
+  if (establishedAtMs !== null && startedAtMs > establishedAtMs + START_TOLERANCE_MS)
+    return unknownOwner(`pod ${namespace}/${name} has the address now, but was started after the connection was made`);
+  return { container: null, pod: { namespace, name }, certainty: 'exact', cause: null };
+}
+
+function explainMissingConnection(session: string | null, view: SessionsView): string | null {
+  if (session === null) return 'no session: the node stays until somebody removes it';
+  if (!view.isComplete) {
+    const [first] = view.failures;
+    // These causes are the same for all sessions, so a single warning reports them.
+    if (first?.isRejected || view.balancers) return null;
+    return first
+      ? `${first.server} did not list its connections: ${first.cause}`
+      : 'not every member was queried for its connections';
+  }
+  const expiry = view.expiries.get(session);
+  const remainingMs = expiry === undefined ? view.timeouts.get(session) : Math.max(0, expiry - view.nowMs);
+  if (remainingMs === undefined && !view.timeouts.has(session))
+    return view.hasAllSessions ? 'the session has ended' : 'it has no connection';
+  const remaining = typeof remainingMs === 'number' ? formatDurationMs(remainingMs) : 'the session timeout';
+  return `disconnected, expires within ${remaining}`;
+}
+
+/**
+ * Uses what the client wrote about itself if its connection does not identify a container. If the client's description
+ * contradicts the connection, the connection wins.
+ */
+function withDeclared(
+  observed: Identification,
+  declared: DeclaredOwner | null,
+  clients: Clients | undefined,
+): Identification {
+  if (observed.pod) return observed;
+  const id = declared?.container ?? null;
+  if (observed.container !== null) {
+    if (id === null || id === observed.container.id || observed.certainty === 'shared-namespace') return observed;
+    return { ...observed, cause: `the client reports a different container, ${id.slice(0, 12)}` };
+  }
+  if (id === null)
+    return observed.certainty === 'unknown' && declared ? { ...observed, certainty: 'declared' } : observed;
+  const container = clients?.containers.find((candidate) => candidate.id === id);
+  return { ...observed, container: container ? toOwner(container) : null, certainty: 'declared' };
+}
+
+const toOwner = ({ id, name, image, service, state }: ClientContainer): OwnerContainer => ({
+  id,
+  name,
+  image,
+  service,
+  state,
+});
+
+/** Returns the host of `ip:port`. An IPv4 address in IPv6 form is returned as IPv4. */
+export function hostOf(address: string): string {
+  const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
+  return host.replace(/^(0:0:0:0:0:ffff:|::ffff:)(?=\d+\.)/i, '');
+}
+
+const isHostAddress = (ip: string, gateways: readonly string[]): boolean => isLoopback(ip) || gateways.includes(ip);

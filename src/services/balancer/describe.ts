@@ -1,0 +1,148 @@
+/** Describes balancers for output, both human-readable and JSON. */
+import { readConnections, type ContainerState, type Engine } from '../../engine/index.js';
+import { hasReason, messageOf, type ZkdError } from '../../errors.js';
+import type { CertificateSummary } from './model/certificate.js';
+import type { HealthCheck } from './haproxy/checks.js';
+import { PORT } from './model/names.js';
+import { parseMemory } from './servers/hold.js';
+import { readStateAfterChecks } from './haproxy/inside.js';
+import { findBalancers, readSettings, type Balancer } from './observe.js';
+import { slotsInUse } from './haproxy/running.js';
+import { serverKey } from './servers/servers.js';
+import { formatPublication, type Mode } from './model/settings.js';
+
+export interface BalancerSummary {
+  readonly name: string;
+  readonly service: string;
+  readonly containerId: string;
+  /** The state of the container, as the engine reports it. */
+  readonly state: ContainerState;
+  readonly mode: Mode;
+  /** The published host address and port; null if the balancer is reachable only from its own network. */
+  readonly publish: string | null;
+  readonly network: string;
+  readonly image: string;
+  readonly checkPath: string | null;
+  readonly checkHost: string;
+  readonly checkStatus: string;
+  readonly requestTimeoutMs: number;
+  readonly sticky: boolean;
+  readonly proxyProtocol: boolean;
+  /** The certificate with which the balancer serves TLS; null without TLS. */
+  readonly certificate: Pick<CertificateSummary, 'names' | 'expiresAt'> | null;
+  /** Number of lines that the user has added to HAProxy's configuration. */
+  readonly furtherLines: number;
+  readonly holdMs: number;
+  readonly slots: number;
+  /** The number of servers that pass their health check; null if HAProxy does not respond. */
+  readonly up: number | null;
+  readonly total: number | null;
+  /** The number of open connections to servers, including drained ones; null if unknown. */
+  readonly connections: number | null;
+  /** The result of each server's health check if no server is up; otherwise empty. */
+  readonly failedChecks: readonly HealthCheck[];
+  /** The number of servers that are no longer registered, but are kept for a while in case the registry has failed. */
+  readonly held: number;
+  /** The ensemble's name, or else the connection string. */
+  readonly registry: string | null;
+  readonly root: string;
+  /** Why HAProxy's state is unknown; null if it is known. */
+  readonly problem: string | null;
+}
+
+/**
+ * Lists all balancers of an engine, sorted by name, including those whose HAProxy does not respond. Skips balancers
+ * that are removed in the meantime. Also skips each balancer that a newer zkd created, and calls `onNewer` for it.
+ */
+export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) => void): Promise<BalancerSummary[]> {
+  const balancers = await findBalancers(engine, onNewer);
+  const described = balancers.map(async (balancer) => {
+    try {
+      return [await describeBalancer(engine, balancer)];
+    } catch (error) {
+      if (hasReason(error, 'no-such-container')) return [];
+      throw error;
+    }
+  });
+  return (await Promise.all(described)).flat();
+}
+
+export async function describeBalancer(engine: Engine, balancer: Balancer): Promise<BalancerSummary> {
+  const { name, container, creation } = balancer;
+  const [settings, { used, failedChecks, held, problem }, openConnections] = await Promise.all([
+    readSettings(engine, balancer),
+    queryHaproxy(engine, balancer),
+    container.state === 'running' ? readConnections(engine, container.id) : undefined,
+  ]);
+  const { certificate } = settings;
+  return {
+    name,
+    service: creation.service,
+    containerId: container.id,
+    state: container.state,
+    mode: settings.mode,
+    publish: creation.publish && formatPublication(creation.publish),
+    network: creation.network,
+    image: creation.image,
+    checkPath: settings.checkPath,
+    checkHost: settings.checkHost,
+    checkStatus: settings.checkStatus,
+    requestTimeoutMs: settings.requestTimeoutMs,
+    sticky: settings.sticky,
+    proxyProtocol: settings.proxyProtocol,
+    certificate: certificate && { names: certificate.names, expiresAt: certificate.expiresAt },
+    furtherLines: settings.furtherLines.length,
+    holdMs: settings.holdMs,
+    slots: settings.slots,
+    up: used?.filter(({ isUp }) => isUp).length ?? null,
+    total: used?.length ?? null,
+    connections: openConnections?.filter(({ localPort }) => localPort !== PORT).length ?? null,
+    failedChecks,
+    held,
+    registry: creation.registry.connect ?? creation.registry.cluster,
+    root: creation.registry.root,
+    problem,
+  };
+}
+
+interface HaproxyState {
+  readonly used: ReturnType<typeof slotsInUse> | undefined;
+  readonly failedChecks: readonly HealthCheck[];
+  readonly held: number;
+  readonly problem: string | null;
+}
+
+async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<HaproxyState> {
+  const unknown = (problem: string): HaproxyState => ({ used: undefined, failedChecks: [], held: 0, problem });
+  if (container.state !== 'running') return unknown(`the container is not running (${container.state})`);
+  try {
+    const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
+    if (!running) return unknown('HAProxy is not responding');
+    const heldKeys = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
+    const used = slotsInUse(running.slots);
+    const held = used.filter((slot) => heldKeys.has(serverKey(slot))).length;
+    return { used, failedChecks, held, problem: null };
+  } catch (error) {
+    return unknown(messageOf(error));
+  }
+}
+
+/**
+ * Returns the networks that the balancer would have to join to reach its unreachable servers. A network is included if
+ * one of its containers has the address of such a server.
+ */
+export async function findNetworksToJoin(
+  engine: Engine,
+  { failedChecks, network }: BalancerSummary,
+): Promise<string[]> {
+  const unreachableAddresses = failedChecks
+    .filter(({ status }) => !status.startsWith('L7'))
+    .map(({ server }) => server.replace(/:\d+$/, ''));
+  if (unreachableAddresses.length === 0) return [];
+  const containers = await engine.listContainers({});
+  const names = containers
+    .flatMap((container) => container.networks)
+    .filter(({ name, address }) => name !== network && unreachableAddresses.includes(address))
+    .map(({ name }) => name);
+  return [...new Set(names)];
+}

@@ -1,0 +1,70 @@
+/** Defines all names, labels and paths that belong to a balancer. Pure. */
+import { createHash } from 'node:crypto';
+import { joinPath } from '../../../zookeeper/index.js';
+import { invalidValue } from '../../../errors.js';
+
+/** Version of the label and file formats. zkd does not touch balancers with another version. */
+export const SCHEMA = '1';
+export const ROLE = 'balancer';
+
+export const LABEL = {
+  schema: 'zkd.schema',
+  role: 'zkd.role',
+  /**
+   * The creation settings as JSON. Settings that can change without a new container are stored in HAProxy's
+   * configuration.
+   */
+  balancer: 'zkd.balancer',
+} as const;
+
+/** `bin/setup` puts this label on the image it builds; the value is HAProxy's version. */
+export const IMAGE_VERSION_LABEL = 'zkd.haproxy.version';
+/** The HAProxy image that zkd is tested with, a long-term support release. */
+export const DEFAULT_IMAGE = 'haproxy:2.6';
+/** User id of HAProxy in the official image. */
+export const HAPROXY_UID = 99;
+
+/**
+ * The folder with all of zkd's files in the container. It is in the container's writable layer, so it survives a
+ * restart, but not the removal of the container.
+ */
+export const FOLDER = '/zkd';
+export const CONFIGURATION_FILE = `${FOLDER}/haproxy.cfg`;
+/** Stores which servers were removed recently and when, and the last known addresses of host names. */
+export const MEMORY_FILE = `${FOLDER}/gone.json`;
+export const MASTER_SOCKET = `${FOLDER}/master.sock`;
+/** The port HAProxy listens on inside the container, also reachable from the container's network. */
+export const PORT = 8080;
+/** Name of the HAProxy backend that contains the servers. */
+export const BACKEND = 'servers';
+/**
+ * The name of the backend if the configuration has parts that earlier versions of zkd would remove, such as a
+ * certificate. Earlier versions do not recognize this backend name, so they leave the balancer unchanged.
+ */
+export const GUARDED_BACKEND = 'guarded-servers';
+
+const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,127}$/;
+
+/**
+ * Derives a container name from a service name. Characters that are not allowed are replaced, and a digest keeps the
+ * result unique.
+ */
+export function containerNameOf(service: string): string {
+  const name = `zkd-lb-${service}`;
+  if (CONTAINER_NAME.test(name) && service.length <= 63) return name;
+  const digest = createHash('sha256').update(service).digest('hex').slice(0, 8);
+  const sanitized = service.replaceAll(/[^a-zA-Z0-9_.-]+/g, '-').slice(0, 40);
+  return `zkd-lb-${sanitized}-${digest}`;
+}
+
+export function parseContainerName(input: string): string {
+  if (CONTAINER_NAME.test(input)) return input;
+  throw invalidValue('Container name', input, 'at least two characters, and only letters, digits, "_", "." and "-"');
+}
+
+/** Returns the path of the lease znode that makes concurrent `lb up` commands for one balancer run one at a time. */
+export const leasePath = (engineId: string, service: string, name = containerNameOf(service)): string =>
+  joinPath(joinPath('/zkd/balancers', engineId), name);
+
+/** Returns the temporary name that a new container has until it replaces the old one. */
+export const successorName = (name: string): string => `${name}-new`;

@@ -1,0 +1,67 @@
+/** Finds and removes balancers. */
+import { isUp, type Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { findBalancers, findSuccessor, newerBalancerError, type Balancer } from './observe.js';
+
+/**
+ * Finds a balancer by container name, or else by service. Rejects with `not-found` if there is none, with `usage` if
+ * the service has several, and with `refused` if a newer zkd created it.
+ */
+export async function getBalancer(engine: Engine, nameOrService: string): Promise<Balancer> {
+  const balancers = await findBalancers(engine);
+  const named = balancers.find(({ name }) => name === nameOrService);
+  const [first, ...others] = named ? [named] : selectBalancers(balancers, [nameOrService]);
+  if (!first) throw await balancerNotFoundError(engine, nameOrService);
+  if (others.length === 0) return first;
+  const names = [first, ...others].map(({ name }) => name);
+  throw new ZkdError(
+    'usage',
+    `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`,
+    {
+      details: { balancers: names },
+    },
+  );
+}
+
+/** Returns the error that explains why no balancer of this name was found. */
+export async function balancerNotFoundError(engine: Engine, name: string): Promise<ZkdError> {
+  const container = await engine.findContainer(name);
+  const newer = container && newerBalancerError(container);
+  const message = `Balancer "${name}" does not exist on this engine`;
+  return newer ?? new ZkdError('not-found', message, { suggestions: [cmd`zkd lb ls`], details: { balancer: name } });
+}
+
+/** Selects balancers by container name or service. */
+export const selectBalancers = (balancers: readonly Balancer[], names: readonly string[]): Balancer[] =>
+  balancers.filter(({ name, creation }) => names.includes(name) || names.includes(creation.service));
+
+/**
+ * Plans the removal of a balancer's container. A running balancer is removed only with `force`, which closes its
+ * connections; otherwise this rejects with `refused`.
+ */
+export async function planRemoval(
+  engine: Engine,
+  balancer: Balancer,
+  options: { readonly force: boolean },
+): Promise<ChangePlan<void>> {
+  const { name, container, creation } = balancer;
+  if (isUp(container) && !options.force) {
+    throw new ZkdError('refused', `Balancer "${name}" is still running`, {
+      suggestions: [cmd`zkd lb rm ${name} --force`],
+      details: { balancer: name, override: '--force' },
+    });
+  }
+  // An `up` that was killed during a replacement may have left a second container.
+  const successor = await findSuccessor(engine, name, creation.service);
+  const names = successor ? [name, successor.name] : [name];
+  return {
+    steps: names.map((containerName) => `remove container ${containerName}`),
+    preview: () => undefined,
+    async apply() {
+      await engine.removeContainer(container.id, { force: options.force, anonymousVolumes: true });
+      if (successor) await engine.removeContainer(successor.container.id, { force: true, anonymousVolumes: true });
+    },
+  };
+}

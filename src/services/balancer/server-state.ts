@@ -1,0 +1,43 @@
+/** Reads the state that a balancer has for the servers of one container. */
+import { readConnections, type Engine } from '../../engine/index.js';
+import { parseContainerIds } from './haproxy/configuration.js';
+import { readHaproxyState } from './haproxy/inside.js';
+import { slotsInUse } from './haproxy/running.js';
+import type { Balancer } from './observe.js';
+import { isServerOf, type ServingContainer } from './servers/container-servers.js';
+import { parseHosts } from './servers/hosts.js';
+
+export interface ServerState {
+  readonly balancer: string;
+  /** The state of the container's servers; `unknown` if HAProxy does not respond. */
+  readonly state: 'absent' | 'down' | 'up' | 'unknown';
+  readonly connections: number;
+  /** Whether the balancer has no working server other than the container's. */
+  readonly isLastServer: boolean;
+  /** The ports of servers that cannot be attributed to any container, such as servers with an address of the host. */
+  readonly unidentifiedPorts: readonly number[];
+}
+
+export async function readServerState(
+  engine: Engine,
+  { name, container }: Balancer,
+  serving: ServingContainer,
+): Promise<ServerState> {
+  const { running, configuration, memory } = await readHaproxyState(engine, container.id);
+  if (!running) return { balancer: name, state: 'unknown', connections: 0, isLastServer: false, unidentifiedPorts: [] };
+  const hosts = parseHosts(memory);
+  const owners = parseContainerIds(configuration);
+  const servers = slotsInUse(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
+  const matching = servers.filter((server) => isServerOf(serving, server, hosts));
+  const unidentified = servers.filter((server) => server.container === undefined && !matching.includes(server));
+  const working = servers.filter(({ isUp }) => isUp);
+  const isLastServer = working.length > 0 && working.every((server) => matching.includes(server));
+  const common = { balancer: name, isLastServer, unidentifiedPorts: unidentified.map(({ port }) => port) };
+  if (matching.length > 0) {
+    const state = matching.every(({ isUp }) => isUp) ? 'up' : 'down';
+    return { ...common, state, connections: 0 };
+  }
+  const allConnections = (await readConnections(engine, container.id)) ?? [];
+  const connections = allConnections.filter((peer) => isServerOf(serving, peer, hosts)).length;
+  return { ...common, state: 'absent', connections };
+}

@@ -1,0 +1,105 @@
+/** Decides what `lb up` has to do, and describes it. Shared by the plan and its execution. Pure. */
+import { hasLostNetwork, type ContainerSummary } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { DEFAULT_IMAGE } from './model/names.js';
+import {
+  DEFAULTS,
+  describeRegistry,
+  follows,
+  identityOf,
+  type CreationSettings,
+  type LiveSettings,
+} from './model/settings.js';
+import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
+import type { SyncOutcome } from './sync.js';
+import type { UpRequest } from './up-request.js';
+
+export const pickLiveSettings = (explicit: UpRequest['explicit']): Partial<LiveSettings> =>
+  Object.fromEntries(Object.entries(explicit).filter(([key]) => key in DEFAULTS));
+
+/** Returns the balancer in this container. Throws `conflict` unless it has the requested service and registry. */
+export function requireMatchingBalancer(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
+  const { name } = container;
+  const conflict = (description: string, suggestions: readonly Suggestion[]): ZkdError =>
+    new ZkdError('conflict', `Container "${name}" is ${description}`, {
+      suggestions,
+      details: { reason: 'name-taken', container: name },
+    });
+  const balancer = asBalancer(container);
+  if (!balancer) throw newerBalancerError(container) ?? conflict('not a zkd balancer', ['--name NAME']);
+  const { creation } = balancer;
+  const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
+  if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
+  if (!follows(creation, identityOf(registry)) || creation.registry.root !== registry.root) {
+    const location = `${describeRegistry(creation.registry)}, ${creation.registry.root}`;
+    throw conflict(`a balancer of service "${service}" in another registry (${location})`, remedies);
+  }
+  return balancer;
+}
+
+export function resolveCreationSettings(
+  { service, registry, explicit, network }: UpRequest,
+  existing: Balancer | undefined,
+): CreationSettings {
+  const old = existing?.creation;
+  const desiredNetwork = explicit.network ?? old?.network ?? network;
+  if (desiredNetwork === undefined) {
+    throw new ZkdError('usage', '--connect requires --network, to name the network of the servers', {
+      suggestions: ['--network NAME'],
+    });
+  }
+  return {
+    ...old,
+    service,
+    registry: old?.registry ?? registry,
+    publish: explicit.publish ?? old?.publish ?? null,
+    network: desiredNetwork,
+    image: explicit.image ?? old?.image ?? DEFAULT_IMAGE,
+  };
+}
+
+/** The action to take on the container, with its line in the plan. */
+export type ContainerStep =
+  | { readonly action: 'create'; readonly text: string }
+  | { readonly action: 'replace' | 'start' | 'connect'; readonly text: string; readonly existing: Balancer }
+  | { readonly action: 'keep'; readonly existing: Balancer };
+
+/** Whether HAProxy keeps running, and so gets its changes through its socket or by a reload. */
+export const keepsRunning = ({ action }: ContainerStep): boolean => action === 'keep' || action === 'connect';
+
+export function chooseContainerStep(
+  name: string,
+  existing: Balancer | undefined,
+  desired: CreationSettings,
+): ContainerStep {
+  if (!existing) return { action: 'create', text: `create container ${name}` };
+  const keys = ['publish', 'network', 'image'] as const;
+  const differences = keys.filter((key) => JSON.stringify(existing.creation[key]) !== JSON.stringify(desired[key]));
+  if (differences.length > 0)
+    return { action: 'replace', text: `replace container ${name} (${differences.join(', ')})`, existing };
+  if (existing.container.state !== 'running') return { action: 'start', text: `start container ${name}`, existing };
+  if (!hasLostNetwork(existing.container, desired.network)) return { action: 'keep', existing };
+  return { action: 'connect', text: `connect container ${name} to network ${desired.network}`, existing };
+}
+
+export function describeServerChanges({
+  how,
+  added,
+  removed,
+  reweighted,
+}: Pick<SyncOutcome, 'how' | 'added' | 'removed' | 'reweighted'>): string[] {
+  return [
+    ...(how === 'reload' ? ['reload HAProxy'] : []),
+    ...added.map((server) => `add server ${server}`),
+    ...removed.map((server) => `remove server ${server}`),
+    ...reweighted.map((server) => `change weight of server ${server}`),
+  ];
+}
+
+/** Returns the line of the plan for a change of settings that affects only the configuration file. */
+export const describeSettingsChange = (
+  before: LiveSettings,
+  after: LiveSettings,
+  { how }: Pick<SyncOutcome, 'how'>,
+): string[] => (how !== 'reload' && JSON.stringify(before) !== JSON.stringify(after) ? ['save settings'] : []);

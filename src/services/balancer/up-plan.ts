@@ -1,0 +1,126 @@
+/** Plans `lb up`: validates the request and predicts the changes, without making any. */
+import { previewImage } from '../../engine/images/index.js';
+import { acquireLease, findRegistryId, identifyRegistry } from '../registry/index.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { imageRequest } from './containers.js';
+import { findNetworksToJoin } from './describe.js';
+import { parseServers } from './haproxy/configuration.js';
+import { containerNameOf, leasePath } from './model/names.js';
+import { DEFAULTS } from './model/settings.js';
+import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
+import { resolveRequest, type UpOptions } from './resolve-request.js';
+import { serverKey } from './servers/servers.js';
+import { readInstances } from './sync-all.js';
+import { previewSync } from './sync.js';
+import {
+  resolveCreationSettings,
+  chooseContainerStep,
+  describeServerChanges,
+  keepsRunning,
+  pickLiveSettings,
+  describeSettingsChange,
+  requireMatchingBalancer,
+} from './up-decisions.js';
+import type { UpContext, UpPreview, UpRequest, UpResult } from './up-request.js';
+import { bringUpBalancer, buildInitialFiles } from './up.js';
+
+interface PlanContext extends Omit<UpContext, 'instances'> {
+  readonly session: ZooKeeperSession;
+  /** Called if this command has to wait for another `lb up`, with a description of that other command. */
+  readonly onWait: (other: string) => void;
+}
+
+interface UpOutcome extends UpResult {
+  /** The networks that the balancer would have to join to reach its unreachable servers. */
+  readonly networksToJoin: readonly string[];
+}
+
+/**
+ * Plans `lb up`. Rejects with `conflict` if the container name is taken, with `usage` if the network is unknown, with
+ * `denied` if the instances cannot be read, and with `engine-unavailable` if the image is missing and may not be
+ * pulled.
+ */
+export async function planBalancer(
+  options: UpOptions,
+  { session, onWait, ...actionContext }: PlanContext,
+): Promise<ChangePlan<UpOutcome | UpPreview>> {
+  const { engine, signal } = actionContext;
+  const { service, registry } = options;
+  const context: UpContext = {
+    ...actionContext,
+    instances: () => unlessAborted(readInstances(session, registry.root, service), signal),
+  };
+  const resolved = await resolveRequest(options, engine, session);
+  const name = options.name ?? containerNameOf(service);
+  const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
+  // Another `lb up` may be running. That command creates the registry id first and renames the container last. Reading
+  // the containers first and the registry id last therefore gives a consistent result.
+  const successor = await findSuccessor(engine, name, service);
+  const named = await engine.findContainer(name);
+  const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');
+  const container = named ?? successor?.container;
+  const existing = container && requireMatchingBalancer(container, request);
+  const creation = resolveCreationSettings(request, existing);
+  const step = chooseContainerStep(name, existing, creation);
+  const needsImage = step.action === 'create' || step.action === 'replace';
+  const [image] = await Promise.all([
+    needsImage ? previewImage(engine, creation.image, imageRequest(creation.image, request, context)) : undefined,
+    context.instances(),
+  ]);
+  return {
+    async preview() {
+      const plan: string[] = [];
+      if (successor) plan.push(named ? `remove container ${successor.name}` : `rename ${successor.name} to ${name}`);
+      plan.push(...(image?.steps ?? []));
+      if (step.action !== 'keep') plan.push(step.text);
+      if (existing && keepsRunning(step)) plan.push(...(await previewUpdate(existing, request, context)));
+      else plan.push(...(await previewStart(existing, creation.network, request, context)));
+      return { name, service, changed: plan.length > 0, plan };
+    },
+    async apply() {
+      const registryId = await unlessAborted(identifyRegistry(session), signal);
+      const { id: engineId } = await engine.identify();
+      // Two concurrent calls would undo each other's changes. The lease ends with the session.
+      await acquireLease(session, leasePath(engineId, service, name), signal, onWait);
+      const result = await bringUpBalancer(withRegistryId(registryId), context);
+      return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
+    },
+  };
+}
+
+/** Describes the changes to a balancer that keeps running. */
+async function previewUpdate(balancer: Balancer, request: UpRequest, context: UpContext): Promise<string[]> {
+  const before = await readSettings(context.engine, balancer);
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
+  const synced = await previewSync(context.engine, {
+    name: balancer.name,
+    containerId: balancer.container.id,
+    network: balancer.creation.network,
+    service: request.service,
+    instances: await context.instances(),
+    settings,
+    windowMs: request.windowMs,
+  });
+  return [...describeServerChanges(synced), ...describeSettingsChange(before, settings, synced)];
+}
+
+/** Describes how the files with which HAProxy starts differ from the current ones. */
+async function previewStart(
+  existing: Balancer | undefined,
+  network: string,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string[]> {
+  const before = existing ? await readSettings(context.engine, existing) : DEFAULTS;
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
+  const [current] = existing ? await readFiles(context.engine, existing) : [''];
+  const { configuration } = await buildInitialFiles({ ...request, network, settings, existing }, context);
+  const present = parseServers(current).map(serverKey);
+  const desired = parseServers(configuration).map(serverKey);
+  const added = desired.filter((server) => !present.includes(server));
+  const removed = present.filter((server) => !desired.includes(server));
+  const changes = { how: 'runtime', added, removed, reweighted: [] } as const;
+  return [...describeServerChanges(changes), ...(existing ? describeSettingsChange(before, settings, changes) : [])];
+}

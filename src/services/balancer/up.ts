@@ -1,0 +1,162 @@
+/**
+ * `lb up`: creates a balancer, or brings an existing one to the requested settings with the smallest sufficient change:
+ * through HAProxy's socket, by a reload, or by a new container.
+ */
+import type { Engine } from '../../engine/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { waitForHaproxy } from './wait-for-haproxy.js';
+import { parseServers } from './haproxy/configuration.js';
+import type { BalancerFiles } from './container-spec.js';
+import {
+  createBalancer,
+  reconnectBalancer,
+  replaceBalancer,
+  resumeBalancer,
+  finishInterruptedReplacement,
+  type DesiredBalancer,
+} from './containers.js';
+import { describeBalancer } from './describe.js';
+import { containerNameOf } from './model/names.js';
+import { decideHold, formatMemory, parseMemory } from './servers/hold.js';
+import { latestAddresses, parseHosts } from './servers/hosts.js';
+import { asBalancer, readFiles, readSettings, type Balancer } from './observe.js';
+import { planHaproxyChange } from './plan.js';
+import { findServerContainers } from './servers/server-containers.js';
+import { listDrainedKeys, hostNamesOf, toServers } from './servers/servers.js';
+import { DEFAULTS, type LiveSettings } from './model/settings.js';
+import { syncBalancer } from './sync.js';
+import {
+  resolveCreationSettings,
+  chooseContainerStep,
+  describeServerChanges,
+  keepsRunning,
+  pickLiveSettings,
+  describeSettingsChange,
+  requireMatchingBalancer,
+  type ContainerStep,
+} from './up-decisions.js';
+import type { UpContext, UpRequest, UpResult } from './up-request.js';
+import { step } from '../../runtime/step-observer.js';
+
+/**
+ * Creates or updates a balancer. Safe to repeat, even after it was killed at any point. Rejects with `conflict` if the
+ * container name or port is taken, or the balancer belongs to another service. In that case it removes whatever it has
+ * created.
+ */
+export async function bringUpBalancer(request: UpRequest, context: UpContext): Promise<UpResult> {
+  const { engine, signal } = context;
+  const name = request.name ?? containerNameOf(request.service);
+  await finishInterruptedReplacement(engine, name, request.service);
+  const existing = await findMatchingBalancer(engine, name, request);
+  const before = existing ? await readSettings(engine, existing) : DEFAULTS;
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
+  const creation = resolveCreationSettings(request, existing);
+  const { network } = creation;
+  const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
+  const { certificate } = request;
+  const desired = { name, creation, ...files, certificate };
+  const containerStep = chooseContainerStep(name, existing, creation);
+  const id = await ensureContainer(containerStep, desired, request, context);
+  signal.throwIfAborted();
+  const servers = await syncBalancer(engine, {
+    name,
+    containerId: id,
+    network,
+    service: request.service,
+    instances: await context.instances(),
+    settings,
+    certificate,
+    windowMs: request.windowMs,
+  });
+  const lines = [
+    ...(containerStep.action === 'keep' ? [] : [containerStep.text]),
+    ...describeServerChanges(servers),
+    ...(keepsRunning(containerStep) ? describeSettingsChange(before, settings, servers) : []),
+  ];
+  const container = await engine.findContainer(id);
+  const balancer = container && asBalancer(container);
+  if (!balancer)
+    throw new ZkdError('not-found', `Balancer "${name}" was removed while this command was running`, {
+      details: { balancer: name },
+    });
+  return { balancer: await describeBalancer(engine, balancer), changed: lines.length > 0, plan: lines, servers };
+}
+
+async function findMatchingBalancer(engine: Engine, name: string, request: UpRequest): Promise<Balancer | undefined> {
+  const container = await engine.findContainer(name);
+  return container && requireMatchingBalancer(container, request);
+}
+
+interface InitialFilesRequest {
+  readonly settings: LiveSettings;
+  readonly existing: Balancer | undefined;
+  readonly windowMs: number;
+  readonly service: string;
+  readonly network: string;
+}
+
+/**
+ * Returns the files with which HAProxy starts. They contain the registered servers, and any unregistered servers that
+ * the existing balancer still keeps, so that clients never see an empty balancer. Host names get their last known
+ * addresses, because they can be looked up only inside the running container.
+ */
+export async function buildInitialFiles(
+  { settings, existing, windowMs, service, network }: InitialFilesRequest,
+  { engine, instances }: UpContext,
+): Promise<BalancerFiles> {
+  const containers = await findServerContainers(engine, network);
+  const registered = containers.withoutOutdated(await instances());
+  const [configuration, memory] = existing ? await readFiles(engine, existing) : ['', ''];
+  const hosts = latestAddresses(hostNamesOf(registered), new Map(), parseHosts(memory));
+  const { servers } = toServers(registered, hosts);
+  const present = parseServers(configuration);
+  const held = decideHold({
+    registered: servers,
+    present,
+    ended: new Set([...containers.listOutdatedKeys(present), ...listDrainedKeys(registered, hosts)]),
+    memory: parseMemory(memory),
+    now: Date.now(),
+    holdMs: settings.holdMs,
+    windowMs,
+  });
+  const desired = { servers: [...containers.identify(servers, present), ...held.kept], settings, service };
+  const plan = planHaproxyChange({ slots: [], configuration: '' }, desired);
+  return { configuration: plan.configuration, memory: formatMemory(held.memory, hosts) };
+}
+
+/** Ensures that a container with these settings is running, and returns its id. */
+async function ensureContainer(
+  containerStep: ContainerStep,
+  desired: DesiredBalancer,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string> {
+  const { engine, signal } = context;
+  if (containerStep.action === 'keep') {
+    const { id } = containerStep.existing.container;
+    await waitForHaproxy(engine, desired.name, id, { timeoutMs: request.timeoutMs, signal });
+    return id;
+  }
+  return step(context, containerStep.text, () => changeContainer(containerStep, desired, request, context));
+}
+
+async function changeContainer(
+  containerStep: ContainerStep,
+  desired: DesiredBalancer,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string> {
+  if (containerStep.action === 'create') {
+    return createBalancer(desired, request, context).catch(async (error: unknown) => {
+      // Another zkd process, which uses another registry, may have created the container first. In that case,
+      // `findMatchingBalancer` throws a more precise error.
+      if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
+      throw error;
+    });
+  }
+  const { existing } = containerStep;
+  if (containerStep.action === 'replace') return replaceBalancer(existing, desired, request, context);
+  if (containerStep.action === 'connect') await reconnectBalancer(existing, request, context);
+  else await resumeBalancer(existing, desired, request, context);
+  return existing.container.id;
+}

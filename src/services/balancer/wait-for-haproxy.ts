@@ -1,0 +1,67 @@
+/** Waits until HAProxy responds in a container that has just been started. */
+import type { Engine } from '../../engine/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { findCustomLineError } from './model/custom-lines.js';
+import { readHaproxyState } from './haproxy/inside.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+
+export interface WaitOptions {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+const POLL_INTERVAL_MS = 50;
+/** The number of log lines to read. HAProxy 3 logs nine lines for each failed start. */
+const LOG_TAIL_LINES = 20;
+
+/**
+ * Waits until HAProxy responds. Rejects with `timeout`, or with `failure` as soon as HAProxy has exited; both errors
+ * include a line of its log. Rejects with `usage` if HAProxy reports an error in a custom line of `configuration`.
+ */
+export async function waitForHaproxy(
+  engine: Engine,
+  name: string,
+  id: string,
+  { timeoutMs, signal }: WaitOptions,
+  configuration = '',
+): Promise<void> {
+  const isResponding = async (): Promise<boolean> => {
+    try {
+      const { running } = await readHaproxyState(engine, id);
+      return running !== undefined;
+    } catch (error) {
+      if (!hasReason(error, 'not-running', 'no-answer')) throw error;
+      if (!(await hasExited(engine, id))) return false;
+      const lines = await readLogTail(engine, id);
+      const message = `HAProxy of balancer "${name}" exited right after starting: ${selectErrorLine(lines)}`;
+      throw (
+        findCustomLineError(lines.join('\n'), configuration) ??
+        new ZkdError('failure', message, { cause: error, details: { balancer: name } })
+      );
+    }
+  };
+  if (await waitUntil(isResponding, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const errorLine = selectErrorLine(await readLogTail(engine, id));
+  const message = `HAProxy of balancer "${name}" did not respond within ${timeoutMs / 1000} s: ${errorLine}`;
+  throw new ZkdError('timeout', message, { suggestions: [cmd`docker logs ${name}`], details: { balancer: name } });
+}
+
+async function hasExited(engine: Engine, id: string): Promise<boolean> {
+  const found = await engine.findContainer(id);
+  return found === undefined || found.state === 'exited' || found.state === 'dead' || found.restarts > 0;
+}
+
+async function readLogTail(engine: Engine, id: string): Promise<string[]> {
+  const lines: string[] = [];
+  try {
+    for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
+  } catch (error) {
+    logIgnoredError('The error message is useful without the log', error);
+  }
+  return lines;
+}
+
+const selectErrorLine = (lines: readonly string[]): string =>
+  lines.find((line) => line.includes('ALERT')) ?? lines.at(-1) ?? 'its log is empty';

@@ -1,0 +1,153 @@
+/**
+ * Records deliveries in ZooKeeper, with one znode below `/zkd/config/targets` for each file. A record is written before
+ * the first delivery, and again when the container has received the file. If the file may contain secrets, only the
+ * record's creator can read the record. The record contains a hash of the file, from which a short secret could be
+ * guessed.
+ */
+import { hasReason, ZkdError } from '../../../errors.js';
+import type { EngineIdentity } from '../../../engine/index.js';
+import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
+import type { DeclaredOwner } from '../../../servers/sessions/index.js';
+import { createNode } from '../../../znodes/index.js';
+import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { SourceRoots, DeliverySource } from './delivery-source.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { aboutCredentials } from '../../../runtime/text/suggestion.js';
+
+export interface TargetFile {
+  readonly engine: EngineIdentity;
+  /** The container's name. */
+  readonly container: string;
+  /** Path of the file in the container. */
+  readonly path: string;
+}
+
+/** The last file that a container has received. */
+export interface AppliedFile {
+  readonly version: string;
+  /** The time of the delivery (ISO 8601, UTC). */
+  readonly at: string;
+  /** The id of the container that received the file. A new container with the same name does not have the file. */
+  readonly containerId: string;
+  /** How the container's program was notified, as returned by `notificationIdOf`, or null if it was not. */
+  readonly told: string | null;
+  readonly by: DeclaredOwner | null;
+}
+
+export interface TargetRecord extends TargetFile, SourceRoots {
+  readonly source: DeliverySource;
+  /** The service, if the file is delivered to all its instances; null if the container was named. */
+  readonly service: string | null;
+  /** Whether the file may contain values that are not readable by everyone. */
+  readonly isSecret: boolean;
+  /** The last delivery, or null before the first one. */
+  readonly applied: AppliedFile | null;
+}
+
+export const TARGETS_PATH = '/zkd/config/targets';
+/** Version of the record format. */
+const FORMAT_VERSION = 1;
+
+const CREATOR_ONLY_ACL: readonly AclEntry[] = [
+  { scheme: 'auth', id: '', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
+];
+
+/** Returns the path of a record. The engine's id comes last, because people search for the container's name. */
+export const recordPath = ({ engine, container, path }: TargetFile): string =>
+  joinPath(TARGETS_PATH, `${container}:${path}@${engine.id}`.replaceAll('%', '%25').replaceAll('/', '%2F'));
+
+/** Returns `container:path` for the name of a record's znode. This works even if the record is not readable. */
+export const targetName = (node: string): string =>
+  node.slice(0, node.lastIndexOf('@')).replaceAll('%2F', '/').replaceAll('%25', '%');
+
+/**
+ * Reads a record, including unknown fields from a newer zkd. Returns undefined if it does not exist or was not written
+ * by zkd. Rejects with `refused` if it has a newer format version.
+ */
+export async function readRecord(session: ZooKeeperSession, path: string): Promise<TargetRecord | undefined> {
+  try {
+    return parseRecord(path, (await session.get(path)).data);
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return undefined;
+    throw error;
+  }
+}
+
+/** Writes a record, including its unknown fields. With `isNew`, it also sets the ACL. */
+export async function writeRecord(
+  session: ZooKeeperSession,
+  record: TargetRecord,
+  { isNew }: { readonly isNew: boolean },
+): Promise<void> {
+  const data = Buffer.from(JSON.stringify({ ...record, version: FORMAT_VERSION }));
+  const path = recordPath(record);
+  const acl = record.isSecret ? CREATOR_ONLY_ACL : OPEN_ACL;
+  try {
+    // Set the ACL first, so that the new data is never readable under the old ACL.
+    if (isNew) await session.setAcl(path, acl);
+    await session.set(path, data);
+  } catch (error) {
+    if (hasReason(error, 'invalid-acl')) throw missingCredentialsError(error);
+    if (!hasReason(error, 'no-node')) throw error;
+    await createRecord(session, path, data, acl);
+  }
+}
+
+async function createRecord(
+  session: ZooKeeperSession,
+  path: string,
+  data: Buffer,
+  acl: readonly AclEntry[],
+): Promise<void> {
+  try {
+    await createNode(session, { path, data, acl, parents: true });
+  } catch (error) {
+    if (hasReason(error, 'invalid-acl')) throw missingCredentialsError(error);
+    // Another process has created the record at the same time; the last write wins.
+    if (!hasReason(error, 'node-exists')) throw error;
+    await session.set(path, data);
+  }
+}
+
+const missingCredentialsError = (cause: unknown): ZkdError =>
+  new ZkdError(
+    'denied',
+    'Delivering secret keys requires credentials, which zkd uses to protect its record of the delivery',
+    {
+      cause,
+      suggestions: [aboutCredentials('Set ZKD_AUTH=digest:user:password, or pass --auth-file')],
+    },
+  );
+
+function parseRecord(path: string, data: Uint8Array): TargetRecord | undefined {
+  const fields = parseStoredObject(data) ?? {};
+  const newer = newerFormatError(
+    `The record of target "${targetName(nodeName(path))}"`,
+    { version: fields['version'], known: FORMAT_VERSION },
+    { path },
+  );
+  if (newer) throw newer;
+  const record = fields as Partial<TargetRecord>;
+  const isValid =
+    record.container !== undefined &&
+    record.path !== undefined &&
+    record.engine &&
+    record.source &&
+    record.root !== undefined;
+  return isValid ? (record as TargetRecord) : undefined;
+}
+
+export async function deleteRecord(session: ZooKeeperSession, path: string): Promise<void> {
+  await session
+    .delete(path)
+    .catch(ignoreError('The record is already deleted', { only: (error) => hasReason(error, 'no-node') }));
+}
+
+export async function listRecordNodes(session: ZooKeeperSession): Promise<readonly string[]> {
+  try {
+    return (await session.children(TARGETS_PATH)).children;
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return [];
+    throw error;
+  }
+}

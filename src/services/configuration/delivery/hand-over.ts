@@ -1,0 +1,172 @@
+/** Passes delivered files and their records on to the container that replaces another one. */
+import { posix } from 'node:path';
+import type { ContainerSummary, Engine, EngineIdentity, FileEntry } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import { OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
+import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { isSameFile } from './backup.js';
+import { addDeliveredPaths, readDeliveredPaths, type ServiceDelivery } from './delivered-paths.js';
+import {
+  deleteRecord,
+  listRecordNodes,
+  readRecord,
+  recordPath,
+  TARGETS_PATH,
+  writeRecord,
+  type TargetRecord,
+} from './delivery-records.js';
+
+type ContainerRef = Pick<ContainerSummary, 'id' | 'name' | 'labels'>;
+
+interface HandOverContext {
+  readonly engine: Engine;
+  readonly session: ZooKeeperSession;
+}
+
+async function readRecordsOf(
+  session: ZooKeeperSession,
+  { id }: EngineIdentity,
+  container: string,
+): Promise<TargetRecord[]> {
+  const allNodes = await listRecordNodes(session);
+  const nodes = allNodes.filter((node) => node.startsWith(`${container}:`) && node.endsWith(`@${id}`));
+  const records = await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS_PATH, node))));
+  return records.filter((record) => record !== undefined);
+}
+
+/** A delivered file, and the container from which a new container gets it. */
+interface FileSource {
+  readonly containerId: string;
+  /** Null if the file was delivered by name. */
+  readonly delivery: ServiceDelivery | null;
+  /** Undefined if a restore has removed the record. */
+  readonly record?: TargetRecord;
+}
+
+/** Copies delivered files and their records to a container that has not started yet, and so needs no notification. */
+export async function copyDeliveredFiles(
+  context: HandOverContext,
+  identity: EngineIdentity,
+  from: ContainerRef,
+  to: ContainerRef,
+): Promise<void> {
+  const { engine, session } = context;
+  for (const [path, { containerId, delivery, record }] of await findSources(context, identity, from)) {
+    if (!(await copyFile(engine, containerId, to.id, path))) continue;
+    await addDeliveredPaths(engine, to.id, [path], delivery);
+    if (!record?.applied) continue;
+    const applied = { ...record.applied, containerId: to.id };
+    await writeRecord(session, { ...record, container: to.name, applied }, { isNew: true });
+  }
+}
+
+/** Lists the paths of the files that a replacement of this container would get. */
+export async function listInheritedPaths(context: HandOverContext, from: ContainerRef): Promise<string[]> {
+  const sources = await findSources(context, await context.engine.identify(), from);
+  return [...sources.keys()];
+}
+
+/**
+ * Finds the source of each file, by path. That is the old container, unless it has missed a delivery to its service,
+ * for example because it had crashed.
+ */
+async function findSources(
+  context: HandOverContext,
+  identity: EngineIdentity,
+  from: ContainerRef,
+): Promise<Map<string, FileSource>> {
+  const sources = await listFiles(context, identity, from);
+  for (const sibling of await findSiblings(context.engine, from))
+    for (const [path, file] of await listFiles(context, identity, sibling))
+      if (isNewer(file, sources.get(path))) sources.set(path, file);
+  return sources;
+}
+
+/** Lists the delivered files of a container, by path. An earlier release has left only records. */
+async function listFiles(
+  { engine, session }: HandOverContext,
+  identity: EngineIdentity,
+  container: ContainerRef,
+): Promise<Map<string, FileSource>> {
+  const containerId = container.id;
+  const files = new Map<string, FileSource>();
+  const listed = await readDeliveredPaths(engine, containerId);
+  for (const [path, delivery] of listed) files.set(path, { containerId, delivery });
+  for (const record of await readAppliedRecords(session, identity, container)) {
+    const { path, service, applied } = record;
+    const recorded = service !== null && applied ? { version: applied.version, at: applied.at } : null;
+    files.set(path, { containerId, delivery: listed.get(path) ?? recorded, record });
+  }
+  return files;
+}
+
+/** Reads the records of the files that this very container has received. */
+async function readAppliedRecords(
+  session: ZooKeeperSession,
+  identity: EngineIdentity,
+  { id, name }: ContainerRef,
+): Promise<TargetRecord[]> {
+  const records = await readRecordsOf(session, identity, name);
+  return records.filter(({ applied }) => applied?.containerId === id);
+}
+
+async function findSiblings(engine: Engine, { id, labels }: ContainerRef): Promise<ContainerSummary[]> {
+  const service = labels[SERVICE_LABEL.service];
+  if (service === undefined) return [];
+  const replicas = await engine.listContainers({ [SERVICE_LABEL.service]: service });
+  const isSameOwner = (other: ContainerSummary): boolean =>
+    [OWNER_LABEL.cluster, OWNER_LABEL.root].every((key) => other.labels[key] === labels[key]);
+  return replicas.filter((other) => other.id !== id && isSameOwner(other));
+}
+
+/** Returns whether a sibling's file is known to supersede the source. A file that was delivered by name never is. */
+function isNewer({ delivery }: FileSource, source: FileSource | undefined): boolean {
+  if (!delivery) return false;
+  if (!source) return true;
+  const current = source.delivery;
+  return current !== null && delivery.version !== current.version && delivery.at > current.at;
+}
+
+/** Copies a file with its mode, owner and missing parent folders. Returns false if the file does not exist. */
+async function copyFile(engine: Engine, fromId: string, toId: string, path: string): Promise<boolean> {
+  const [file, existing] = await Promise.all([engine.readEntry(fromId, path), engine.readEntry(toId, path)]);
+  if (!file) return false;
+  // The file may be in a volume that both containers share.
+  if (isSameFile(existing, file)) return true;
+  const folders = await findMissingFolders(engine, fromId, toId, posix.dirname(path));
+  await engine.writeFiles(toId, [...folders, file]);
+  return true;
+}
+
+/**
+ * Returns a folder and those of its parents that the new container does not have, outermost first. They get the mode
+ * and owner that they have in the old container, so that a program that usually creates them can write to them.
+ */
+async function findMissingFolders(engine: Engine, fromId: string, toId: string, path: string): Promise<FileEntry[]> {
+  const parent = posix.dirname(path);
+  if (parent === path || (await engine.findChangeTime(toId, path)) !== undefined) return [];
+  const folder = await engine.findFolder(fromId, path);
+  if (!folder) {
+    const message = `Cannot copy the files that were delivered to ${path}: it is a link that the new container does not have`;
+    throw new ZkdError('refused', message, {
+      suggestions: [
+        'Deliver the files to the real path instead, and forget this one with "zkd config status --forget"',
+      ],
+      details: { path },
+    });
+  }
+  return [...(await findMissingFolders(engine, fromId, toId, parent)), folder];
+}
+
+/** Moves the records of a container to its new name, or deletes them if `to` is null. */
+export async function moveDeliveryRecords(
+  session: ZooKeeperSession,
+  identity: EngineIdentity,
+  from: string,
+  to: string | null,
+): Promise<void> {
+  for (const record of await readRecordsOf(session, identity, from)) {
+    if (to !== null) await writeRecord(session, { ...record, container: to }, { isNew: true });
+    await deleteRecord(session, recordPath(record));
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * Delivers a file to a container that has exited or is in a crash loop, possibly because of its old file. The program
+ * needs no notification, because it reads the file when it starts.
+ */
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { versionOf } from './delivery-source.js';
+import {
+  compareFiles,
+  deliverIntoContainer,
+  listAsDelivered,
+  writeOrRestore,
+  type ContainerDelivery,
+  type ContainerOutcome,
+} from './into-container.js';
+
+const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
+
+/** Whether the engine keeps restarting the container. It runs for a moment between two crashes. */
+const isCrashLooping = ({ state, restarts }: ContainerDetails): boolean =>
+  state === 'restarting' || (state === 'running' && restarts > 0);
+
+/**
+ * Writes the files, and never starts a container that has exited. Unless `wasStopped` is true, the container was
+ * running when the delivery started, and gets the files only if it is in a crash loop. Otherwise the reason is `gone`.
+ */
+export async function deliverIntoStoppedContainer(
+  engine: Engine,
+  delivery: ContainerDelivery,
+  wasStopped: boolean,
+): Promise<ContainerOutcome> {
+  const container = await engine.findContainer(delivery.container);
+  if (!container || !(wasStopped || isCrashLooping(container)))
+    throw new ZkdError('failure', 'it was stopped or removed', { details: { reason: 'gone' } });
+  if (container.state === 'running' && !isCrashLooping(container)) return deliverIntoContainer(engine, delivery);
+  const { id: containerId } = container;
+  const { found, desired, areFilesCurrent } = await compareFiles(engine, container, delivery);
+  if (areFilesCurrent && delivery.hasApplied(containerId)) return { containerId, isChanged: false, warning: undefined };
+  if (!areFilesCurrent)
+    await writeOrRestore(engine, desired, { containerId, found, version: versionOf(delivery.content) });
+  await listAsDelivered(engine, container, delivery);
+  const written = { containerId, isChanged: true, warning: UNCHECKED };
+  const current = await engine.findContainer(containerId);
+  // In a crash loop, the engine waits up to a minute before the next start.
+  if (current?.state === 'restarting' && delivery.after.kind === 'restart')
+    await engine.restartContainer(containerId, { timeoutMs: 0 });
+  if (current?.state !== 'running') return written;
+  // The program has just started, and may have read the old file.
+  return deliverIntoContainer(engine, { ...delivery, isOutOfService: true, hasApplied: () => false }).catch(
+    ignoreError('The program reads the file at its next start', {
+      only: (error) => hasReason(error, 'gone'),
+      fallback: written,
+    }),
+  );
+}

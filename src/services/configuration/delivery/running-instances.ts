@@ -1,0 +1,137 @@
+/** Finds the running instances of a service. Each one needs the service's files, even if it has never received them. */
+import { isUp, type ContainerState, type ContainerSummary, type Engine } from '../../../engine/index.js';
+import {
+  labelledService,
+  agentLeasePath,
+  listRegistrations,
+  OWNER_LABEL,
+  ownerOf,
+  ownershipOf,
+  readAgentCluster,
+  type EngineView,
+  type RegistryIdentity,
+} from '../../registry/index.js';
+import { compare } from '../../../runtime/compare.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { TargetRecord } from './delivery-records.js';
+
+/** The engine that zkd is connected to, with its containers. */
+export interface LocalEngine {
+  readonly engine: Engine;
+  readonly view: EngineView;
+  /** The selected ZooKeeper. Without it, zkd assumes the ensemble that the engine's last agent has named. */
+  readonly identity?: RegistryIdentity;
+}
+
+export const listInstances = (
+  service: string,
+  { containers }: EngineView,
+  states: readonly ContainerState[] = ['running'],
+): ContainerSummary[] =>
+  containers.filter(({ labels, state }) => states.includes(state) && labelledService(labels) === service);
+
+/**
+ * Finds the service's containers in these states that the agent will register once they are ready. If no agent of this
+ * engine has used the registry, as after a restore, only the containers that are known to belong to it count.
+ */
+export async function findCandidates(
+  session: ZooKeeperSession,
+  root: string,
+  service: string,
+  { engine, view, identity }: LocalEngine,
+  states?: readonly ContainerState[],
+): Promise<ContainerSummary[]> {
+  const labelled = listInstances(service, view, states);
+  const path = agentLeasePath(view.engine.id, root);
+  if (labelled.length === 0) return [];
+  const hasHadAgent = (await session.exists(path)) !== null;
+  const selected = identity ?? { cluster: await readAgentCluster(session, path) };
+  const inspected = await Promise.all(labelled.map(({ id }) => engine.findContainer(id)));
+  return labelled.filter((container, index) => {
+    const ownership = ownershipOf(ownerOf(inspected[index] ?? container), selected);
+    if (hasHadAgent) return ownership !== 'other';
+    return ownership === 'own' && container.labels[OWNER_LABEL.root] === root;
+  });
+}
+
+interface InstanceChanges {
+  /** The records of instances that no longer run. */
+  readonly departed: readonly TargetRecord[];
+  /** Placeholder records for running instances that have never received the file. */
+  readonly unrecorded: readonly TargetRecord[];
+}
+
+interface RunningInstance {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+}
+
+/** Identifies a file that is delivered to all instances of a service. */
+const serviceFileOf = ({ registry, service, path }: TargetRecord): string => JSON.stringify([registry, service, path]);
+
+const belongsTo = (record: TargetRecord, { name, host }: RunningInstance): boolean =>
+  record.container === name && record.engine.name === host;
+
+/** Compares the records of all files that are delivered to services with the instances that run now. */
+export async function compareWithRunningInstances(
+  session: ZooKeeperSession,
+  records: readonly TargetRecord[],
+  local: LocalEngine | undefined,
+): Promise<InstanceChanges> {
+  const byAge = records.toSorted((a, b) => compare(a.applied?.at ?? '', b.applied?.at ?? ''));
+  const latestByFile = new Map(byAge.map((record) => [serviceFileOf(record), record]));
+  const changes = await Promise.all(
+    Array.from(latestByFile.values(), (latest) => compareServiceFile(session, latest, records, local)),
+  );
+  return {
+    departed: changes.flatMap(({ departed }) => departed),
+    unrecorded: changes.flatMap(({ unrecorded }) => unrecorded),
+  };
+}
+
+/**
+ * Compares one file's records with the running instances. `latest` is the record of the file's most recent delivery.
+ */
+async function compareServiceFile(
+  session: ZooKeeperSession,
+  latest: TargetRecord,
+  records: readonly TargetRecord[],
+  local: LocalEngine | undefined,
+): Promise<InstanceChanges> {
+  const { registry, service, path } = latest;
+  if (service === null) return { departed: [], unrecorded: [] };
+  const { instances, isComplete } = await findAllInstances(session, registry, service, local);
+  const view = local?.view;
+  const isRunning = (record: TargetRecord): boolean => {
+    if (record.engine.id === view?.engine.id)
+      return view.containers.some((container) => container.name === record.container && isUp(container));
+    return !isComplete || instances.some((instance) => belongsTo(record, instance));
+  };
+  const hasRecord = (instance: RunningInstance): boolean =>
+    records.some((record) => record.path === path && belongsTo(record, instance));
+  const departed = records.filter((record) => serviceFileOf(record) === serviceFileOf(latest) && !isRunning(record));
+  const unrecorded = instances
+    .filter((instance) => !hasRecord(instance))
+    .map(({ name, host }) => ({ ...latest, container: name, engine: { id: '', name: host }, applied: null }));
+  return { departed, unrecorded };
+}
+
+/** Finds a service's instances on all engines. The list is incomplete if a part of the registry cannot be read. */
+async function findAllInstances(
+  session: ZooKeeperSession,
+  root: string,
+  service: string,
+  local: LocalEngine | undefined,
+): Promise<{ readonly instances: readonly RunningInstance[]; readonly isComplete: boolean }> {
+  const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(local?.view));
+  const byId = new Map<string, RunningInstance>();
+  if (local) {
+    const candidates = await findCandidates(session, root, service, local);
+    for (const { id, name } of candidates) byId.set(id, { id, name, host: local.view.engine.name });
+  }
+  for (const { container, stale } of registrations) {
+    if (container && !stale) byId.set(container.id, container);
+  }
+  return { instances: [...byId.values()], isComplete: denied.length === 0 };
+}

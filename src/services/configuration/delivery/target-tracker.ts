@@ -1,0 +1,154 @@
+/** Tracks the containers that `config sync --watch` delivers to, using the engine's events and the registry. */
+import type { Engine, EngineIdentity } from '../../../engine/index.js';
+import { isUnavailable } from '../../../errors.js';
+import {
+  ContainerObserver,
+  followRegistry,
+  joinContainers,
+  labelledService,
+  observeContainers,
+  STOP_GRACE_MS,
+  type EngineView,
+  type RegistryView,
+} from '../../registry/index.js';
+import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
+import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
+import {
+  findInstances,
+  findNamedContainers,
+  type FoundTargets,
+  type ServiceSelector,
+  type TargetSelector,
+} from './delivery-targets.js';
+import type { DeliverySpec } from './plan-delivery.js';
+import { RegistrationGate } from './registration-gate.js';
+import { findCandidates, listInstances } from './running-instances.js';
+
+interface TrackerContext extends SessionSource {
+  readonly engine: Engine;
+  /** Returns the session that the deliveries share. */
+  readonly sharedSession: () => Promise<ZooKeeperSession>;
+  /** Called when a target may need a delivery. */
+  readonly onChange: () => void;
+  /** Called when the targets may change without an event, so that they have to be found again later. */
+  readonly scheduleRetry: () => void;
+}
+
+const NOT_STARTED = '';
+
+export class TargetTracker {
+  /** Present if the targets are the instances of a service. */
+  readonly gate: RegistrationGate | undefined;
+  readonly #selector: TargetSelector;
+  readonly #registryRoot: string;
+  readonly #registryIdentity: DeliverySpec['identity'];
+  readonly #context: TrackerContext;
+  readonly #observer: ContainerObserver;
+  /** The id and start time with which each target container was last seen running, by container name. */
+  readonly #lastStarts = new Map<string, string>();
+  #registry: RegistryView | undefined;
+  #identity: EngineIdentity | undefined;
+
+  constructor({ selector, roots, identity }: DeliverySpec, context: TrackerContext) {
+    this.#selector = selector;
+    this.#registryRoot = roots.registry;
+    this.#registryIdentity = identity;
+    this.#context = context;
+    this.#observer = new ContainerObserver(context.engine, {
+      onChange: (id) => this.#onContainerChange(id),
+      stopGraceMs: STOP_GRACE_MS,
+    });
+    if (selector.kind === 'service') this.gate = new RegistrationGate(roots.registry, selector.service);
+    else this.#track(selector.targets);
+  }
+
+  /** Whether the targets can be found. For a service, the registry must have been read first. */
+  get isReady(): boolean {
+    return this.#selector.kind === 'named' || this.#registry !== undefined;
+  }
+
+  /** Starts following the engine and the registry. The returned promises settle only on a failure or an abort. */
+  follow(): Promise<void>[] {
+    const { engine, signal, onChange } = this.#context;
+    const observing = observeContainers(engine, this.#observer, {
+      signal,
+      onRefresh: () => undefined,
+      onAvailabilityChange: () => onChange(),
+    });
+    if (this.#selector.kind === 'named') return [observing];
+    return [observing, this.#followService(this.#selector.service)];
+  }
+
+  /** Lists the engine's containers. The engine's identity is cached, because it is slow to read and does not change. */
+  async viewEngine(): Promise<EngineView> {
+    const { engine } = this.#context;
+    const [identity, containers] = await Promise.all([this.#identity ?? engine.identify(), engine.listContainers({})]);
+    this.#identity = identity;
+    return { engine: identity, containers };
+  }
+
+  /** Finds the current targets, and reports their restarts from now on. */
+  async findTargets(view: EngineView): Promise<FoundTargets> {
+    const selector = this.#selector;
+    const found =
+      selector.kind === 'named'
+        ? findNamedContainers(selector.targets, view)
+        : await this.#findInstances(selector, view);
+    this.#track(found.targets);
+    return found;
+  }
+
+  #track(targets: readonly { readonly container: string }[]): void {
+    for (const { container } of targets) {
+      if (!this.#lastStarts.has(container)) this.#lastStarts.set(container, NOT_STARTED);
+    }
+  }
+
+  async #findInstances(selector: ServiceSelector, view: EngineView): Promise<FoundTargets> {
+    const session = await this.#context.sharedSession();
+    await this.gate?.close(session, view);
+    const local = { engine: this.#context.engine, view, identity: this.#registryIdentity };
+    // An exited container gets the file when it starts. One in a crash loop may never run long enough for that.
+    const found = await findCandidates(session, this.#registryRoot, selector.service, local, ['running', 'restarting']);
+    const registrations = joinContainers(this.#registry?.instances ?? [], view);
+    const isKnown = (id: string): boolean =>
+      found.length > 0 || registrations.some(({ container }) => container?.id === id);
+    // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.
+    if (!listInstances(selector.service, view).every(({ id }) => isKnown(id))) this.#context.scheduleRetry();
+    const candidates = found
+      .filter(({ id }) => !this.#isStopping(id))
+      .map((candidate) => ({ ...candidate, isHeld: this.gate?.holds(candidate.id) === true }));
+    return findInstances(selector, registrations, view, candidates, local.identity);
+  }
+
+  #isStopping(id: string): boolean {
+    return this.#observer.find(id)?.state === 'running' && !this.#observer.isUp(id);
+  }
+
+  async #followService(service: string): Promise<void> {
+    const { open, signal, onChange } = this.#context;
+    const isOutage = (error: unknown): boolean => isUnavailable(error) && this.#registry !== undefined;
+    await retryDuringOutage({ signal, isOutage }, async () => {
+      for await (const view of followRegistry({ root: this.#registryRoot, service }, { open, signal })) {
+        this.#registry = view;
+        onChange();
+      }
+    });
+  }
+
+  /**
+   * Reports a change when a target container has started. The container may have lost the file, may never have had it,
+   * or may have missed an update while it was paused.
+   */
+  #onContainerChange(id: string): void {
+    const container = this.#observer.find(id);
+    if (!container) return;
+    const selector = this.#selector;
+    const isInstance = selector.kind === 'service' && labelledService(container.labels) === selector.service;
+    const lastStart = this.#lastStarts.get(container.name) ?? this.#lastStarts.get(id);
+    if (lastStart === undefined && !isInstance) return;
+    const start = container.state === 'running' ? `${id} ${container.startedAt ?? ''}` : NOT_STARTED;
+    this.#lastStarts.set(container.name, start);
+    if (start !== NOT_STARTED && start !== lastStart) this.#context.onChange();
+  }
+}

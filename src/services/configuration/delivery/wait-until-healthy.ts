@@ -1,0 +1,102 @@
+/** Checks whether a container is healthy with a new file. */
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { hasCode, hasReason, ZkdError } from '../../../errors.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { waitUntil } from '../../../runtime/async/retry-until.js';
+
+const POLL_INTERVAL_MS = 100;
+/**
+ * How long a container without a health check must keep running. A program that fails because of its configuration
+ * usually exits at once.
+ */
+const MIN_UPTIME_MS = 1000;
+/** The numbers of SIGQUIT, SIGKILL and SIGTERM, as the engine's events report them. */
+const STOP_SIGNALS = ['3', '9', '15'];
+
+/** A container that was notified of a new file. */
+export interface NotifiedContainer {
+  /** The container's state before the notification. */
+  readonly container: ContainerDetails;
+  readonly wasRestarted: boolean;
+}
+
+export type HealthResult = 'healthy' | 'not-yet' | { readonly problem: string };
+
+/**
+ * Evaluates the health of a container that was notified of a new file. If the container has a health check, a new check
+ * must succeed. A check is new if it started after the restart, or after the notification (`notifiedAt`, by the
+ * engine's clock). A container without a health check only has to keep running. `current` is undefined if the container
+ * no longer exists.
+ */
+export function evaluateHealth(
+  { container: before, wasRestarted }: NotifiedContainer,
+  current: ContainerDetails | undefined,
+  { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
+): HealthResult {
+  if (!current) return { problem: 'it no longer exists' };
+  const { state, health, lastHealthCheck, restarts } = current;
+  const expectedRestarts = wasRestarted ? 0 : before.restarts;
+  if (state === 'restarting' || restarts > expectedRestarts)
+    return { problem: 'it crashed and was restarted by its restart policy' };
+  if (state !== 'running') return { problem: `its state is "${state}"${describeExit(current)}` };
+  if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
+  const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
+  if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
+    return { problem: 'its health check failed' };
+  return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
+}
+
+function describeExit({ exitCode, outOfMemory }: ContainerDetails): string {
+  if (exitCode === null) return '';
+  return outOfMemory ? ` (exit code ${exitCode}, out of memory)` : ` (exit code ${exitCode})`;
+}
+
+/**
+ * Waits until the container is healthy. Rejects with `failure` as soon as it has definitely failed, and with `timeout`
+ * if it does not become healthy in time.
+ */
+export async function waitUntilHealthy(
+  engine: Engine,
+  notified: NotifiedContainer,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+): Promise<void> {
+  const { id, health } = notified.container;
+  const startedAt = performance.now();
+  // A health check that started before the notification says nothing about the new file.
+  const notifiedAt = health === null ? 0 : await engine.readClock();
+  const isHealthy = async (): Promise<boolean> => {
+    const result = evaluateHealth(notified, await engine.findContainer(id), {
+      elapsedMs: performance.now() - startedAt,
+      notifiedAt,
+    });
+    if (typeof result === 'object') throw new ZkdError('failure', result.problem, { details: { reason: 'unwell' } });
+    return result === 'healthy';
+  };
+  if (await waitUntil(isHealthy, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const problem = health === null ? 'it did not become stable' : 'no health check succeeded';
+  throw new ZkdError('timeout', `${problem} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
+}
+
+/**
+ * Runs `wait`. If it fails because someone stopped the container, rejects with the reason `not-running` instead, since
+ * the new file did not cause the failure.
+ */
+export async function detectExternalStop(
+  engine: Engine,
+  { containerId, signal }: { readonly containerId: string; readonly signal: AbortSignal },
+  wait: () => Promise<void>,
+): Promise<void> {
+  const startedAt = performance.now();
+  await wait().catch(async (error: unknown) => {
+    if (!hasReason(error, 'unwell') && !hasCode(error, 'timeout')) throw error;
+    const waitedMs = Math.floor(performance.now() - startedAt);
+    const nowMs = await engine.readClock();
+    const period = { since: new Date(nowMs + 1 - waitedMs).toISOString(), until: new Date(nowMs).toISOString() };
+    for await (const { id, action, attributes } of engine.events({ labels: {}, signal, ...period })) {
+      const isStop = action === 'stop' || (action === 'kill' && STOP_SIGNALS.includes(attributes['signal'] ?? ''));
+      if (id === containerId && isStop)
+        throw new ZkdError('conflict', 'it was stopped', { details: { reason: 'not-running' } });
+    }
+    throw error;
+  });
+}

@@ -1,0 +1,67 @@
+/** The parsed content of a configuration file, independent of its format. */
+import { parseKey } from '../store/keys.js';
+import type { Ambiguity } from './missing-spaces.js';
+import { invalidValue } from '../../../errors.js';
+
+/** With `--app`, `yaml` and `json` are read as Spring reads them. `plain-yaml` gives no key a special meaning. */
+export const FILE_FORMATS = ['yaml', 'plain-yaml', 'json', 'properties', 'dotenv'] as const;
+export type FileFormat = (typeof FILE_FORMATS)[number];
+
+/** A value in the file. Null stands for `!secret`, which keeps the value that is stored in ZooKeeper. */
+export type FileValue = Buffer | null;
+
+export interface KeyOrigin {
+  readonly line: number;
+  /** The key's name before the slashes that it has in the file are converted to dots. */
+  readonly name: string;
+}
+
+export interface FileEntry extends KeyOrigin {
+  readonly key: string;
+  readonly value: FileValue;
+}
+
+export interface ConfigurationFile {
+  /** The applications in the file, which are the first parts of the keys. Includes applications without keys. */
+  readonly apps: ReadonlySet<string>;
+  readonly values: ReadonlyMap<string, FileValue>;
+  /** The lengths of the lists in the file, by key. */
+  readonly lists: ReadonlyMap<string, number>;
+  readonly origins: ReadonlyMap<string, KeyOrigin>;
+  /** A message for each pair of names that would be stored as the same key. Such a file is rejected. */
+  readonly collisions: readonly string[];
+  /** Warnings about keys that are stored differently than their format specifies. They never contain values. */
+  readonly warnings: readonly string[];
+  /** The places where a space may be missing after a colon. */
+  readonly ambiguities: readonly Ambiguity[];
+}
+
+export type FileKeys = Omit<ConfigurationFile, 'ambiguities'>;
+
+export interface Assignment {
+  readonly line: number;
+  readonly name: string;
+  readonly value: string;
+}
+
+export type ReportProblem = (line: number, problem: string) => void;
+
+export const MAX_KEYS = 100_000;
+/** The size limit of all values. It applies after aliases and variables are expanded, which can multiply the size. */
+export const MAX_MEGABYTES = 64;
+
+export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is an unpaired surrogate, which UTF-8 cannot store`;
+export const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
+
+/** Creates the entry for a `path` that starts with the application. Throws `usage` if it is not a valid key. */
+export function entryOf(path: string, line: number, value: FileValue): FileEntry {
+  return { key: parseKey(path), name: path.replace(/[./]/, '/'), line, value };
+}
+
+/** Returns the application of a key, including its profile. */
+export const appOf = (key: string): string => key.split('/', 1).join('');
+
+export function checkApp(app: string | undefined): void {
+  if (app !== undefined && appOf(parseKey(app)) !== app)
+    throw invalidValue('Application', app, 'a name without dots or slashes');
+}

@@ -1,0 +1,164 @@
+/** Compares a configuration file with ZooKeeper, and determines the changes that apply the file. Pure. */
+import { hasReason, ZkdError } from '../../../errors.js';
+import { NO_SPACE_AFTER_COLON, invalidFileError } from '../../../runtime/text/yaml-problems.js';
+import { parentPath } from '../../../zookeeper/index.js';
+import { isBelow, keyOfPath } from '../store/keys.js';
+import type { KeyChange } from '../store/plan.js';
+import type { Configuration, ConfigurationKey } from '../store/read.js';
+import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
+import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
+import { mayBeIntended } from './missing-spaces.js';
+import { compare } from '../../../runtime/compare.js';
+
+/** `missing`: only the file has the key; `extra`: only ZooKeeper has it; `changed`: the values differ. */
+export interface KeyDifference {
+  readonly key: string;
+  readonly kind: 'missing' | 'extra' | 'changed';
+  /** The key in ZooKeeper; null if it is missing. */
+  readonly before: ConfigurationKey | null;
+  /** Whether the key is past the end of a list in the file. Applying the file removes such a key. */
+  readonly isBeyondList: boolean;
+  /** The value in the file; null if the file does not have the key or marks it as `!secret`. */
+  readonly after: FileValue;
+}
+
+export interface Comparison extends Pick<ConfigurationFile, 'ambiguities'> {
+  /** The differences, sorted by key. */
+  readonly differences: readonly KeyDifference[];
+  /** Keys that need no change. */
+  readonly unchanged: readonly ConfigurationKey[];
+  /**
+   * Ephemeral keys and their parents that the file lacks. They are not differences, because live sessions need them.
+   */
+  readonly ephemeral: readonly string[];
+  /** Keys that have a value in the file, but that the session has no permission to read in ZooKeeper. */
+  readonly unreadable: readonly string[];
+  /** Unreadable nodes of the file's applications, which may contain more keys. */
+  readonly denied: readonly string[];
+}
+
+/**
+ * Returns the prefix to read for a comparison with the file. Returns undefined, which means all keys, if the file has
+ * several applications.
+ */
+export function prefixOf(apps: ReadonlySet<string>): string | undefined {
+  const [only, ...others] = apps;
+  return others.length === 0 ? only : undefined;
+}
+
+/**
+ * Compares the stored keys with a file, ignoring applications that are not in the file. An existing key counts as
+ * unchanged if the file marks it as `!secret`.
+ */
+export function compareWithFile(
+  { root, keys, denied }: Configuration,
+  { apps, values, lists, ambiguities }: ConfigurationFile,
+): Comparison {
+  const differences: KeyDifference[] = [];
+  const unchanged: ConfigurationKey[] = [];
+  const unreadable: string[] = [];
+  const ephemeral: string[] = [];
+  const unreadableNodes = denied
+    .map((path) => ({ path, name: keyOfPath(root, path) ?? '' }))
+    .filter(({ name }) => apps.has(appOf(name)));
+  for (const [key, after] of values) {
+    const before = keys.get(key) ?? null;
+    if (before && (after === null || before.value.equals(after))) unchanged.push(before);
+    else if (before) differences.push({ key, kind: 'changed', before, after, isBeyondList: false });
+    else if (!unreadableNodes.some(({ name }) => isBelow(name, key)))
+      differences.push({ key, kind: 'missing', before, after, isBeyondList: false });
+    else if (after !== null) unreadable.push(key);
+  }
+  const inUse = ephemeralPaths(keys.values());
+  for (const [key, before] of keys) {
+    if (values.has(key) || !apps.has(appOf(key))) continue;
+    if (inUse.has(before.path)) ephemeral.push(key);
+    else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key, lists) });
+  }
+  return {
+    differences: differences.sort((a, b) => compare(a.key, b.key)),
+    unchanged,
+    ephemeral,
+    unreadable,
+    ambiguities,
+    denied: unreadableNodes.map(({ path }) => path),
+  };
+}
+
+/** Whether the key belongs to a list element whose index is past the end of that list in the file. */
+function isBeyondList(key: string, lists: ConfigurationFile['lists']): boolean {
+  return Array.from(key.matchAll(/\[(\d+)\]/g)).some(({ 1: position, index }) => {
+    const length = lists.get(key.slice(0, index));
+    return length !== undefined && Number(position) >= length;
+  });
+}
+
+/** Returns the paths of the ephemeral keys and of all their parents. */
+function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
+  const paths = new Set<string>();
+  for (const { path, isEphemeral } of keys) {
+    if (!isEphemeral) continue;
+    for (let ancestor: string | null = path; ancestor !== null; ancestor = parentPath(ancestor)) paths.add(ancestor);
+  }
+  return paths;
+}
+
+/**
+ * Returns the changes that apply the file to ZooKeeper. Each requires that the key still has the version that was read.
+ * Keys that only ZooKeeper has are deleted only with `prune`, except for elements of lists that are shorter in the
+ * file. Throws `usage` if the file marks a key as `!secret` that ZooKeeper does not have, or if a missing space might
+ * cause a key to be deleted. Throws `denied` if one of the file's keys is not readable.
+ */
+export function changesOf(
+  { differences, unreadable, ambiguities }: Comparison,
+  { prune }: { readonly prune: boolean },
+): KeyChange[] {
+  if (unreadable.length > 0) {
+    throw new ZkdError('denied', `Nothing was changed: no permission to read ${unreadable.join(', ')}`, {
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
+      details: { reason: 'no-auth', keys: unreadable },
+    });
+  }
+  const unknown = differences.filter(({ kind, after }) => kind === 'missing' && after === null).map(({ key }) => key);
+  if (unknown.length > 0) {
+    throw new ZkdError(
+      'usage',
+      `The file marks these keys as !secret, but ZooKeeper has no value for them: ${unknown.join(', ')}`,
+      {
+        suggestions: unknown.slice(0, 3).map((key) => cmd`zkd config set ${key} --file FILE`),
+        details: { keys: unknown },
+      },
+    );
+  }
+  const applied = differences.filter((difference) => prune || !isExtra(difference));
+  const problems = ambiguities.flatMap((ambiguity) => {
+    const lost = applied.find(({ key, kind }) => kind === 'extra' && mayBeIntended(ambiguity, key));
+    return lost ? [`line ${ambiguity.line}: ${NO_SPACE_AFTER_COLON}; otherwise "${lost.key}" would be removed`] : [];
+  });
+  if (problems.length > 0) throw invalidFileError('The file', problems);
+  return applied.map(({ key, before, after }) => ({
+    key,
+    value: after,
+    expected: before?.version ?? null,
+    identity: before?.identity,
+  }));
+}
+
+/**
+ * Returns changes for the unchanged keys of the file. They write nothing, but require that these keys still have the
+ * versions that were read.
+ */
+export const conditionsOf = ({ unchanged }: Comparison): KeyChange[] =>
+  unchanged.map(({ key, value, version, identity }) => ({ key, value, expected: version, identity }));
+
+/** Adds the line in the file to the error about an empty key that has keys below it. Returns other errors unchanged. */
+export function withLineOfKey(error: unknown, { origins }: ConfigurationFile): unknown {
+  if (!(error instanceof ZkdError) || !hasReason(error, 'not-empty')) return error;
+  const line = origins.get(String(error.details['key']))?.line;
+  if (line === undefined) return error;
+  const message = `${error.message}. Remove line ${line} of the file, or give the key a value`;
+  return new ZkdError(error.code, message, { details: { ...error.details, line } });
+}
+
+/** Whether only ZooKeeper has the key, and applying the file deletes it only with `--prune`. */
+export const isExtra = (difference: KeyDifference): boolean => difference.kind === 'extra' && !difference.isBeyondList;

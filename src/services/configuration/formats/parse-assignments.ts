@@ -1,0 +1,73 @@
+/** Reads the keys of a `.properties` or `.env` file. Pure. */
+import { ZkdError } from '../../../errors.js';
+import { invalidFileError } from '../../../runtime/text/yaml-problems.js';
+import {
+  appOf,
+  entryOf,
+  hasLoneSurrogate,
+  LONE_SURROGATE_PROBLEM,
+  MAX_KEYS,
+  type Assignment,
+  type ReportProblem,
+  type ConfigurationFile,
+  type FileEntry,
+} from './configuration-file.js';
+import { collectKeys } from './key-collector.js';
+import { parseDotenv } from './parse-dotenv.js';
+import { parseProperties } from './parse-properties.js';
+import { joinDocuments, problemOfName, type FileDocument } from './spring-documents.js';
+
+interface AssignmentOptions {
+  readonly format: 'properties' | 'dotenv';
+  readonly app: string | undefined;
+}
+
+/** Parses the lines of a file. Throws `usage` with the problems by line. Errors never contain values. */
+export function parseAssignments(
+  lines: readonly string[],
+  source: string,
+  { format, app }: AssignmentOptions,
+): ConfigurationFile {
+  const problems = new Set<string>();
+  const warnings = new Set<string>();
+  const report: ReportProblem = (line, problem) => void problems.add(`line ${line}: ${problem}`);
+  const warn: ReportProblem = (line, problem) => void warnings.add(`line ${line}: ${problem}`);
+  const parsed = format === 'properties' ? parseProperties(lines, report) : parseDotenv(lines, report, warn);
+  const assignments = parsed.flat();
+  if (assignments.length > MAX_KEYS) throw invalidFileError(source, [`it has more than ${MAX_KEYS} keys`]);
+  const documents = parsed.filter(({ length }) => length > 0).map((document) => documentOf(document, app, report));
+  const [first, second] = documents;
+  if (problems.size > 0) throw invalidFileError(source, [...problems]);
+  if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
+  if (app !== undefined) {
+    const keys = joinDocuments(documents, app, source);
+    return { ...keys, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
+  }
+  const line = second?.line ?? assignments.find(({ name }) => !/[./]/.test(name))?.line;
+  if (line !== undefined)
+    throw new ZkdError('usage', `Line ${line} of ${source} does not name an application: pass --app`, {
+      suggestions: ['Pass --app NAME'],
+    });
+  const keys = collectKeys(first.entries);
+  const apps = new Set([...keys.values.keys()].map(appOf));
+  return { ...keys, apps, lists: first.lists, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
+}
+
+function documentOf(assignments: readonly Assignment[], app: string | undefined, report: ReportProblem): FileDocument {
+  const entries: FileEntry[] = [];
+  const lists = new Map<string, number>();
+  for (const { line, name, value } of assignments) {
+    const problem = hasLoneSurrogate(name) || hasLoneSurrogate(value) ? LONE_SURROGATE_PROBLEM : problemOfName(name);
+    if (problem !== undefined) {
+      report(line, problem);
+      continue;
+    }
+    const entry = entryOf(app === undefined ? name : `${app}/${name}`, line, Buffer.from(value));
+    entries.push(entry);
+    for (const { 1: elementIndex, index } of entry.key.matchAll(/\[(\d+)\]/g)) {
+      const list = entry.key.slice(0, index);
+      lists.set(list, Math.max(lists.get(list) ?? 0, Number(elementIndex) + 1));
+    }
+  }
+  return { line: assignments[0]?.line ?? 1, entries, lists };
+}

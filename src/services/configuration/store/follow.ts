@@ -1,0 +1,169 @@
+/** Follows a configuration: returns it at the start and after each change. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCode, hasReason, isUnavailable, ZkdError } from '../../../errors.js';
+import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
+import { watchTree, type ZnodeEvent } from '../../../znodes/index.js';
+import { isRelevantToPrefix, keyOfPath } from './keys.js';
+import { ConfigurationReader, type Configuration, type KeyRange } from './read.js';
+import { statePath } from './state.js';
+import { Notifier } from '../../../runtime/async/notifier.js';
+
+export interface FollowRequest extends KeyRange {
+  /** How long the keys must stay unchanged before the configuration is read. The default is 100 ms. */
+  readonly settleMs?: number;
+}
+
+const DEFAULT_SETTLE_MS = 100;
+const MAX_SETTLE_MS = 10_000;
+
+/** Returns the maximum time to wait if changes never stop. */
+export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
+
+/**
+ * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. After a
+ * change, it waits until the keys have been unchanged for `settleMs`, and starts over if they change during the read.
+ * It waits no longer than {@link maxSettleMs}. Every configuration is consistent, as with `readConfiguration`. It sends
+ * no requests while nothing changes.
+ *
+ * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
+ * Rejects with the signal's reason, with `zookeeper-unavailable` if ZooKeeper cannot be reached at the start, and with
+ * `denied` if the root is not readable.
+ */
+export async function* followConfiguration(
+  context: SessionSource,
+  { settleMs = DEFAULT_SETTLE_MS, ...range }: FollowRequest,
+): AsyncGenerator<Configuration, never, undefined> {
+  const finished = new AbortController();
+  const signal = AbortSignal.any([context.signal, finished.signal]);
+  const watcher = new ConfigurationWatcher({ ...context, signal }, range);
+  // A failure aborts the signal. Racing this long-lived promise with each wait would leak a handler every time.
+  watcher.watch().catch((error: unknown) => finished.abort(error));
+  let last: Configuration | undefined;
+  try {
+    for (;;) {
+      await unlessAborted(watcher.waitForChange(), signal);
+      const current = await unlessAborted(last ? watcher.readWhenSettled(settleMs) : watcher.read(), signal);
+      if (last && isSame(last, current)) continue;
+      last = current;
+      yield current;
+    }
+  } finally {
+    finished.abort();
+    await watcher.waitUntilClosed();
+  }
+}
+
+class ConfigurationWatcher {
+  readonly #context: SessionSource;
+  readonly #range: KeyRange;
+  readonly #reader: ConfigurationReader;
+  /** The most recently opened session. */
+  #session: ZooKeeperSession | undefined;
+  #watching: readonly Promise<void>[] = [];
+  /** Number of watches that have not been set for the first time yet. */
+  #pendingWatches = 2;
+  /** Names of the keys and folders that were written since the last read. */
+  #touched = new Set<string>();
+  #hasChanged = true;
+  #changedAtMs = 0;
+  readonly #notifier = new Notifier();
+
+  constructor(context: SessionSource, range: KeyRange) {
+    this.#context = context;
+    this.#range = range;
+    this.#reader = new ConfigurationReader(range, context.signal);
+  }
+
+  /** Watches the root and its state until a watch fails or the signal aborts. */
+  async watch(): Promise<void> {
+    const { root, prefix } = this.#range;
+    const { signal, onConnection } = this.#context;
+    const onStart = (): void => {
+      this.#pendingWatches -= 1;
+      this.#recordChange();
+    };
+    const context = { open: () => this.#open(), signal, onStart };
+    // Every change by zkd updates the state znode. Only this watch reports the connection state, to avoid duplicates.
+    const state = watchTree({ path: statePath(root), recursive: false }, { ...context, onConnection });
+    const shouldWatch = (path: string): boolean => isRelevantToPrefix(keyOfPath(root, path), prefix);
+    const nodes = watchTree({ path: root, recursive: true, shouldWatch }, context);
+    const follow = async (events: AsyncIterable<ZnodeEvent>, onPath: (path: string) => void): Promise<void> => {
+      for await (const { path } of events) {
+        onPath(path);
+        this.#recordChange();
+      }
+    };
+    const onNode = (path: string): void => {
+      const name = keyOfPath(root, path);
+      if (name !== undefined) this.#touched.add(name);
+    };
+    this.#watching = [follow(state, () => undefined), follow(nodes, onNode)];
+    await Promise.all(this.#watching);
+  }
+
+  /** Resolves when the sessions are closed after an abort. */
+  async waitUntilClosed(): Promise<void> {
+    await Promise.allSettled(this.#watching);
+  }
+
+  /**
+   * Resolves when something has changed since the last read. The first call resolves as soon as all watches are set.
+   */
+  async waitForChange(): Promise<void> {
+    while (this.#pendingWatches > 0 || !this.#hasChanged) await this.#notifier.next();
+  }
+
+  /** Waits until nothing has changed for `settleMs`, then reads. Repeats this if something changes during the read. */
+  async readWhenSettled(settleMs: number): Promise<Configuration> {
+    const deadline = performance.now() + maxSettleMs(settleMs);
+    for (;;) {
+      const remainingMs = (): number => Math.min(this.#changedAtMs + settleMs, deadline) - performance.now();
+      while (remainingMs() > 0) await sleep(Math.ceil(remainingMs()), undefined, { signal: this.#context.signal });
+      const current = await this.read();
+      if (!this.#hasChanged || performance.now() >= deadline) return current;
+    }
+  }
+
+  /** Reads the configuration, retrying while ZooKeeper is unavailable. */
+  read(): Promise<Configuration> {
+    const isOutage = (error: unknown): boolean => isUnavailable(error) || hasReason(error, 'closed');
+    return retryDuringOutage({ signal: this.#context.signal, isOutage }, () => {
+      const touched = this.#touched;
+      this.#touched = new Set();
+      this.#hasChanged = false;
+      if (!this.#session) throw new TypeError('The configuration is read before it is watched');
+      return this.#reader.read(this.#session, touched);
+    });
+  }
+
+  /**
+   * Opens a session. Before all watches have been set, this rejects if ZooKeeper cannot be reached. Afterwards it keeps
+   * retrying, even if the engine that provides the servers' addresses is unavailable.
+   */
+  async #open(): Promise<ZooKeeperSession> {
+    const { open, signal } = this.#context;
+    const isOutage = (error: unknown): boolean =>
+      this.#pendingWatches === 0 && error instanceof ZkdError && !hasCode(error, 'usage', 'denied');
+    const session = await retryDuringOutage({ signal, isOutage }, open);
+    this.#session = session;
+    return session;
+  }
+
+  #recordChange(): void {
+    this.#hasChanged = true;
+    this.#changedAtMs = performance.now();
+    this.#notifier.notify();
+  }
+}
+
+/** Whether two configurations have the same keys, values and unreadable nodes. */
+function isSame(a: Configuration, b: Configuration): boolean {
+  if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
+  for (const [key, { value }] of a.keys) {
+    const current = b.keys.get(key);
+    if (!current || !value.equals(current.value)) return false;
+  }
+  return true;
+}

@@ -1,0 +1,95 @@
+/** Reads what a plan needs: the nodes of the keys to change, and the ACLs of their folders. */
+import { hasReason, ZkdError } from '../../../errors.js';
+import { isUnmaskedAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { createNode } from '../../../znodes/index.js';
+import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
+import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
+import { readTree, withFolders, type KeyTree } from './tree.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { aboutCredentials } from '../../../runtime/text/suggestion.js';
+
+export interface PreparedPlan {
+  readonly plan: Plan;
+  readonly tree: KeyTree;
+}
+
+/** Plans the change like {@link readPlan}, and creates a missing root if there is something to write. */
+export async function preparePlan(
+  session: ZooKeeperSession,
+  root: string,
+  changes: readonly KeyChange[],
+  optionsFor?: (tree: KeyTree) => PlanOptions,
+): Promise<PreparedPlan> {
+  const prepared = await readPlan(session, root, changes, optionsFor);
+  if (!needsRoot(prepared)) return prepared;
+  await ensureNode(session, root);
+  return preparePlan(session, root, changes, optionsFor);
+}
+
+/** Whether the plan writes below a root that does not exist. The root must be created before the plan is applied. */
+export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.hasRoot && plan.steps.length > 0;
+
+/** Reads the nodes and plans the change. Writes nothing. */
+export async function readPlan(
+  session: ZooKeeperSession,
+  root: string,
+  changes: readonly KeyChange[],
+  optionsFor: (tree: KeyTree) => PlanOptions = () => ({}),
+): Promise<PreparedPlan> {
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+    const tree = await readAffectedNodes(session, root, changes);
+    if (!tree.hasRoot) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
+    const acls = await readAcls(session, findAffectedFolders(tree, changes)).catch(
+      ignoreError('A folder was deleted meanwhile, so the tree is read again', {
+        only: (error) => hasReason(error, 'no-node'),
+      }),
+    );
+    if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };
+    await backOff(attempt);
+  }
+  throw writeConflictError(root, undefined);
+}
+
+/** Reads the nodes of these keys and the folders above them. Rejects with `denied` if one of them is not readable. */
+export async function readAffectedNodes(
+  session: ZooKeeperSession,
+  root: string,
+  changes: readonly { readonly key: string }[],
+): Promise<KeyTree> {
+  const names = withFolders(changes.map(({ key }) => key));
+  const tree = await readTree(session, { root, shouldRead: (name) => names.has(name) });
+  const [denied] = tree.denied;
+  if (denied !== undefined) throw deniedError(denied, 'is not readable, so keys at or below it cannot be changed');
+  return tree;
+}
+
+/**
+ * Reads the ACLs of these nodes, to copy them to new nodes. Rejects with `denied` if the server masks a part of an ACL,
+ * because nobody could access a new node with the masked ACL.
+ */
+export async function readAcls(
+  session: ZooKeeperSession,
+  paths: readonly string[],
+): Promise<Map<string, readonly AclEntry[]>> {
+  const read = async (path: string): Promise<readonly [string, readonly AclEntry[]]> => {
+    const { acl } = await session.getAcl(path);
+    if (!isUnmaskedAcl(acl))
+      throw deniedError(path, 'has an ACL that you cannot read in full, so zkd cannot copy it to new znodes');
+    return [path, acl];
+  };
+  return new Map(await Promise.all(paths.map(read)));
+}
+
+function deniedError(path: string, problem: string): ZkdError {
+  return new ZkdError('denied', `Znode "${path}" ${problem}`, {
+    details: { reason: 'no-auth', path },
+    suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
+  });
+}
+
+/** Creates a node and its parents if they are missing. They are empty and have an open ACL. */
+export async function ensureNode(session: ZooKeeperSession, path: string): Promise<void> {
+  await createNode(session, { path, data: Buffer.alloc(0), parents: true }).catch(
+    ignoreError('The znode already exists', { only: (error) => hasReason(error, 'node-exists') }),
+  );
+}

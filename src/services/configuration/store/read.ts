@@ -1,0 +1,158 @@
+/** Reads the configuration consistently: a change by zkd is visible completely or not at all. */
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { foldersOf, isBelow, isRelevantToPrefix } from './keys.js';
+import { isWritten, readStaged, type StagedChange } from './staged.js';
+import { keysChangedBetween, readState, type VersionedState } from './state.js';
+import { readTree, withFolders, type KeyTree } from './tree.js';
+import { compare } from '../../../runtime/compare.js';
+
+export interface ConfigurationKey {
+  readonly key: string;
+  /** Path of the node that contains the value. */
+  readonly path: string;
+  readonly value: Buffer;
+  readonly version: number;
+  /** The time of the last modification (ISO 8601, UTC). */
+  readonly mtime: string;
+  /** Identifies the key's nodes, see {@link KeyTree.identify}. It is absent while the value is only staged. */
+  readonly identity?: string;
+  /** Whether the key is an ephemeral znode, such as that of a lock holder. */
+  readonly isEphemeral?: boolean;
+}
+
+export interface Configuration {
+  readonly root: string;
+  /** A number that increases with each change by zkd. Changes by other clients do not count. */
+  readonly revision: number;
+  /** The keys by name, sorted by character code. */
+  readonly keys: ReadonlyMap<string, ConfigurationKey>;
+  /** The nodes that the session has no permission to read. The nodes below them are not read either. */
+  readonly denied: readonly string[];
+}
+
+export interface KeyRange {
+  readonly root: string;
+  /** Limits the range to this key and those below it; by default all keys are read. */
+  readonly prefix?: string;
+}
+
+/**
+ * Reads all keys below a root or a prefix; returns none if the root does not exist. A change by zkd is always visible
+ * as a whole, even while it is being written. Keys written by other clients are consistent only individually. The
+ * result includes every change that was completed before the call. Finishes even if changes never stop.
+ */
+export async function readConfiguration(
+  session: ZooKeeperSession,
+  { signal, ...range }: KeyRange & { readonly signal?: AbortSignal },
+): Promise<Configuration> {
+  return await new ConfigurationReader(range, signal).read(session);
+}
+
+interface Snapshot {
+  readonly state: VersionedState;
+  readonly tree: KeyTree;
+  readonly staged: readonly StagedChange[];
+}
+
+/** Reads the same range of keys repeatedly. After the first read, it reads only the nodes that have changed. */
+export class ConfigurationReader {
+  readonly #range: KeyRange;
+  readonly #signal: AbortSignal | undefined;
+  #snapshot: Snapshot | undefined;
+
+  constructor(range: KeyRange, signal: AbortSignal | undefined) {
+    this.#range = range;
+    this.#signal = signal;
+  }
+
+  /**
+   * Reads like {@link readConfiguration}. `touched` has the names of all nodes that clients other than zkd have written
+   * since the last call.
+   */
+  async read(session: ZooKeeperSession, touched: Iterable<string> = []): Promise<Configuration> {
+    // No watch reports that a denied node has become readable or was deleted, so everything is read again.
+    const hasDenied = this.#snapshot !== undefined && this.#snapshot.tree.denied.length > 0;
+    let snapshot = hasDenied ? undefined : this.#snapshot;
+    let staleNames = [...touched];
+    // If this read fails, the next one starts from the beginning.
+    this.#snapshot = undefined;
+    for (;;) {
+      this.#signal?.throwIfAborted();
+      const state = await readState(session, this.#range.root);
+      if (snapshot?.state.zxid === state.zxid && staleNames.length === 0) {
+        this.#snapshot = snapshot;
+        return configurationOf(snapshot, this.#range.prefix);
+      }
+      const changed = snapshot && keysChangedBetween(snapshot.state, state);
+      snapshot =
+        snapshot && changed
+          ? await this.#readChanged(session, snapshot, state, [...staleNames, ...changed])
+          : await this.#readAll(session, state);
+      staleNames = [];
+    }
+  }
+
+  async #readAll(session: ZooKeeperSession, state: VersionedState): Promise<Snapshot> {
+    const { root, prefix } = this.#range;
+    // Staged values must be read first, because they are removed after they have been written to the tree.
+    const staged = state.pending === null ? [] : (await readStaged(session, state.pending)).changes;
+    const tree = await readTree(session, {
+      root,
+      shouldRead: (name) => isRelevantToPrefix(name, prefix),
+      signal: this.#signal,
+    });
+    return { state, staged, tree };
+  }
+
+  async #readChanged(
+    session: ZooKeeperSession,
+    { tree }: Snapshot,
+    state: VersionedState,
+    keys: readonly string[],
+  ): Promise<Snapshot> {
+    const names = withFolders(keys.filter((key) => isRelevantToPrefix(key, this.#range.prefix)));
+    const newer = await readTree(session, {
+      root: this.#range.root,
+      shouldRead: (name) => names.has(name),
+      signal: this.#signal,
+    });
+    return { state, staged: [], tree: tree.withReplacedNodes(names, newer) };
+  }
+}
+
+/** Combines the tree with the values of a change that is committed but not yet written to its znodes. Pure. */
+function configurationOf({ state, tree, staged }: Snapshot, prefix: string | undefined): Configuration {
+  const keys = new Map<string, ConfigurationKey>();
+  for (const [key, { path, data, stat }] of tree.keys()) {
+    keys.set(key, {
+      key,
+      path,
+      value: data,
+      version: stat.version,
+      mtime: stat.mtime,
+      identity: tree.identify(key),
+      isEphemeral: tree.isEphemeral(key),
+    });
+  }
+  for (const change of staged) {
+    const { key, value } = change;
+    if (isWritten(tree, change, state)) continue;
+    if (value === null) {
+      keys.delete(key);
+      continue;
+    }
+    // An empty node above the key is a folder and not a key.
+    for (const folder of foldersOf(key)) if (keys.get(folder)?.value.length === 0) keys.delete(folder);
+    const node = tree.find(key) ?? tree.nodesNamed(key)[0];
+    const path = node?.path ?? tree.locate(key).path;
+    const version = node ? node.stat.version + 1 : 0;
+    keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
+  }
+  const selected = [...keys].filter(([key]) => prefix === undefined || isBelow(prefix, key));
+  return {
+    root: tree.root,
+    revision: state.revision,
+    keys: new Map(selected.sort(([a], [b]) => compare(a, b))),
+    denied: tree.denied,
+  };
+}

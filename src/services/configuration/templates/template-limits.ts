@@ -1,0 +1,96 @@
+/**
+ * Limits the time and memory that a template may use, because it blocks its thread while it runs. Templates first run
+ * in the main thread, where nearly all finish quickly. A slow template is started again in a worker thread, which can
+ * be terminated at any time.
+ */
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { Script } from 'node:vm';
+import { Worker } from 'node:worker_threads';
+import { hasSystemCode, ZkdError } from '../../../errors.js';
+import type { InputLimit } from '../../../runtime/streams/read-at-most.js';
+import { Advice } from '../../../runtime/text/suggestion.js';
+import { prepareTask, type ResultOf, type TemplateTask } from './template-task.js';
+
+export interface TemplateLimits {
+  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number;
+}
+
+/** Size limit of a template: it must fit into a znode for a delivery. */
+export const TEMPLATE_SIZE_LIMIT: InputLimit = { label: 'The template', maxKilobytes: 1024 };
+
+/** The response of the worker thread. */
+export type WorkerResponse =
+  | { readonly result: unknown }
+  | { readonly failure: Pick<ZkdError, 'code' | 'message' | 'details' | 'suggestions'> };
+
+const WORKER_PATH = fileURLToPath(new URL('../../../template-worker.js', import.meta.url));
+/** The time limit in the main thread, which cannot handle signals while a template runs. */
+const MAIN_THREAD_TIMEOUT_MS = 500;
+const WORKER_TIMEOUT_MS = 10_000;
+const WORKER_MEMORY_MB = 512;
+
+/** Runs a template task. Rejects with `usage` if the template exceeds the limit for time or memory. */
+export async function runWithinLimits<Task extends TemplateTask>(
+  task: Task,
+  limits: TemplateLimits = {},
+): Promise<ResultOf<Task>> {
+  const work = await prepareTask(task);
+  // There is no compiled worker when the sources are run directly, as in tests.
+  if (!existsSync(WORKER_PATH)) return work();
+  try {
+    return runInMainThread(work);
+  } catch (error) {
+    if (!hasSystemCode(error, 'ERR_SCRIPT_EXECUTION_TIMEOUT')) throw error;
+  }
+  return (await runInWorker(task, limits)) as ResultOf<Task>;
+}
+
+const WORK = Symbol.for('zkd.template');
+
+/** Runs `work` with a time limit. It is called from a `vm` script, because Node can interrupt only such scripts. */
+function runInMainThread<T>(work: () => T): T {
+  const globals = globalThis as { [WORK]?: () => T };
+  globals[WORK] = work;
+  try {
+    const script = new Script('globalThis[Symbol.for("zkd.template")]()');
+    return script.runInThisContext({ timeout: MAIN_THREAD_TIMEOUT_MS, displayErrors: false }) as T;
+  } finally {
+    globals[WORK] = undefined;
+  }
+}
+
+async function runInWorker(
+  task: TemplateTask,
+  { signal, timeoutMs = WORKER_TIMEOUT_MS }: TemplateLimits,
+): Promise<unknown> {
+  signal?.throwIfAborted();
+  const worker = new Worker(WORKER_PATH, {
+    workerData: task,
+    resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB },
+  });
+  const timeout = AbortSignal.timeout(timeoutMs);
+  try {
+    const stopWaiting = signal ? AbortSignal.any([signal, timeout]) : timeout;
+    const [response] = (await once(worker, 'message', { signal: stopWaiting })) as [WorkerResponse];
+    if ('result' in response) return response.result;
+    const { code, message, details, suggestions } = response.failure;
+    // Objects lose their class when they are sent between threads.
+    const restored = suggestions.map((suggestion) =>
+      typeof suggestion === 'string' ? suggestion : new Advice(suggestion.parts),
+    );
+    throw new ZkdError(code, message, { details, suggestions: restored });
+  } catch (error) {
+    signal?.throwIfAborted();
+    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY';
+    if (!isTooLarge && !timeout.aborted) throw error;
+    const problem = isTooLarge
+      ? `needs more than ${WORKER_MEMORY_MB} MB of memory`
+      : `takes longer than ${timeoutMs / 1000} s`;
+    throw new ZkdError('usage', `The template ${problem}: check it for nested loops`, { cause: error });
+  } finally {
+    await worker.terminate();
+  }
+}

@@ -1,0 +1,129 @@
+/** Waits until an instance is registered and passes its checks. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { ServerState } from '../balancer/index.js';
+import { ZkdError } from '../../errors.js';
+import { awaitRegistered, readLogTail, SERVICE_LABEL } from '../registry/index.js';
+import { retryUntil } from '../../runtime/async/retry-until.js';
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import {
+  findInstance,
+  createBalancerQuery,
+  POLL_INTERVAL_MS,
+  type DeploymentContext,
+  type Instance,
+} from './instance.js';
+import { adviseOnBrokenBalancers, adviseOnInherited, findInheritedBalancers, readStates } from './balancer-guards.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+
+/** How long a container without any health check has to keep running. A broken program usually exits sooner. */
+const STABILITY_PERIOD_MS = 2000;
+
+const BALANCER_PROBLEMS = {
+  absent: 'is not a server of',
+  down: 'fails the health check of',
+  unknown: 'cannot be checked by',
+};
+
+/** How zkd decides whether a registered instance is ready. */
+interface ReadinessChecks {
+  readonly instance: Instance;
+  readonly queryBalancers: () => Promise<ServerState[]>;
+  /** How to repair the balancers that zkd does not update for this registry. */
+  readonly suggestions: readonly Suggestion[];
+  /** Whether the instance has to accept a connection on its port. */
+  readonly needsPort: boolean;
+  /** The earliest time at which the instance can count as ready. */
+  readonly stableAt: number;
+}
+
+/**
+ * Waits until the instance is registered and ready, and rejects with `timeout` otherwise. `mustAccept` is passed only
+ * for a new container, and is called only if neither the container nor a balancer has a health check. If it returns
+ * true, the container is ready only once it accepts connections from this machine.
+ */
+export async function awaitServing(
+  { container, services }: Instance,
+  context: DeploymentContext,
+  mustAccept?: () => Promise<boolean>,
+): Promise<void> {
+  const { engine, session, signal, timeoutMs } = context;
+  const { id, name, restarts } = container;
+  const isRestartFatal = mustAccept !== undefined;
+  for (const service of services)
+    await awaitRegistered(session, engine, { ...context, service, containers: [id], isRestartFatal });
+  const checks = await selectChecks(container, context, mustAccept);
+  let cause = '';
+  const poll = async (): Promise<'ready' | 'exited' | undefined> => {
+    const problems = await runChecks(checks);
+    const current = await engine.findContainer(id);
+    if (current?.state !== 'running' || current.restarts > restarts) {
+      cause = current?.exitCode ? `it exited with code ${current.exitCode}` : 'it has exited';
+      return 'exited';
+    }
+    const isHealthIgnored = current.labels[SERVICE_LABEL.health] === 'ignore';
+    if (current.health === 'unhealthy' && !isHealthIgnored) problems.push('it is unhealthy');
+    cause = `after ${formatDurationMs(timeoutMs)}, ${problems.join(', and ')}`;
+    return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;
+  };
+  const outcome = await retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (outcome === 'ready') return;
+  const log = await readLogTail(engine, id);
+  const lines = [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)];
+  const repairs = outcome === 'exited' ? [] : await adviseOnBrokenBalancers(services, context);
+  throw new ZkdError('timeout', lines.join('\n'), {
+    suggestions: [...repairs, ...checks.suggestions],
+    details: { lacking: [{ container: name, cause, log }] },
+  });
+}
+
+async function selectChecks(
+  { id, name }: Instance['container'],
+  context: DeploymentContext,
+  mustAccept: (() => Promise<boolean>) | undefined,
+): Promise<ReadinessChecks> {
+  const instance = await findInstance(id, context);
+  const { registrations, container } = instance;
+  // An instance with a weight of 0 never becomes a server of a balancer.
+  const hasZeroWeight = registrations.length > 0 && registrations.every(({ weight }) => weight === 0);
+  const queryOwn = await createBalancerQuery(instance, ({ state }) => state === 'absent', context);
+  const inherited = mustAccept ? await findInheritedBalancers(instance, context) : [];
+  const queryBalancers = async (): Promise<ServerState[]> =>
+    hasZeroWeight ? [] : [...(await queryOwn()), ...(await readStates(context.engine, inherited, instance))];
+  const isUnchecked = mustAccept !== undefined && container.health === null && (await queryBalancers()).length === 0;
+  const needsPort = isUnchecked && (await mustAccept());
+  if (isUnchecked && !needsPort)
+    context.observer.warn(
+      `${name} has no health check and no balancer on this engine, so zkd can only check that it keeps running`,
+    );
+  const stabilityMs = isUnchecked ? Math.min(STABILITY_PERIOD_MS, context.timeoutMs) : 0;
+  const suggestions = inherited.map(adviseOnInherited);
+  return { instance, queryBalancers, suggestions, needsPort, stableAt: performance.now() + stabilityMs };
+}
+
+/** Checks the balancers and the port, and returns the problems. */
+async function runChecks({ instance, queryBalancers, needsPort }: ReadinessChecks): Promise<string[]> {
+  const states = await queryBalancers();
+  const problems = states.flatMap(({ state, balancer }) =>
+    state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
+  );
+  if (needsPort && !(await acceptsConnections(instance))) problems.push('it does not accept connections on its port');
+  return problems;
+}
+
+/** Returns whether this machine can connect to the first registered address of the instance within one second. */
+export async function acceptsConnections({ registrations }: Instance): Promise<boolean> {
+  const [registration] = registrations;
+  if (!registration) return false;
+  const socket = connect(registration.port, registration.address);
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(1000) });
+    return true;
+  } catch (error) {
+    logIgnoredError('A failed connection is the result of this check', error);
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}

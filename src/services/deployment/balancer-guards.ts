@@ -1,0 +1,90 @@
+/**
+ * Keeps a rollout from leaving a balancer without servers. These checks read what HAProxy actually uses, so they also
+ * cover a balancer that follows another registry, or that zkd cannot attribute to this one.
+ */
+import {
+  describeRegistry,
+  findBalancers,
+  findRegistryBalancers,
+  readServerState,
+  type Balancer,
+  type ServerState,
+} from '../balancer/index.js';
+import { describeState, hasLostNetwork, type Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { nextName } from '../registry/index.js';
+import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import { endpointsOf, findInstance, type DeploymentContext, type Instance } from './instance.js';
+
+type Served = Pick<Instance, 'container' | 'registrations'>;
+
+export function readStates(engine: Engine, balancers: readonly Balancer[], instance: Served): Promise<ServerState[]> {
+  const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
+  return Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));
+}
+
+async function findRunningBalancers(engine: Engine, { services }: Instance): Promise<Balancer[]> {
+  const all = await findBalancers(engine);
+  return all.filter(({ container, creation }) => container.state === 'running' && services.includes(creation.service));
+}
+
+/**
+ * Finds the balancers of other registries that use the container which `next` replaces. They have to get the new
+ * container too, although a rollout cannot update them.
+ */
+export async function findInheritedBalancers(next: Instance, context: DeploymentContext): Promise<Balancer[]> {
+  const { engine, session, root } = context;
+  const replaced = next.view.containers.find(({ name }) => nextName(name) === next.container.name);
+  const container = replaced && (await engine.findContainer(replaced.id));
+  if (!container) return [];
+  const followers = await findRegistryBalancers(session, engine, context);
+  const ownNames = followers.filter(({ creation }) => creation.registry.root === root).map(({ name }) => name);
+  const running = await findRunningBalancers(engine, next);
+  const others = running.filter(({ name }) => !ownNames.includes(name));
+  const states = await readStates(engine, others, { container, registrations: [] });
+  return others.filter((_, index) => states[index]?.state === 'up' || states[index]?.state === 'down');
+}
+
+export function adviseOnInherited({ name, creation: { registry } }: Balancer): Suggestion {
+  const followed = `${describeRegistry(registry)}, ${registry.root}`;
+  const removal = cmd`zkd lb rm ${name} --force`;
+  return advice`Balancer "${name}" follows another registry (${followed}). Run an agent for that registry, or remove the balancer and create it again: ${removal}`;
+}
+
+/** Returns how to repair each balancer of these services that is not running or has lost its network. */
+export async function adviseOnBrokenBalancers(
+  services: readonly string[],
+  context: DeploymentContext,
+): Promise<Advice[]> {
+  const { engine, session, root } = context;
+  const followers = await findRegistryBalancers(session, engine, context);
+  return followers.flatMap(({ name, container, creation: { service, network, registry } }) => {
+    if (registry.root !== root || !services.includes(service)) return [];
+    const repair = cmd`zkd lb up ${service} --name ${name}`;
+    if (container.state !== 'running')
+      return [
+        advice`Balancer "${name}" ${describeState(container.state)}, and serves no requests. To start it: ${repair}`,
+      ];
+    if (!hasLostNetwork(container, network)) return [];
+    return [advice`Balancer "${name}" is not connected to network "${network}". To connect it: ${repair}`];
+  });
+}
+
+/** Rejects with `refused` if the container is the last working server of a balancer on this engine. */
+export async function rejectLastServer(id: string, context: DeploymentContext): Promise<void> {
+  const { engine } = context;
+  const instance = await findInstance(id, context);
+  if (instance.container.state !== 'running') return;
+  const states = await readStates(engine, await findRunningBalancers(engine, instance), instance);
+  const balancer = states.find(({ isLastServer }) => isLastServer)?.balancer;
+  if (balancer === undefined) return;
+  const { name } = instance.container;
+  const message = `Container "${name}" was not removed, because it is the last working server of balancer "${balancer}"`;
+  throw new ZkdError('refused', message, {
+    suggestions: [
+      advice`Find the drained or failing replicas: ${cmd`zkd containers ls`}`,
+      advice`To accept the outage, stop the container and run the command again: ${cmd`docker stop ${name}`}`,
+    ],
+    details: { container: name, balancer },
+  });
+}

@@ -1,0 +1,75 @@
+/** Decides whether a container is in service. A rollout protects the containers that are, and replaces the others. */
+import { describeState, type ContainerDetails } from '../../engine/index.js';
+import { hasCode } from '../../errors.js';
+import {
+  agentLeasePath,
+  describeLostNetwork,
+  findLeaseHolder,
+  isDrained,
+  SERVICE_LABEL,
+  type Marks,
+} from '../registry/index.js';
+import { createBalancerQuery, findInstance, type DeploymentContext, type Instance } from './instance.js';
+
+export type Condition =
+  | { readonly kind: 'serving' | 'drained' }
+  /** A `pending` container runs, and may still get into service. */
+  | { readonly kind: 'failed' | 'pending'; readonly cause: string };
+
+/** A crash loop has moments in which the program runs. So a restart counts as a failure for this long. */
+const CRASH_LOOP_PERIOD_MS = 60_000;
+
+export const RESTARTED = 'it has exited, and the engine has restarted it';
+
+export const isOutOfOrder = (condition: Condition): condition is Extract<Condition, { cause: string }> =>
+  'cause' in condition;
+
+export const uptimeMsOf = ({ startedAt }: ContainerDetails): number =>
+  startedAt === null ? 0 : Date.now() - Date.parse(startedAt);
+
+/** Returns why the engine's state of a container rules out that it serves requests, or undefined if it does not. */
+export function findEngineFailure(container: ContainerDetails): string | undefined {
+  const { state, exitCode, outOfMemory, health, labels } = container;
+  if (exitCode !== null) return `it has exited with code ${exitCode}${outOfMemory ? ' (out of memory)' : ''}`;
+  if (state !== 'running') return `it ${describeState(state)}`;
+  if (health === 'unhealthy' && labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
+  return describeLostNetwork(container);
+}
+
+export async function findBalancerFailure(instance: Instance, context: DeploymentContext): Promise<string | undefined> {
+  const queryBalancers = await createBalancerQuery(instance, () => false, context);
+  const down = (await queryBalancers()).find(({ state }) => state === 'down');
+  return down && `it fails the health check of balancer "${down.balancer}"`;
+}
+
+export async function isAgentRunning({ engine, session, root }: DeploymentContext): Promise<boolean> {
+  const path = agentLeasePath((await engine.identify()).id, root);
+  return (await findLeaseHolder(session, path)) !== undefined;
+}
+
+export async function readCondition(
+  container: ContainerDetails,
+  marks: Marks,
+  context: DeploymentContext,
+): Promise<Condition> {
+  if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
+  const failure = findEngineFailure(container);
+  if (failure !== undefined) return { kind: 'failed', cause: failure };
+  if (container.restarts > 0 && uptimeMsOf(container) < CRASH_LOOP_PERIOD_MS)
+    return { kind: 'failed', cause: RESTARTED };
+  if (isDrained(marks, container.id)) return { kind: 'drained' };
+  try {
+    const cause = await findObstacle(await findInstance(container.id, context), context);
+    return cause === undefined ? { kind: 'serving' } : { kind: 'pending', cause };
+  } catch (error) {
+    // Another rollout may be running, because a schedule is first built without the lease.
+    if (hasCode(error, 'not-found')) return { kind: 'failed', cause: 'it has been removed' };
+    throw error;
+  }
+}
+
+/** Returns why a running container gets no requests. Without an agent, a missing record proves nothing. */
+async function findObstacle(instance: Instance, context: DeploymentContext): Promise<string | undefined> {
+  if (instance.registrations.length === 0 && (await isAgentRunning(context))) return 'it is not registered';
+  return findBalancerFailure(instance, context);
+}

@@ -1,0 +1,157 @@
+/** Determines the containers that a service has after a rollout or an undo. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ContainerDetails, ContainerSpec, Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import {
+  changeSettings,
+  containerNames,
+  describeSuccessor,
+  digest,
+  ownerOf,
+  OWNER_LABEL,
+  readDigests,
+  RUN_LABEL,
+  type SettingChanges,
+} from '../registry/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import type { History, Revision } from './history.js';
+import { finalName } from './replace.js';
+
+export interface Update {
+  readonly service: string;
+  /** Limits the update to the container with this name, or to its numbered replicas (`NAME-1`, `NAME-2`). */
+  readonly name?: string;
+  /** The new image. By default each container keeps its image, even if the tag now refers to another one. */
+  readonly image?: string;
+  readonly replicas?: number;
+  readonly changes: SettingChanges;
+}
+
+export interface DesiredContainers {
+  /**
+   * The containers to keep, replace or add. Other containers of the service stay unchanged unless they are in
+   * `removed`.
+   */
+  readonly revisions: readonly Revision[];
+  readonly removed: readonly string[];
+}
+
+export const nameOf = ({ spec }: Revision): string => spec.name;
+/** Returns a container name without its replica number: the series of `web-2` is `web`. */
+export const seriesOf = (name: string): string => name.replace(/-\d+$/, '');
+
+function withImage(spec: ContainerSpec, image: string, imageDigest: unknown): ContainerSpec {
+  const digests = { ...readDigests(spec.labels), IMAGE: imageDigest };
+  return { ...spec, image, labels: { ...spec.labels, [RUN_LABEL]: JSON.stringify(digests) } };
+}
+
+/**
+ * Returns the image and settings from which a copy of the container can be created. Pass the result to {@link pinImage}
+ * to get exactly the same image.
+ */
+export async function readRevision(engine: Engine, container: ContainerDetails): Promise<Revision> {
+  const successor = await describeSuccessor(engine, container, container.image);
+  const spec = withImage(successor, container.image, readDigests(container.labels)['IMAGE']);
+  const { cluster } = ownerOf(container);
+  const labels = { ...spec.labels, ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }) };
+  return { spec: { ...spec, name: finalName(container), labels }, imageId: container.imageId };
+}
+
+/**
+ * Returns the values that identify a revision. The resource limits and the restart policy are compared directly,
+ * because `docker update` changes them without updating the digests in the container's label.
+ */
+function comparableOf({ imageId, spec: { labels, memoryBytes, cpus, restart } }: Revision): object {
+  return { imageId, digests: readDigests(labels), memoryBytes, cpus, restart };
+}
+
+export const isSameRevision = (a: Revision, b: Revision): boolean =>
+  isDeepStrictEqual(comparableOf(a), comparableOf(b));
+
+/**
+ * Returns the revision's container spec. If the image's tag now refers to another image, the tag is replaced by the
+ * original image's id. Rejects if that image has been removed.
+ */
+export async function pinImage(engine: Engine, { spec, imageId }: Revision): Promise<ContainerSpec> {
+  if (imageId === undefined || (await engine.findImage(spec.image))?.id === imageId) return spec;
+  if (await engine.findImage(imageId)) return { ...spec, image: imageId };
+  throw new ZkdError(
+    'engine-unavailable',
+    `The version of image "${spec.image}" that "${spec.name}" used has been removed`,
+    {
+      suggestions: [cmd`docker pull ${spec.image}`],
+      details: { reason: 'image-unavailable', image: spec.image, imageId },
+    },
+  );
+}
+
+/**
+ * Returns the containers that the service has after an update. `imageId` is the id of the update's image. Throws
+ * `usage` for settings that `containers run` would reject.
+ */
+export function desiredAfterUpdate(
+  update: Update,
+  imageId: string | undefined,
+  all: readonly Revision[],
+): DesiredContainers {
+  const { service, name, image, changes } = update;
+  const isSelected = (candidate: string): boolean =>
+    name === undefined || candidate === name || seriesOf(candidate) === name;
+  const present = all.filter((revision) => isSelected(nameOf(revision)));
+  const [first] = present;
+  if (!first)
+    throw new ZkdError('not-found', `Service "${service}" has no container named "${name}"`, {
+      suggestions: [cmd`zkd containers ls ${service}`],
+      details: { service },
+    });
+  const presentNames = present.map(nameOf);
+  const names = desiredNames(update, presentNames);
+  // Existing containers may each have their own host port or id. So the settings are validated for several replicas
+  // only if the update could give the same port or id to several containers.
+  const mayShareValues = changes.set.id !== undefined || !!changes.set.ports?.length || update.replicas !== undefined;
+  const replicasToValidate = mayShareValues ? names.length : 1;
+  const revisions = names.map((containerName): Revision => {
+    const template = present.find((revision) => nameOf(revision) === containerName) ?? first;
+    const spec = changeSettings({ ...template.spec, name: containerName }, changes, replicasToValidate);
+    return image === undefined ? { ...template, spec } : { spec: withImage(spec, image, digest(image)), imageId };
+  });
+  return { revisions, removed: presentNames.filter((presentName) => !names.includes(presentName)) };
+}
+
+/**
+ * Returns the container names after an update. They are the names that `containers run` uses, so that repeating that
+ * command with the new number of replicas changes nothing.
+ */
+function desiredNames({ service, name, replicas }: Update, present: readonly string[]): readonly string[] {
+  if (replicas === undefined || (replicas === 1 && present.length === 1)) return present;
+  const allSeries = name === undefined ? [...new Set(present.map(seriesOf))] : [name];
+  const [series = service] = allSeries;
+  if (allSeries.length > 1)
+    throw new ZkdError(
+      'usage',
+      `--replicas requires --name, because the containers of "${service}" have different name prefixes`,
+      {
+        suggestions: allSeries.map((candidate) => `--name ${candidate}`),
+      },
+    );
+  return containerNames({ service, name: series === service ? undefined : series, replicas });
+}
+
+/** Returns the containers that the service has after an undo, without those that the user has since removed. */
+export function desiredAfterUndo(
+  service: string,
+  history: History | undefined,
+  present: readonly Revision[],
+): DesiredContainers {
+  if (!history)
+    throw new ZkdError('not-found', `The containers of service "${service}" have no previous settings to return to`, {
+      suggestions: [cmd`zkd containers rollout ${service} --help`],
+      details: { service },
+    });
+  const names = present.map(nameOf);
+  const isRestored = (name: string): boolean => names.includes(name) || history.removed.includes(name);
+  return {
+    revisions: history.previous.filter((revision) => isRestored(nameOf(revision))),
+    removed: history.added.filter((name) => names.includes(name)),
+  };
+}

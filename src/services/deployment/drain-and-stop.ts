@@ -1,0 +1,49 @@
+/** Takes a container out of service and stops it, as a step of a rollout. */
+import { isUp, type Engine } from '../../engine/index.js';
+import { hasCode, messageOf } from '../../errors.js';
+import { SERVICE_LABEL } from '../registry/index.js';
+import { executeChange, type ChangeOptions } from '../../runtime/change.js';
+import { planDrain } from './drain.js';
+import { findInstance, POLL_INTERVAL_MS, type DeploymentContext } from './instance.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+
+/** The options for a drain within a rollout, which is already being applied and needs no confirmation. */
+const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
+
+/**
+ * Drains and stops a container. Connections that are still open after the timeout are closed, because some never end. A
+ * container that is already stopped is not marked as replaced, so that a rollback does not start it.
+ */
+export async function drainAndStop(
+  id: string,
+  stopTimeoutMs: number | undefined,
+  context: DeploymentContext,
+): Promise<void> {
+  const { engine, observer } = context;
+  const container = await engine.findContainer(id);
+  if (!container || !isUp(container)) return;
+  const hasFixedId = SERVICE_LABEL.id in container.labels;
+  const fixedRecords = hasFixedId ? (await findInstance(id, context)).registrations : [];
+  const drain = await planDrain(id, context, 'replaced');
+  await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
+    if (!hasCode(error, 'timeout')) throw error;
+    observer.warn(`${messageOf(error)}; stopping it anyway`);
+  });
+  // Podman does not stop a paused container.
+  if (container.state === 'paused') await engine.unpauseContainer(id);
+  await stopWithTimeout(id, stopTimeoutMs, engine);
+  for (const { path } of fixedRecords) await awaitRemoval(path, context);
+}
+
+/** Stops a container. If `timeoutMs` is undefined, the container's own stop timeout applies. */
+export const stopWithTimeout = (id: string, timeoutMs: number | undefined, engine: Engine): Promise<void> =>
+  engine.stopContainer(id, timeoutMs === undefined ? undefined : { timeoutMs });
+
+/**
+ * Waits until the old container's record is removed. With a fixed instance id, the new container needs the same path.
+ * An agent that finds the path taken would not register the new container until its next resync.
+ */
+async function awaitRemoval(path: string, { session, signal, timeoutMs }: DeploymentContext): Promise<void> {
+  const isRemoved = async (): Promise<boolean> => !(await session.exists(path));
+  await waitUntil(isRemoved, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+}

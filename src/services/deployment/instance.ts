@@ -1,0 +1,121 @@
+/** Looks up one container in the registry and in the balancers of its engine. */
+import { findRegistryBalancers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
+import type { ContainerDetails } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import {
+  labelledService,
+  listRegistrations,
+  SERVICE_LABEL,
+  viewEngine,
+  type EngineView,
+  type AddressedRegistration,
+} from '../registry/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { rejectOtherOwner, type Scope } from './scope.js';
+import type { ActionContext } from '../../action-context.js';
+
+export interface DeploymentContext extends Scope, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
+  readonly session: ZooKeeperSession;
+  /** The timeout of each single wait. */
+  readonly timeoutMs: number;
+  /** What new containers need to reach the ensemble. Only a rollout on an ensemble that zkd manages has it. */
+  readonly access?: { readonly connect: string; readonly caCertificate: string | undefined };
+}
+
+export interface Instance {
+  readonly container: ContainerDetails;
+  readonly view: EngineView;
+  readonly registrations: readonly AddressedRegistration[];
+  readonly services: readonly string[];
+}
+
+export const POLL_INTERVAL_MS = 150;
+/**
+ * How long zkd waits for an agent to update a balancer before it updates the balancer itself. If both did so at the
+ * same time, the older view of the registry might be applied last.
+ */
+const AGENT_GRACE_MS = 2000;
+
+/** Finds a container with its records and services. Rejects with `not-found` if it has no service in this registry. */
+export async function findInstance(name: string, context: DeploymentContext): Promise<Instance> {
+  const { engine, session, root } = context;
+  const [container, view] = await Promise.all([
+    name ? engine.findContainer(name) : undefined,
+    viewEngine(engine),
+    session.sync('/'),
+  ]);
+  if (!container)
+    throw new ZkdError('not-found', `Container "${name}" does not exist on this engine`, {
+      suggestions: [cmd`zkd containers ls`],
+      details: { container: name },
+    });
+  const found = await listRegistrations(session, { root }, Promise.resolve(view));
+  const registrations = found.registrations.filter(
+    (registration): registration is AddressedRegistration =>
+      registration.container?.id === container.id && registration.problem === null,
+  );
+  const services = listServices(container, registrations);
+  const [path] = found.denied;
+  if (registrations.length === 0 && path !== undefined)
+    throw new ZkdError('denied', `Cannot find the records of "${name}": no permission to read "${path}"`, {
+      details: { path },
+    });
+  if (registrations.length === 0) rejectOtherOwner(container, context);
+  if (services.length > 0) return { container, view, registrations, services };
+  throw new ZkdError('not-found', `Nothing is registered for "${name}"`, {
+    suggestions: [cmd`zkd containers ls`],
+    details: { container: name },
+  });
+}
+
+/** Returns the services in the container's records, or the one in its labels if it has no record. */
+function listServices({ labels }: ContainerDetails, registrations: readonly AddressedRegistration[]): string[] {
+  if (registrations.length > 0) return [...new Set(registrations.map(({ service }) => service))];
+  const service = labelledService(labels);
+  return service === undefined ? [] : [service];
+}
+
+/**
+ * Returns the instance's addresses and ports. If the instance has no record, for example because the agent has exited,
+ * they are taken from the container's networks and its port label.
+ */
+export function endpointsOf({
+  container,
+  registrations,
+}: Pick<Instance, 'container' | 'registrations'>): readonly Pick<AddressedRegistration, 'address' | 'port'>[] {
+  if (registrations.length > 0) return registrations;
+  const port = Number(container.labels[SERVICE_LABEL.port]);
+  return container.networks.map(({ address }) => ({ address, port }));
+}
+
+/**
+ * Returns a function that queries the running balancers of the instance's services. If no agent updates an outdated
+ * balancer in time, the function itself updates this instance's servers in that balancer. It leaves the other servers
+ * alone, because their records may be missing only because no agent is running.
+ */
+export async function createBalancerQuery(
+  instance: Instance,
+  isOutdated: (state: ServerState) => boolean,
+  context: DeploymentContext,
+): Promise<() => Promise<ServerState[]>> {
+  const { engine, session, root } = context;
+  const { services } = instance;
+  const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
+  const allBalancers = await findRegistryBalancers(session, engine, context);
+  const balancers = allBalancers.filter(
+    ({ creation, container: { state } }) =>
+      state === 'running' && creation.registry.root === root && services.includes(creation.service),
+  );
+  let dueAt = performance.now() + AGENT_GRACE_MS;
+  return async () => {
+    const states = await Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));
+    const names = states.filter(isOutdated).map(({ balancer }) => balancer);
+    if (names.length > 0 && performance.now() > dueAt) {
+      const outdatedBalancers = await findRegistryBalancers(session, engine, context, names);
+      await planSyncAll(session, engine, outdatedBalancers, serving).apply();
+      dueAt = performance.now() + AGENT_GRACE_MS;
+    }
+    return states;
+  };
+}

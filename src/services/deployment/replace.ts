@@ -1,0 +1,205 @@
+/** Replaces one container of a service. The new one is called `NAME.next` until the old one is gone. */
+import { moveDeliveryRecords } from '../configuration/index.js';
+import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { nextName, ORDER_LABEL, readMarks, SERVICE_LABEL } from '../registry/index.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
+import { rollBack } from '../../runtime/rollback.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { acceptsConnections, awaitServing } from './await-serving.js';
+import { rejectLastServer } from './balancer-guards.js';
+import { copyNetworksAndFiles } from './carry-over.js';
+import { isAgentRunning } from './condition.js';
+import { planUndrain } from './drain.js';
+import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
+import { drainAndStop } from './drain-and-stop.js';
+import { step } from '../../runtime/step-observer.js';
+
+/** The label with the name of the container that a new container was created to replace. */
+export const REPLACES_LABEL = 'zkd.replaces';
+
+export type Order = 'start-first' | 'stop-first';
+
+interface Replacement {
+  readonly old: ContainerSummary;
+  readonly spec: ContainerSpec;
+  /** The id of the new container, if a killed rollout has left it running. */
+  readonly runningNextId: string | undefined;
+  readonly order: Order;
+  readonly stopTimeoutMs: number | undefined;
+  /** Rejects if an earlier replacement, or the container `next`, has failed. */
+  readonly verify: (next: ContainerDetails | undefined) => Promise<void>;
+}
+
+export { nextName };
+
+export const isReplacement = ({ labels }: ContainerSummary): boolean => REPLACES_LABEL in labels;
+
+/** Returns the name that a container has after its rollout. */
+export function finalName({ name, labels }: ContainerSummary): string {
+  const replaced = labels[REPLACES_LABEL];
+  return replaced !== undefined && name === nextName(replaced) ? replaced : name;
+}
+
+/**
+ * Replaces a container, and returns the details of the new container from before it was started and checked. If the
+ * checks fail, removes the new container and restores the old one.
+ */
+export async function replaceContainer(
+  replacement: Replacement,
+  context: DeploymentContext,
+): Promise<ContainerDetails> {
+  const { old, spec, runningNextId, order, verify } = replacement;
+  const { engine } = context;
+  await verify(undefined);
+  if (order === 'stop-first') await awaitAgent(old, context);
+  const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
+  const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
+  const next = await handOver(replacement, id, context).catch(async (error: unknown) => {
+    throw await rollBackReplacement(error, replacement, id, context);
+  });
+  // The old container's anonymous volumes are kept, as with "docker rm".
+  await engine.removeContainer(old.id, { force: true });
+  await renameToFinalName(id, old.name, context);
+  return next;
+}
+
+/**
+ * Waits until an agent is running. Without one, the old container would be stopped for a new one that can never become
+ * ready.
+ */
+export async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
+  const { signal, timeoutMs } = context;
+  if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
+    suggestions: [cmd`zkd containers agent`],
+    details: { container: old.name },
+  });
+}
+
+/** Puts the new container into service and stops the old one. Every step here can be reverted. */
+async function handOver(replacement: Replacement, id: string, context: DeploymentContext): Promise<ContainerDetails> {
+  const { old, spec, runningNextId, order, stopTimeoutMs, verify } = replacement;
+  const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
+  if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
+  if (order === 'stop-first') {
+    const acceptedConnections = oldInstance.container.health === null && (await acceptsConnections(oldInstance));
+    await drainAndStop(old.id, stopTimeoutMs, context);
+    context.signal.throwIfAborted();
+    await startAndWait(next, async () => acceptedConnections, context);
+  } else {
+    await startAndWait(next, () => acceptsConnections(oldInstance), context);
+    await verify(next.container);
+    // With a weight of 0, the user has asked to take the service out of its balancers.
+    if (spec.labels?.[SERVICE_LABEL.weight] !== '0') await rejectLastServer(old.id, context);
+    await drainAndStop(old.id, stopTimeoutMs, context);
+  }
+  await verify(next.container);
+  return next.container;
+}
+
+async function startAndWait(
+  next: Instance,
+  mustAccept: () => Promise<boolean>,
+  context: DeploymentContext,
+): Promise<void> {
+  const { id, name, state } = next.container;
+  const start = async (): Promise<void> => {
+    if (state === 'created') await context.engine.startContainer(id);
+    await awaitServing(next, context, mustAccept);
+  };
+  await step(context, `start ${name}, and wait until it is ready`, start, { title: `start ${name}` });
+}
+
+/**
+ * Reverts a failed replacement, and returns the error to throw. A replacement that the user has interrupted is not
+ * reverted as long as the old or the new container is running. The next run finishes it.
+ */
+async function rollBackReplacement(
+  error: unknown,
+  replacement: Replacement,
+  id: string,
+  context: DeploymentContext,
+): Promise<unknown> {
+  const { old, order } = replacement;
+  const { engine, observer, signal } = context;
+  const name = nextName(old.name);
+  const run = async (): Promise<void> => {
+    if (!signal.aborted)
+      return revertReplacement(replacement, id, context, (restored) => awaitServing(restored, context));
+    if (order === 'start-first') return;
+    const next = await engine.findContainer(id);
+    if (next?.state === 'running')
+      observer.warn(
+        `${old.name} is stopped, and ${name} is running but was not checked: run the command again to finish`,
+      );
+    else await revertStopFirst(replacement, id, { ...context, signal: new AbortController().signal });
+  };
+  const description = order === 'stop-first' ? `put ${old.name} back into service` : `remove container ${name}`;
+  return rollBack(error, [{ description, suggestions: [cmd`docker logs ${old.name}`], run }]);
+}
+
+export async function renameToFinalName(
+  id: string,
+  name: string,
+  { engine, session }: DeploymentContext,
+): Promise<void> {
+  await moveDeliveryRecords(session, await engine.identify(), nextName(name), name);
+  await engine.renameContainer(id, name);
+}
+
+type Reversal = Pick<Replacement, 'old' | 'stopTimeoutMs'>;
+
+/** Puts the old container back into service, and removes the new one. `awaitRestored` waits for the old one. */
+export async function revertReplacement(
+  reversal: Reversal,
+  nextId: string,
+  context: DeploymentContext,
+  awaitRestored: (old: Instance) => Promise<void>,
+): Promise<void> {
+  const { old, stopTimeoutMs } = reversal;
+  const next = await context.engine.findContainer(nextId);
+  if (next?.labels[ORDER_LABEL] === 'stop-first') {
+    const restored = await revertStopFirst(reversal, nextId, context);
+    if (restored) await awaitRestored(restored);
+    return;
+  }
+  const restored = await restoreOldContainer(old, context);
+  if (restored) await awaitRestored(restored);
+  await drainAndStop(nextId, stopTimeoutMs, context);
+  await removeNewContainer(old, nextId, context);
+}
+
+/** Reverts a replacement so that the two containers never run at once. Does not wait until the old one is ready. */
+async function revertStopFirst(
+  { old, stopTimeoutMs }: Reversal,
+  nextId: string,
+  context: DeploymentContext,
+): Promise<Instance | undefined> {
+  await drainAndStop(nextId, stopTimeoutMs, context);
+  const restored = await restoreOldContainer(old, context);
+  await removeNewContainer(old, nextId, context);
+  return restored;
+}
+
+/** Starts the old container and ends its drain. Returns undefined if no rollout has taken it out of service. */
+async function restoreOldContainer(old: ContainerSummary, context: DeploymentContext): Promise<Instance | undefined> {
+  const { engine, session } = context;
+  const marks = await readMarks(session, (await engine.identify()).id);
+  if (!marks.has(`replaced-${old.id}`)) return undefined;
+  await step(context, `restore ${old.name}`, async () => {
+    await engine.startContainer(old.id);
+    const undrain = await planUndrain(old.id, context);
+    await undrain.apply();
+  });
+  return findInstance(old.id, context);
+}
+
+async function removeNewContainer(
+  old: ContainerSummary,
+  nextId: string,
+  { engine, session }: DeploymentContext,
+): Promise<void> {
+  await moveDeliveryRecords(session, await engine.identify(), nextName(old.name), null);
+  await engine.removeContainer(nextId, { force: true, anonymousVolumes: true });
+}

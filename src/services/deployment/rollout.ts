@@ -1,0 +1,175 @@
+/** `containers rollout`: changes the image, the settings or the number of a service's containers, one at a time. */
+import { listInheritedPaths } from '../configuration/index.js';
+import { hasCode, hasReason, ZkdError } from '../../errors.js';
+import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../engine/images/index.js';
+import { acquireLease, encodeName } from '../registry/index.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { adviseOnBrokenBalancers } from './balancer-guards.js';
+import { isAgentRunning } from './condition.js';
+import { writeHistory, type History } from './history.js';
+import type { DeploymentContext } from './instance.js';
+import type { ScheduleRequest } from './planner.js';
+import type { Step } from './replacements.js';
+import { buildSchedule, type Schedule } from './schedule.js';
+import { findServiceContainers } from './scope.js';
+
+interface RolloutRequest extends ScheduleRequest {
+  readonly pull: PullPolicy;
+}
+
+export interface RolloutResult {
+  readonly service: string;
+  readonly image: string;
+  readonly changed: boolean;
+  /** The steps that were performed, or would be in a dry run. */
+  readonly plan: readonly string[];
+}
+
+/**
+ * Plans a rollout. Rejects with `not-found` if the service has no container, and with `refused` if one cannot be
+ * replaced.
+ */
+export async function planRollout(
+  request: RolloutRequest,
+  context: DeploymentContext,
+): Promise<ChangePlan<RolloutResult>> {
+  const { service, image, pull } = request;
+  const { engine, session, observer, signal } = context;
+  const { id: engineId } = await engine.identify();
+  const { skipped } = await findServiceContainers(service, context);
+  for (const reason of skipped) observer.warn(`${reason}, so it is not changed`);
+  for (const warning of await adviseOnBrokenBalancers([service], context)) observer.warn(warning);
+  const imageRequest: ImageRequest = {
+    explicitImage: image,
+    pull,
+    signal,
+    observer,
+    suggestions: [cmd`docker image ls`],
+  };
+  const imagePreview = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
+  const planned = await scheduleWithoutLease(request, imagePreview?.id, context);
+  const report = (schedule: Schedule): RolloutResult => {
+    for (const warning of schedule.warnings) observer.warn(warning);
+    const steps = stepsOf(schedule);
+    const changed = steps.some(({ isWait }) => isWait !== true);
+    return { service, image: schedule.image, changed, plan: steps.map(({ text }) => text) };
+  };
+  return {
+    steps: [...(imagePreview?.steps ?? []), ...stepsOf(planned).map(({ text }) => text)],
+    preview: () => report(planned),
+    async apply() {
+      const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
+      const onWait = (holder: string): void => observer.warn(`Waiting for another rollout: ${holder}`);
+      await acquireLease(session, leasePath, signal, onWait);
+      const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
+      // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
+      const current = await buildSchedule(request, chosenImage?.id, context);
+      const result = report(current);
+      await runSchedule(request, current, context);
+      return { ...result, changed: result.changed || current.replacements.hasReplaced };
+    },
+  };
+}
+
+const stepsOf = ({ repairs, changes }: Schedule): Step[] => [...repairs, ...changes];
+
+async function runSchedule(
+  { service, undo }: RolloutRequest,
+  schedule: Schedule,
+  context: DeploymentContext,
+): Promise<void> {
+  const { repairs, changes, replacements, history } = schedule;
+  const { engine, signal } = context;
+  const saveHistory = async (value: History): Promise<void> => {
+    const { own } = await findServiceContainers(service, context);
+    await writeHistory(engine, own, value);
+  };
+  // The history is written after the repairs. If the present settings no longer work, an undo can still leave them.
+  const findRemedies = async (): Promise<Suggestion[]> => [
+    ...(await suggestOtherSettings(service, schedule, context)),
+    ...(await suggestOtherFiles(service, context)),
+  ];
+  await runSteps(repairs, { signal, later: changes, findRemedies });
+  if (history) await saveHistory(history);
+  await runSteps(changes, { signal, later: [], findRemedies: () => suggestOtherFiles(service, context) });
+  await replacements.verify();
+  if (!history) return;
+  // A second undo must not add or remove containers again.
+  const finished = {
+    ...history,
+    ...(undo && { added: [], removed: [] }),
+    sequence: history.sequence + 1,
+    isFinished: true,
+  };
+  await saveHistory(finished);
+}
+
+/** Suggests what to do if the replacement of a broken container fails too. */
+async function suggestOtherSettings(
+  service: string,
+  { canUndoRepair }: Schedule,
+  context: DeploymentContext,
+): Promise<Suggestion[]> {
+  if (!canUndoRepair || !(await isAgentRunning(context))) return [];
+  return [
+    advice`To return to the settings from before the last rollout: ${cmd`zkd containers rollout ${service} --undo`}`,
+  ];
+}
+
+/** Names the delivered files of the service, which a new container gets and may be unable to start with. */
+async function suggestOtherFiles(service: string, context: DeploymentContext): Promise<Suggestion[]> {
+  if (!(await isAgentRunning(context))) return [];
+  const { own } = await findServiceContainers(service, context);
+  const paths = await Promise.all(own.map((container) => listInheritedPaths(context, container)));
+  return [...new Set(paths.flat())].map(
+    (path) =>
+      `New containers get the delivered file ${path}. If it is the cause, correct it, and run "zkd config sync" with --service ${service} --path ${path}, which also updates replicas that have crashed`,
+  );
+}
+
+interface StepOptions {
+  readonly signal: AbortSignal;
+  /** The steps that follow these. */
+  readonly later: readonly Step[];
+  /** Returns what to suggest if a new container does not become ready. */
+  readonly findRemedies: () => Promise<Suggestion[]>;
+}
+
+async function runSteps(steps: readonly Step[], { signal, later, findRemedies }: StepOptions): Promise<void> {
+  const plan = [...steps, ...later].map(({ text }) => text);
+  for (const [index, { run }] of steps.entries()) {
+    signal.throwIfAborted();
+    await run().catch(async (error: unknown) => {
+      if (!(error instanceof ZkdError) || signal.aborted) throw error;
+      const { code, message, suggestions, details } = error;
+      const remedies = hasCode(error, 'timeout')
+        ? await findRemedies().catch(ignoreError('The remedies only add to the error', { fallback: [] }))
+        : [];
+      throw new ZkdError(
+        code,
+        `${message}\nThe rollout has stopped. Remaining steps: ${plan.slice(index).join('; ')}`,
+        {
+          cause: error,
+          suggestions: [...remedies, ...suggestions],
+          details,
+        },
+      );
+    });
+  }
+}
+
+/** Builds the schedule before the lease is held. Starts over if another rollout removes a container in the meantime. */
+async function scheduleWithoutLease(
+  request: RolloutRequest,
+  imageId: string | undefined,
+  context: DeploymentContext,
+): Promise<Schedule> {
+  try {
+    return await buildSchedule(request, imageId, context);
+  } catch (error) {
+    if (!hasReason(error, 'no-such-container')) throw error;
+    return scheduleWithoutLease(request, imageId, context);
+  }
+}

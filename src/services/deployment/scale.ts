@@ -1,0 +1,52 @@
+/** Adds a replica to a service, or removes one. */
+import { moveDeliveryRecords } from '../configuration/index.js';
+import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
+import { withRollback } from '../../runtime/rollback.js';
+import { acceptsConnections, awaitServing } from './await-serving.js';
+import { copyNetworksAndFiles } from './carry-over.js';
+import { findInstance, type DeploymentContext } from './instance.js';
+import { REPLACES_LABEL } from './replace.js';
+import { drainAndStop } from './drain-and-stop.js';
+import { step } from '../../runtime/step-observer.js';
+
+/**
+ * Adds a replica, and removes it again if it does not become ready. The new replica gets the networks and files of the
+ * existing replica named `template`.
+ */
+export async function addReplica(
+  spec: ContainerSpec,
+  template: string,
+  context: DeploymentContext,
+): Promise<ContainerDetails> {
+  const { engine, signal } = context;
+  const { name } = spec;
+  const sibling = await findInstance(template, context);
+  // With this label, a repeated rollout checks the container like any other that a rollout has created.
+  const id = await engine.createContainer({ ...spec, labels: { ...spec.labels, [REPLACES_LABEL]: name } });
+  const start = async (): Promise<ContainerDetails> => {
+    const instance = await findInstance(id, context);
+    await copyNetworksAndFiles(sibling, instance.container, spec, context);
+    await engine.startContainer(id);
+    await awaitServing(instance, context, () => acceptsConnections(sibling));
+    return instance.container;
+  };
+  const remove = async (): Promise<void> => {
+    // After an interruption, the container is kept: it may already be serving requests, and the next run can use it.
+    if (!signal.aborted) await removeReplica({ id, name }, undefined, context);
+  };
+  const stepName = `start ${name}, and wait until it is ready`;
+  const startAsStep = () => step(context, stepName, start, { title: `start ${name}` });
+  return withRollback(startAsStep, [{ description: `remove container ${name}`, run: remove }]);
+}
+
+/** Drains, stops and removes a container. Its anonymous volumes are kept, as with "docker rm". */
+export async function removeReplica(
+  { id, name }: Pick<ContainerSummary, 'id' | 'name'>,
+  stopTimeoutMs: number | undefined,
+  context: DeploymentContext,
+): Promise<void> {
+  const { engine, session } = context;
+  await drainAndStop(id, stopTimeoutMs, context);
+  await moveDeliveryRecords(session, await engine.identify(), name, null);
+  await engine.removeContainer(id, { force: true });
+}

@@ -1,0 +1,120 @@
+/** Decides which containers belong to the ensemble and root that a command has selected. */
+import type { ContainerDetails, Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import {
+  CONNECT_VARIABLE,
+  DEFAULT_ROOT,
+  belongsElsewhere,
+  listRegistrations,
+  OWNER_LABEL,
+  ownerOf,
+  ownershipOf,
+  RUN_LABEL,
+  SERVICE_LABEL,
+  viewEngine,
+  type RegistryIdentity,
+} from '../registry/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+
+export interface Scope extends RegistryIdentity {
+  readonly root: string;
+}
+
+interface ScopeContext extends Scope {
+  readonly engine: Engine;
+  readonly session: ZooKeeperSession;
+}
+
+export interface ServiceContainers {
+  readonly own: readonly ContainerDetails[];
+  /** Why each of the service's other containers is left alone. */
+  readonly skipped: readonly string[];
+}
+
+/** Describes the ensemble or root that the container belongs to, if it is known to be outside the scope. */
+function findOtherOwner(container: ContainerDetails, scope: Scope): string | undefined {
+  if (belongsElsewhere(container, scope)) return `ensemble "${ownerOf(container).cluster}"`;
+  // A label with the default root proves nothing: `containers run` needs the root only for --wait, so users may omit
+  // it.
+  const ownRoot = container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT;
+  return ownRoot === DEFAULT_ROOT || ownRoot === scope.root ? undefined : `root ${ownRoot}`;
+}
+
+function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
+  const root = container.labels[OWNER_LABEL.root] ?? scope.root;
+  return root === scope.root && ownershipOf(ownerOf(container), scope) === 'own';
+}
+
+/**
+ * Finds the containers in the scope that `containers run` has created for the service. Rejects with `not-found` if
+ * there are none, and with `refused` if they may belong to different ensembles.
+ */
+export async function findServiceContainers(service: string, context: ScopeContext): Promise<ServiceContainers> {
+  const { engine } = context;
+  const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
+  const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
+  const all = inspected.filter((container) => container !== undefined);
+  const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
+  const created = candidates.filter((container) => wasCreatedFor(container, context));
+  // Earlier releases did not store the root in a label. A container without that label counts as belonging to a
+  // non-default root only if it has a record below that root.
+  const isCertain = ({ labels }: ContainerDetails): boolean =>
+    context.root === DEFAULT_ROOT || OWNER_LABEL.root in labels;
+  const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
+  const registered = await selectRegistered(service, uncertain, context);
+  const own = [...created.filter(isCertain), ...registered];
+  const skipped = all
+    .filter((container) => !own.includes(container))
+    .map((container) => explainSkip(container, context));
+  if (own.length > 0) return { own, skipped };
+  const scopeDescription = all.length > 0 ? 'for this ensemble and root' : 'on this engine';
+  const message = `Service "${service}" has no container created by "zkd containers run" ${scopeDescription}`;
+  throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
+    suggestions: [cmd`zkd containers ls`],
+    details: { service },
+  });
+}
+
+function explainSkip(container: ContainerDetails, scope: Scope): string {
+  const owner = findOtherOwner(container, scope);
+  if (owner !== undefined) return `${container.name} belongs to ${owner}`;
+  if (wasCreatedFor(container, scope)) return `${container.name} is not registered below ${scope.root}`;
+  const root = container.labels[OWNER_LABEL.root] ?? scope.root;
+  return `${container.name} was created for ${container.env[CONNECT_VARIABLE] ?? 'no ensemble'} and root ${root}`;
+}
+
+/**
+ * Selects the candidates that use the same connection string as a registered container. This is the fallback if the
+ * connection string alone is inconclusive, because an ensemble can have several addresses. A record is weaker evidence,
+ * because an agent also registers containers whose ensemble it cannot determine.
+ */
+async function selectRegistered(
+  service: string,
+  candidates: readonly ContainerDetails[],
+  { engine, session, root }: ScopeContext,
+): Promise<ContainerDetails[]> {
+  if (candidates.length === 0) return [];
+  const { registrations } = await listRegistrations(session, { root, service }, viewEngine(engine));
+  const registered = candidates.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
+  const connections = [...new Set(registered.map(({ env }) => env[CONNECT_VARIABLE]))];
+  if (connections.length <= 1) return candidates.filter(({ env }) => connections.includes(env[CONNECT_VARIABLE]));
+  throw new ZkdError('refused', `The containers of service "${service}" may belong to different ensembles`, {
+    suggestions: ['Use --connect with one of the addresses that were passed to "containers run"'],
+    details: { service, connections },
+  });
+}
+
+/** Throws `not-found` for a container of another ensemble or root. */
+export function rejectOtherOwner(container: ContainerDetails, scope: Scope): void {
+  const owner = findOtherOwner(container, scope);
+  if (owner === undefined) return;
+  throw new ZkdError(
+    'not-found',
+    `Container "${container.name}" is not in the selected registry: it belongs to ${owner}`,
+    {
+      suggestions: [cmd`zkd containers ls`],
+      details: { container: container.name },
+    },
+  );
+}

@@ -1,0 +1,175 @@
+/** Waits for a lock, even through outages of ZooKeeper, and reports whom it is waiting for. */
+import type { ConnectedSession } from '../../../servers/connection/index.js';
+import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { declareSelf } from '../../../servers/sessions/index.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { MinimumHold } from '../inspect/contender.js';
+import { describeHolder } from '../inspect/describe-holder.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { acquire, type AcquiredLock } from './acquire.js';
+import type { ContenderKind } from './contender-kind.js';
+import { computeHoldRules } from './hold-rules.js';
+import { lockReportFields, type HolderContext, type LockGrant } from './holder-context.js';
+import { awaitMinimumHold } from './minimum-hold.js';
+import { startEnsembleCheck } from './ensemble-check.js';
+import { findOtherPermits } from './other-permits.js';
+import type { QueueWait } from './queue-client.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+const PROGRESS_INTERVAL_MS = 30_000;
+
+export interface LockRequest {
+  readonly path: string;
+  readonly contender: ContenderKind;
+  /** How long to wait for the lock, or null for no limit. */
+  readonly waitMs: number | null;
+  readonly graceMs?: number;
+}
+
+/**
+ * Waits for the lock and returns it. If the session expires meanwhile, a new session rejoins the queue at the end. A
+ * signal cancels the wait at once. If the servers are unavailable at that time, the contender's node stays until its
+ * session expires.
+ */
+export function takeLock(holder: HolderContext, request: LockRequest): Promise<LockGrant> {
+  const { path, contender, waitMs } = request;
+  const signal = holder.interruption();
+  const waitUntil = waitMs === null ? null : performance.now() + waitMs;
+  const remainingMs = (): number | null => waitUntil && Math.max(0, waitUntil - performance.now());
+  holder.report.failureFields = { path, node: null, acquiredMs: null, heldMs: 0, token: null };
+  const isOutage = (error: unknown): boolean =>
+    hasCode(error, 'zookeeper-unavailable') && holder.sessions.hasConnected && remainingMs() !== 0;
+  const onOutage = (error: unknown): void =>
+    holder.warn(
+      hasReason(error, 'session-expired')
+        ? 'The session expired while waiting: rejoining the queue at the end'
+        : `Waiting for ZooKeeper to respond before rejoining the queue: ${messageOf(error)}`,
+    );
+  const onWait = ({ until }: MinimumHold): void =>
+    holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
+  const attempts = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
+    const connected = await holder.connect();
+    recovered();
+    const { queuedAt, ...grant } = await acquireInSession(holder, connected, { ...request, waitMs: remainingMs() });
+    if (contender.kind === 'mutex')
+      await awaitMinimumHold(grant.session, { acquired: grant.acquired, queuedAt, waitUntil, signal, onWait });
+    return grant;
+  });
+  return unlessAborted(attempts, signal);
+}
+
+async function acquireInSession(
+  holder: HolderContext,
+  { session, connection }: ConnectedSession,
+  { path, contender, waitMs, graceMs }: LockRequest,
+): Promise<LockGrant & { readonly queuedAt: number }> {
+  let queuedAt: number | undefined;
+  const waitReporter = createWaitReporter(holder, session, path, {
+    canWait: waitMs !== 0,
+    isElection: contender.kind === 'latch',
+  });
+  const invalidRules = new AbortController();
+  // Check the grace period while queueing, so that an invalid one is reported before a long wait.
+  const readTicks = () => connection.readTicks(holder.interruption());
+  const { timeoutMs: sessionMs, connectedAt } = session;
+  const pendingRules = readTicks().then((ticks) => computeHoldRules({ sessionMs, connectedAt, ...ticks, graceMs }));
+  pendingRules.catch((error: unknown) => invalidRules.abort(error));
+  const ensembleProbes = new AbortController();
+  const requireOneEnsemble = startEnsembleCheck(connection, ensembleProbes.signal);
+  try {
+    const acquiring = acquire(session, {
+      path,
+      contender,
+      data: declareSelf(holder.env, contender.kind === 'semaphore' ? contender.permits : undefined),
+      waitMs,
+      signal: AbortSignal.any([holder.interruption(), invalidRules.signal]),
+      onWait(wait) {
+        queuedAt ??= performance.now();
+        waitReporter.onWait(wait);
+      },
+    });
+    const [acquired, rules] = await Promise.all([acquiring, pendingRules]);
+    await requireOneEnsemble(session, acquired);
+    holder.report.failureFields = { ...lockReportFields(acquired), heldMs: 0, token: null };
+    if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
+    return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
+  } catch (error) {
+    if (hasReason(error, 'held')) throw await waitReporter.addHolderToError(error as ZkdError);
+    throw await connection.explain(error, session);
+  } finally {
+    waitReporter.stop();
+    ensembleProbes.abort();
+  }
+}
+
+async function comparePermits(
+  holder: HolderContext,
+  session: ZooKeeperSession,
+  { path, node }: AcquiredLock,
+  permits: number,
+): Promise<void> {
+  const otherPermits = await findOtherPermits(session, node, permits).catch(
+    ignoreError('The permits of other holders are only needed for a warning'),
+  );
+  if (otherPermits !== undefined)
+    holder.warn(
+      `Another holder of "${path}" uses --permits ${otherPermits}, not ${permits}: up to ${Math.max(otherPermits, permits)} can hold it at once`,
+    );
+}
+
+/** Reports the lock holder once, and then periodically the number of contenders ahead. */
+function createWaitReporter(
+  holder: HolderContext,
+  session: ZooKeeperSession,
+  path: string,
+  { canWait, isElection }: { readonly canWait: boolean; readonly isElection: boolean },
+) {
+  let lastWait: QueueWait | undefined;
+  let holderDescription: Promise<string> | undefined;
+  let isStopped = false;
+  let lastStatus: string | undefined;
+  const signal = holder.interruption();
+  const progressTimer = setInterval(() => {
+    const ahead = session.state === 'connected' ? lastWait?.before.length : undefined;
+    const status = ahead === undefined ? 'ZooKeeper is not responding' : `${ahead} ahead in the queue`;
+    // A candidate may be on standby for months.
+    if (isElection && status === lastStatus) return;
+    lastStatus = status;
+    holder.info(`Still waiting for "${path}": ${status}`);
+  }, PROGRESS_INTERVAL_MS);
+  return {
+    onWait: (wait: QueueWait): void => {
+      const isFirst = lastWait === undefined;
+      lastWait = wait;
+      if (!isFirst) return;
+      holderDescription = describeHolder(session, wait.holder).catch(
+        ignoreError('The holder is only described in messages', { fallback: 'another process' }),
+      );
+      void holderDescription.then((description) => {
+        // The wait may have ended while the holder's description was being read.
+        if (!canWait || isStopped || signal.aborted) return;
+        holder.info(`Waiting for "${path}": held by ${description}, ${wait.before.length} ahead in the queue`);
+        holder.onWait();
+      });
+    },
+    addHolderToError: async (error: ZkdError): Promise<ZkdError> => {
+      const description = await holderDescription;
+      if (description === undefined) return error;
+      return new ZkdError(
+        error.code,
+        `"${path}" is held by ${description}${canWait ? ', and the wait timed out' : ''}`,
+        {
+          cause: error.cause,
+          details: { ...error.details, path },
+          suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
+        },
+      );
+    },
+    stop: () => {
+      isStopped = true;
+      clearInterval(progressTimer);
+    },
+  };
+}

@@ -1,0 +1,113 @@
+/** The contenders, locks and elections that commands print. */
+import type { DeclaredOwner, Owner } from '../../../servers/sessions/index.js';
+
+export const RECIPES = [
+  'curator-mutex',
+  'curator-read-write',
+  'curator-semaphore',
+  'curator-latch',
+  'curator-selector',
+  'kazoo-lock',
+  'kazoo-read-write',
+  'kazoo-semaphore',
+  'kazoo-election',
+  'zookeeper-lock',
+  'zookeeper-election',
+  'go-zookeeper-lock',
+  'kafka-controller',
+  'hbase-master',
+  'hdfs-namenode',
+  'yarn-resource-manager',
+  'solr-overseer',
+  'solr-shard',
+  'mesos-master',
+  'marathon',
+  'clickhouse-replica',
+  'bookkeeper-auditor',
+  'hive-lock',
+  'ruby-zk-lock',
+  'patroni',
+  'pulsar',
+  'unknown',
+] as const;
+export type Recipe = (typeof RECIPES)[number];
+
+export type LockKind = 'mutex' | 'read-write' | 'semaphore';
+export type ContenderMode = 'exclusive' | 'read' | 'write' | 'lease' | 'leader';
+
+/** A contender, with the information that its znode provides. */
+export interface QueuedNode {
+  /** The full path of its znode. */
+  readonly node: string;
+  /** The sequence number, or null if there is none, as for leases of kazoo. */
+  readonly sequence: number | null;
+  readonly mode: ContenderMode;
+  /** The session that owns the node, or null for a persistent node, which stays until a client deletes it. */
+  readonly session: string | null;
+  /** The node's data, or null if it is not text. */
+  readonly data: string | null;
+  /** When the contender joined the queue, in ISO 8601 and UTC. */
+  readonly since: string;
+  readonly ageMs: number;
+  /** Position in the queue, from 1; 0 for a lock holder. */
+  readonly position: number;
+  /** Full paths of the contenders that have to leave before this one gets the lock; empty for a lock holder. */
+  readonly waitsFor: readonly string[];
+}
+
+export interface Contender extends QueuedNode {
+  readonly owner: Owner;
+}
+
+/**
+ * Returns the name that a contender gives itself, such as `broker 3`, or null if it has none. Data that only repeats
+ * the owner's address does not count as a name.
+ */
+export function contenderName({ data, owner }: Contender): string | null {
+  const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]{1,60}$/u.test(data);
+  return isName && !owner.address?.startsWith(`${data}:`) ? data : null;
+}
+
+/**
+ * The state of a lock, derived from the children of its path. `Member` is {@link QueuedNode}, or {@link Contender} once
+ * the owners are known.
+ */
+export interface LockState<Member extends QueuedNode = Contender> {
+  readonly path: string;
+  readonly recipe: Recipe;
+  readonly kind: LockKind;
+  readonly held: boolean;
+  /** How many contenders may hold the lock at once; null if ZooKeeper does not store that number. */
+  readonly capacity: number | null;
+  readonly holders: readonly Member[];
+  readonly waiters: readonly Member[];
+  readonly warnings: readonly string[];
+  /** The time for which `--at-least` keeps the lock held. It is absent if there is none or if it has expired. */
+  readonly minimumHold?: MinimumHold;
+}
+
+/**
+ * A lock that stays held for a minimum time, even without a lock holder: `lock run --at-least`. Times are ISO 8601,
+ * UTC, by the servers' clock.
+ */
+export interface MinimumHold {
+  /** Full path of its znode. */
+  readonly node: string;
+  readonly since: string;
+  readonly until: string;
+  /** The process that requested the minimum hold, as it described itself. */
+  readonly declared: DeclaredOwner | null;
+}
+
+export interface ElectionState<Member extends QueuedNode = Contender> {
+  readonly path: string;
+  readonly recipe: Recipe;
+  readonly leader: Member | null;
+  /**
+   * The other candidates, in queue order. A candidate with position 0 may also act as leader, as `warnings` explains.
+   */
+  readonly candidates: readonly Member[];
+  readonly warnings: readonly string[];
+}
+/** The data that a client writes to a holder's node to ask for the lock's release, as Curator's `Revoker` does. */
+export const REVOKE_REQUEST = '__REVOKE__';

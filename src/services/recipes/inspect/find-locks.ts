@@ -1,0 +1,109 @@
+/** Finds all locks or elections below a path. */
+import { forEachConcurrently } from '../../../runtime/async/work-pool.js';
+import { nodeName, parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { hasReason } from '../../../errors.js';
+import { walk } from '../../../znodes/index.js';
+import type { ElectionState, LockState, QueuedNode } from './contender.js';
+import { declarationOf, inspectElection, inspectLock } from './inspect.js';
+import { looksLikeLeader, candidatesPathOf } from './known-systems.js';
+import { parseContenderName } from './layouts.js';
+import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
+import { compare } from '../../../runtime/compare.js';
+
+/** How many locks to read at once. Reading one lock already sends many parallel requests. */
+const LOCK_CONCURRENCY = 4;
+const LOCK_RECIPE_PATTERN = /-(lock|mutex|read-write|semaphore)$/;
+
+export interface FindRequest {
+  readonly root: string;
+  readonly signal: AbortSignal;
+}
+
+export interface FoundStates<State> {
+  /** The locks or elections, sorted by path. */
+  readonly states: readonly State[];
+  /** Paths that could not be read completely. */
+  readonly denied: readonly string[];
+}
+
+/** Finds locks at and below `root`. */
+export function findLocks(
+  session: ZooKeeperSession,
+  request: FindRequest,
+): Promise<FoundStates<LockState<QueuedNode>>> {
+  return findStates(session, request, async (path) => {
+    const { state, others } = await inspectLock(session, path);
+    return [state, ...others].filter(({ recipe }) => LOCK_RECIPE_PATTERN.test(recipe));
+  });
+}
+
+/** Finds elections at and below `root`. `findLocks` also finds those whose recipe can be used as a lock. */
+export async function findElections(
+  session: ZooKeeperSession,
+  request: FindRequest,
+): Promise<FoundStates<ElectionState<QueuedNode>>> {
+  const { states, denied } = await findStates(session, request, async (path) => {
+    const { state, others } = await inspectElection(session, path);
+    return [state, ...others].filter(mayBeElection);
+  });
+  const queues = new Set(states.map(candidatesPathOf));
+  return { states: states.filter(({ path }) => !queues.has(path)), denied };
+}
+
+function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
+  // zkd uses these node names only for locks, so the path is not an election if all contenders are zkd processes.
+  if (recipe === 'curator-selector')
+    return [leader, ...candidates].some((contender) => contender && !declarationOf(contender));
+  return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPE_PATTERN.test(recipe);
+}
+
+async function findStates<State extends { readonly recipe: string; readonly path: string }>(
+  session: ZooKeeperSession,
+  { root, signal }: FindRequest,
+  inspect: (path: string) => Promise<State[]>,
+): Promise<FoundStates<State>> {
+  const { paths, denied } = await findPaths(session, root, signal);
+  const states: State[] = [];
+  await forEachConcurrently(paths, LOCK_CONCURRENCY, async (path) => {
+    signal.throwIfAborted();
+    try {
+      states.push(...(await inspect(path)).filter(({ recipe }) => recipe !== 'unknown'));
+    } catch (error) {
+      // The node was deleted meanwhile, or its children only have names like those of contenders.
+      if (!hasReason(error, 'no-node', 'no-contenders')) throw error;
+    }
+  });
+  return { states: states.sort((a, b) => compare(a.path, b.path)), denied };
+}
+
+/** Finds the paths that may be locks or elections, mainly those with a child that is named like a contender. */
+async function findPaths(
+  session: ZooKeeperSession,
+  root: string,
+  signal: AbortSignal,
+): Promise<{ readonly paths: string[]; readonly denied: string[] }> {
+  const paths = new Set<string>();
+  /** The nodes that have a child `leases`, as Curator's semaphores do. */
+  const semaphores = new Set<string>();
+  const denied: string[] = [];
+  const skip = (path: string): boolean => path === '/zookeeper' || path === '/zkd';
+  for await (const { path, isDenied } of walk(session, root, { skip, signal })) {
+    if (isDenied) denied.push(path);
+    if (looksLikeLeader(`${session.chroot ?? ''}${path}`)) paths.add(path);
+    const contenderName = parseContenderName(nodeName(path));
+    const parent = parentPath(path);
+    if (parent !== null && nodeName(path) === MINIMUM_HOLD_NODE) paths.add(parent);
+    if (parent !== null && nodeName(path) === 'leases') semaphores.add(parent);
+    if (!contenderName || parent === null) continue;
+    const grandparent = parentPath(parent) ?? '/';
+    // A znode named `locks` is either the queue of a semaphore or a separate lock. The walk visits the sibling `leases`
+    // first, so `semaphores` already shows which it is.
+    const isPartOfSemaphore =
+      contenderName.family === 'curator-lease' ||
+      (contenderName.family === 'curator-lock' && nodeName(parent) === 'locks' && semaphores.has(grandparent));
+    paths.add(isPartOfSemaphore ? grandparent : parent);
+  }
+  const isKazooSemaphoreQueue = (path: string): boolean =>
+    path.endsWith('-__lock__') && paths.has(path.slice(0, -'-__lock__'.length));
+  return { paths: [...paths].filter((path) => !isKazooSemaphoreQueue(path)).sort(), denied };
+}

@@ -1,0 +1,214 @@
+/** Builds the graph of sessions that wait for each other across locks, and finds deadlocks in it. Pure. */
+import { escapeLine } from '../../../runtime/text/encode-text.js';
+import type { LockState, QueuedNode } from './contender.js';
+
+export interface WaitEdge {
+  /** The session that waits. */
+  readonly waiter: string;
+  /** The session that holds the lock. It equals `waiter` if one thread of a session waits for another. */
+  readonly holder: string;
+  /** Path of the lock. */
+  readonly lock: string;
+  /** The names that the session's waiting contenders give themselves; absent if there are none. */
+  readonly waiterNames?: readonly string[];
+  /** The names that the session's lock holders give themselves; absent if there are none. */
+  readonly holderNames?: readonly string[];
+}
+
+/** A wait for a persistent znode, which no session can release. */
+export interface OrphanWait {
+  readonly waiter: string;
+  /** Full path of the znode that holds the lock. */
+  readonly node: string;
+  readonly lock: string;
+}
+
+export interface WaitGraph {
+  readonly edges: readonly WaitEdge[];
+  /** Groups of sessions that wait for each other in a cycle. */
+  readonly deadlocks: readonly (readonly string[])[];
+  /** The waits for persistent znodes; absent if there are none. */
+  readonly orphanWaits?: readonly OrphanWait[];
+}
+
+/** One wait of a session. It ends when all of `sessionIds` release the lock or, if `isAny`, when one of them does. */
+interface Dependency {
+  readonly sessionIds: readonly string[];
+  readonly isAny: boolean;
+}
+
+type NameOf<Member> = (contender: Member) => string | null;
+
+/**
+ * Builds the graph, in which every waiter waits for the holders of its lock. A session is in a deadlock if one of its
+ * waits can never end. Waiting for itself is not a deadlock, because a session may have several threads.
+ */
+export function buildWaitGraph<Member extends QueuedNode>(
+  locks: readonly LockState<Member>[],
+  nameOf: NameOf<Member> = () => null,
+): WaitGraph {
+  const orphanWaits = locks.flatMap(orphanWaitsOf);
+  return {
+    edges: locks.flatMap((lock) => edgesOf(lock, nameOf)),
+    deadlocks: findDeadlocks(dependenciesOf(locks)),
+    ...(orphanWaits.length > 0 && { orphanWaits }),
+  };
+}
+
+/** Returns one edge for each pair of a waiting and a holding session. */
+function edgesOf<Member extends QueuedNode>(
+  { path, holders, waiters }: LockState<Member>,
+  nameOf: NameOf<Member>,
+): WaitEdge[] {
+  const holding = [...namesBySession(holders, nameOf)];
+  return [...namesBySession(waiters, nameOf)].flatMap(([waiter, waiterNames]) =>
+    holding.map(([holder, holderNames]) => ({
+      waiter,
+      holder,
+      lock: path,
+      ...(waiterNames.size > 0 && { waiterNames: [...waiterNames] }),
+      ...(holderNames.size > 0 && { holderNames: [...holderNames] }),
+    })),
+  );
+}
+
+function namesBySession<Member extends QueuedNode>(
+  contenders: readonly Member[],
+  nameOf: NameOf<Member>,
+): Map<string, Set<string>> {
+  const sessions = new Map<string, Set<string>>();
+  for (const contender of contenders) {
+    if (contender.session === null) continue;
+    const names = sessions.get(contender.session) ?? new Set<string>();
+    const name = nameOf(contender);
+    if (name !== null) names.add(name);
+    sessions.set(contender.session, names);
+  }
+  return sessions;
+}
+
+function orphanWaitsOf({ path, holders, waiters }: LockState<QueuedNode>): OrphanWait[] {
+  const orphans = holders.filter(({ session }) => session === null);
+  const waiting = new Set(waiters.flatMap(({ session }) => session ?? []));
+  return [...waiting].flatMap((waiter) => orphans.map(({ node }) => ({ waiter, node, lock: path })));
+}
+
+/** Returns the waits of each session for other sessions. */
+function dependenciesOf(locks: readonly LockState<QueuedNode>[]): Map<string, Dependency[]> {
+  const dependencies = new Map<string, Dependency[]>();
+  for (const { kind, holders, waiters } of locks) {
+    const sessions = new Map([...holders, ...waiters].map(({ node, session }) => [node, session]));
+    const holding = new Set(holders.map(({ session }) => session));
+    for (const { session, waitsFor } of waiters) {
+      if (session === null) continue;
+      // If the session already holds this lock, the waiters ahead of it wait for it. That cycle is not a deadlock, so
+      // only the holders count.
+      const awaited = holding.has(session) ? holders.map(({ node }) => node) : waitsFor;
+      const sessionIds = awaited.flatMap((node) => sessions.get(node) ?? []).filter((other) => other !== session);
+      const isAny = kind === 'semaphore' && awaited.length > 1;
+      dependencies.set(session, [...(dependencies.get(session) ?? []), { sessionIds, isAny }]);
+    }
+  }
+  return dependencies;
+}
+
+/**
+ * Finds the deadlocks. It repeatedly removes every session whose waits can all end. The remaining sessions are stuck,
+ * and the cycles among them are deadlocks.
+ */
+function findDeadlocks(dependencies: ReadonlyMap<string, readonly Dependency[]>): string[][] {
+  const stuck = new Set(dependencies.keys());
+  const canEnd = ({ sessionIds, isAny }: Dependency): boolean =>
+    isAny
+      ? sessionIds.length === 0 || sessionIds.some((member) => !stuck.has(member))
+      : sessionIds.every((member) => !stuck.has(member));
+  for (let hasChanged = true; hasChanged;) {
+    hasChanged = false;
+    for (const session of stuck) {
+      if (!dependencies.get(session)?.every(canEnd)) continue;
+      stuck.delete(session);
+      hasChanged = true;
+    }
+  }
+  const next = (session: string): string[] =>
+    (dependencies.get(session) ?? []).flatMap(({ sessionIds }) => sessionIds).filter((member) => stuck.has(member));
+  return findCycles([...stuck].sort(), next);
+}
+
+/**
+ * Finds the strongly connected components with more than one member, by Tarjan's algorithm. It uses an explicit stack,
+ * because long chains of waiters would overflow the call stack.
+ */
+function findCycles(nodes: readonly string[], next: (node: string) => readonly string[]): string[][] {
+  const index = new Map<string, number>();
+  const lowLinks = new Map<string, number>();
+  const stack: string[] = [];
+  const onStack = new Set<string>();
+  const cycles: string[][] = [];
+  const lowerLink = (node: string, value: number): void => {
+    lowLinks.set(node, Math.min(lowLinks.get(node) ?? value, value));
+  };
+  const enter = (node: string): Visit => {
+    index.set(node, index.size);
+    lowerLink(node, index.size - 1);
+    stack.push(node);
+    onStack.add(node);
+    return { node, unvisited: [...next(node)] };
+  };
+  const leave = (node: string): void => {
+    if (lowLinks.get(node) !== index.get(node)) return;
+    const component = stack.splice(stack.lastIndexOf(node));
+    for (const member of component) onStack.delete(member);
+    if (component.length > 1) cycles.push(component.sort());
+  };
+  for (const root of nodes) {
+    const path = index.has(root) ? [] : [enter(root)];
+    for (let visit = path.at(-1); visit; visit = path.at(-1)) {
+      const other = visit.unvisited.pop();
+      if (other === undefined) {
+        path.pop();
+        leave(visit.node);
+        const caller = path.at(-1);
+        if (caller) lowerLink(caller.node, lowLinks.get(visit.node) ?? 0);
+      } else if (!index.has(other)) {
+        path.push(enter(other));
+      } else if (onStack.has(other)) {
+        lowerLink(visit.node, index.get(other) ?? 0);
+      }
+    }
+  }
+  return cycles;
+}
+
+interface Visit {
+  readonly node: string;
+  readonly unvisited: string[];
+}
+
+/** Returns each session that waits or is waited for. */
+export function sessionsOf({ edges, orphanWaits = [] }: Omit<WaitGraph, 'deadlocks'>): string[] {
+  const connected = edges.flatMap(({ waiter, holder }) => [waiter, holder]);
+  return [...new Set([...connected, ...orphanWaits.map(({ waiter }) => waiter)])];
+}
+
+/** Quotes any text as one Graphviz string. */
+const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '\\$&')}"`;
+
+/** Returns the graph as the lines of a Graphviz file. `label` returns the display name of a session. */
+export function toDot({ edges, deadlocks, orphanWaits = [] }: WaitGraph, label: (session: string) => string): string[] {
+  const deadlocked = new Set(deadlocks.flat());
+  const sessions = sessionsOf({ edges, orphanWaits }).sort();
+  return [
+    'digraph locks {',
+    ...sessions.map(
+      (session) =>
+        `  ${quote(session)} [label=${quote(label(session))}${deadlocked.has(session) ? ', color=red' : ''}];`,
+    ),
+    ...edges.map(({ waiter, holder, lock }) => {
+      const isRed = waiter !== holder && deadlocked.has(waiter) && deadlocked.has(holder);
+      return `  ${quote(waiter)} -> ${quote(holder)} [label=${quote(lock)}${isRed ? ', color=red' : ''}];`;
+    }),
+    ...orphanWaits.map(({ waiter, node, lock }) => `  ${quote(waiter)} -> ${quote(node)} [label=${quote(lock)}];`),
+    '}',
+  ];
+}

@@ -1,0 +1,194 @@
+/** Reads the state of a lock or an election: its holders and its waiters. */
+import { messageOf, ZkdError } from '../../../errors.js';
+import { readDeclaration, type DeclaredOwner, type Owner } from '../../../servers/sessions/index.js';
+import { compareSequence, parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import type { Contender, ElectionState, LockState, QueuedNode } from './contender.js';
+import { looksLikeLeader, readLeader, type KnownLeader } from './known-systems.js';
+import { parseContenderName } from './layouts.js';
+import { MINIMUM_HOLD_NODE, readMinimumHold } from './minimum-hold-node.js';
+import { withCounterWarning } from './number-warnings.js';
+import { readChildren, readSnapshot } from './read-snapshot.js';
+import { textOf, type SnapshotNode, type Snapshot } from './snapshot.js';
+import { electionStateOf, lockStateOf, type PathState } from './states.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+/** Returns the owner of a contender. */
+export type OwnerOf = (session: string | null, declared: DeclaredOwner | null) => Owner;
+
+const now = (): number => Date.now();
+
+/** Returns what the owner of a contender has written about itself. */
+export const declarationOf = ({ data }: QueuedNode): DeclaredOwner | null =>
+  data === null ? null : readDeclaration(Buffer.from(data));
+
+export const withOwner =
+  (ownerOf: OwnerOf) =>
+  (queued: QueuedNode): Contender => ({ ...queued, owner: ownerOf(queued.session, declarationOf(queued)) });
+
+export function addLockOwners(state: LockState<QueuedNode>, ownerOf: OwnerOf): LockState {
+  const addOwner = withOwner(ownerOf);
+  return { ...state, holders: state.holders.map(addOwner), waiters: state.waiters.map(addOwner) };
+}
+
+export function addElectionOwners(state: ElectionState<QueuedNode>, ownerOf: OwnerOf): ElectionState {
+  const addOwner = withOwner(ownerOf);
+  return { ...state, leader: state.leader && addOwner(state.leader), candidates: state.candidates.map(addOwner) };
+}
+
+/** Reads the state of a lock. Rejects with `not-found` if the node is missing, or its children are not contenders. */
+export async function inspectLock(session: ZooKeeperSession, path: string): Promise<PathState<LockState<QueuedNode>>> {
+  const snapshot = await readSnapshot(session, { path, now });
+  const children = snapshot.children.filter(({ name }) => name !== MINIMUM_HOLD_NODE);
+  const found = inspectContenders({ ...snapshot, children });
+  const activeHold = findMinimumHold(snapshot);
+  if (!activeHold) return addCounterWarning(found, snapshot);
+  const { state, others } = found;
+  // Only a mutex can have a minimum hold. The recipe is unknown if the mutex has no contenders.
+  const recipe = state.recipe === 'unknown' ? 'curator-mutex' : state.recipe;
+  const warnings = [...activeHold.warnings, ...state.warnings];
+  return addCounterWarning({ state: { ...state, ...activeHold, recipe, held: true, warnings }, others }, snapshot);
+}
+
+function addCounterWarning<State extends Pick<LockState, 'warnings'>>(
+  { state, others }: PathState<State>,
+  snapshot: Snapshot,
+): PathState<State> {
+  return { state: { ...state, warnings: withCounterWarning(state.warnings, snapshot) }, others };
+}
+
+/** Returns the hold that `--at-least` has left, with a warning, or undefined if none is active by the local clock. */
+function findMinimumHold({ children, nowMs }: Snapshot): Pick<LockState, 'warnings' | 'minimumHold'> | undefined {
+  const node = children.find(({ name }) => name === MINIMUM_HOLD_NODE);
+  if (!node?.data) return undefined;
+  try {
+    const minimumHold = readMinimumHold(node.path, { data: node.data, stat: node.stat });
+    if (!minimumHold || Date.parse(minimumHold.until) <= nowMs) return undefined;
+    return { minimumHold, warnings: [`Held until ${minimumHold.until} because of --at-least in the last run`] };
+  } catch (error) {
+    // A newer version of zkd wrote the node.
+    return { warnings: [messageOf(error)] };
+  }
+}
+
+function inspectContenders(snapshot: Snapshot): PathState<LockState<QueuedNode>> {
+  const { path } = snapshot;
+  const found = lockStateOf(snapshot);
+  if (found) return found;
+  const isSemaphore = snapshot.semaphore !== null;
+  const conflicts = snapshot.children.filter(({ name }) => !isSemaphore || (name !== 'locks' && name !== 'leases'));
+  if (conflicts.length > 0) throw noContendersError('lock', path, conflicts);
+  const holders = ephemeralNodeAsHolder(snapshot, 'exclusive');
+  return {
+    state: {
+      path,
+      recipe: isSemaphore ? 'curator-semaphore' : 'unknown',
+      kind: isSemaphore ? 'semaphore' : 'mutex',
+      held: holders.length > 0,
+      capacity: null,
+      holders,
+      waiters: [],
+      warnings: [],
+    },
+    others: [],
+  };
+}
+
+/** Reads the state of an election, like {@link inspectLock}. `path` may also be the leader node of a known system. */
+export async function inspectElection(
+  session: ZooKeeperSession,
+  path: string,
+): Promise<PathState<ElectionState<QueuedNode>>> {
+  const snapshot = await readSnapshot(session, { path, now });
+  const pathWithChroot = fullPath(session, path);
+  const siblings = looksLikeLeader(pathWithChroot) ? await readSiblings(session, path) : [];
+  const known = readLeader(pathWithChroot, snapshot.node.data, siblings);
+  if (known) return { state: await readKnownElection(session, snapshot, known), others: [] };
+  const found = electionStateOf(snapshot);
+  if (found) return addCounterWarning(found, snapshot);
+  if (snapshot.children.length > 0) throw noContendersError('election', path, snapshot.children);
+  const [leader = null] = ephemeralNodeAsHolder(snapshot, 'leader');
+  const warnings = withCounterWarning([], snapshot);
+  return { state: { path, recipe: 'unknown', leader, candidates: [], warnings }, others: [] };
+}
+
+/** Returns the names of the parent's children, or none if they cannot be listed. */
+async function readSiblings(session: ZooKeeperSession, path: string): Promise<readonly string[]> {
+  const listing = await session
+    .children(parentPath(path) ?? '/')
+    .catch(ignoreError('The siblings only help to recognize a system at an unusual path'));
+  return listing?.children ?? [];
+}
+
+/** Returns the lock's own znode as the only holder if it is ephemeral, because an ephemeral znode has no children. */
+function ephemeralNodeAsHolder({ node, nowMs }: Snapshot, mode: QueuedNode['mode']): QueuedNode[] {
+  if (node.stat.ephemeralOwner === null) return [];
+  const holder = toUnnumberedContender(
+    { ...node, name: '' },
+    { nowMs, position: 0, waitsFor: [], data: textOf(node.data) },
+  );
+  return [{ ...holder, mode }];
+}
+
+const fullPath = ({ chroot }: ZooKeeperSession, path: string): string => `${chroot ?? ''}${path}`;
+
+async function readKnownElection(
+  session: ZooKeeperSession,
+  { node, path, nowMs }: Snapshot,
+  known: KnownLeader,
+): Promise<ElectionState<QueuedNode>> {
+  const chroot = session.chroot ?? '';
+  const candidatesPath = known.candidates === null ? null : known.candidates.slice(chroot.length);
+  const others = candidatesPath === null ? [] : await readChildren(session, candidatesPath);
+  const leader = toUnnumberedContender({ ...node, name: '' }, { nowMs, position: 0, waitsFor: [], data: known.name });
+  const numberOf = ({ name }: SnapshotNode): string => parseContenderName(name)?.number ?? '';
+  const queue = others
+    .filter(({ stat }) => stat.ephemeralOwner !== null)
+    // Sort by sequence number, because Solr's names start with the session id. Other systems' candidates have no order.
+    .sort((a, b) => compareSequence(numberOf(a), numberOf(b)));
+  // One Solr node can have several replicas of a shard, so only the first entry of the leader's session is skipped.
+  const leaderEntry = queue.find(({ stat }) => stat.ephemeralOwner === node.stat.ephemeralOwner);
+  const candidates = queue
+    .filter((entry) => entry !== leaderEntry)
+    .map((entry, index) =>
+      toUnnumberedContender(entry, {
+        nowMs,
+        position: index + 1,
+        waitsFor: [path],
+        data: known.readCandidate(entry.data, entry.name),
+      }),
+    );
+  const isHeld = node.stat.ephemeralOwner !== null;
+  const warnings = isHeld ? [] : ['The leader znode belongs to no session: it remains until it is removed manually'];
+  return { path, recipe: known.recipe, leader, candidates, warnings };
+}
+
+function toUnnumberedContender(
+  { path, stat }: SnapshotNode,
+  { nowMs, position, waitsFor, data }: { readonly nowMs: number } & Pick<QueuedNode, 'position' | 'waitsFor' | 'data'>,
+): QueuedNode {
+  return {
+    node: path,
+    sequence: null,
+    mode: 'leader',
+    session: stat.ephemeralOwner,
+    data,
+    since: stat.ctime,
+    ageMs: Math.max(0, nowMs - Date.parse(stat.ctime)),
+    position,
+    waitsFor,
+  };
+}
+
+function noContendersError(topic: 'lock' | 'election', path: string, children: readonly SnapshotNode[]): ZkdError {
+  const names = children.slice(0, 3).map(({ name }) => `"${name}"`);
+  const more = children.length > 3 ? ` and ${children.length - 3} more` : '';
+  return new ZkdError(
+    'not-found',
+    `"${path}" is not a known kind of ${topic}: its children are not contenders (${names.join(', ')}${more})`,
+    {
+      details: { reason: 'no-contenders', path, children: children.length },
+      suggestions: [cmd`zkd ${topic === 'lock' ? 'lock' : 'leader'} ls ${path}`, cmd`zkd znode ls ${path}`],
+    },
+  );
+}

@@ -1,0 +1,35 @@
+/** The znode that keeps a lock held for a minimum time (`--at-least`), even after the lock holder has exited. */
+import { hasReason } from '../../../errors.js';
+import { newerDeclarationError, readMinimumHoldMs, readDeclaration } from '../../../servers/sessions/index.js';
+import { joinPath, type NodeData, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { MinimumHold } from './contender.js';
+
+/** The name of the znode. It ends with the highest sequence number, so no client mistakes it for the lock holder. */
+export const MINIMUM_HOLD_NODE = 'zkd-hold-2147483647';
+
+/** Parses the znode, or returns undefined if it has no duration. Throws `refused` if a newer zkd wrote it. */
+export function readMinimumHold(
+  node: string,
+  { data, stat }: Pick<NodeData, 'data' | 'stat'>,
+): MinimumHold | undefined {
+  const newerFormat = newerDeclarationError(node, data);
+  if (newerFormat) throw newerFormat;
+  const atLeastMs = readMinimumHoldMs(data);
+  if (atLeastMs === null) return undefined;
+  const until = new Date(Date.parse(stat.mtime) + atLeastMs).toISOString();
+  return { node, since: stat.mtime, until, declared: readDeclaration(data) };
+}
+
+/** Removes the minimum hold. Only the lock holder may call this. */
+export async function endMinimumHold(session: ZooKeeperSession, path: string): Promise<void> {
+  await unlessMissing(session.delete(joinPath(path, MINIMUM_HOLD_NODE)));
+}
+
+export async function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return undefined;
+    throw error;
+  }
+}

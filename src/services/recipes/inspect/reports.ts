@@ -1,0 +1,102 @@
+/** Reads locks and elections, and adds the owners of their contenders. */
+import { readOwners, type LookupContext, type Owner } from '../../../servers/sessions/index.js';
+import type { SessionSource } from '../../../zookeeper/index.js';
+import { contenderName, type Contender, type QueuedNode } from './contender.js';
+import { findElections, findLocks } from './find-locks.js';
+import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
+import { readHolders } from './holders.js';
+import { declarationOf, inspectElection, inspectLock, addElectionOwners, addLockOwners, withOwner } from './inspect.js';
+import { watchHolder } from './watch-holder.js';
+
+export interface GraphResult extends WaitGraph {
+  /** The owner of each session. */
+  readonly owners: Readonly<Record<string, Owner>>;
+}
+
+async function lookUpOwners(lookup: LookupContext, nodes: readonly (QueuedNode | null)[]) {
+  const declarations = nodes.map((node) => node && declarationOf(node));
+  const owners = await readOwners(lookup, declarations);
+  return owners.of;
+}
+
+function reportDenied({ warn, onPartial }: LookupContext, denied: readonly string[], topic: string): void {
+  for (const path of denied) warn(`No permission to read "${path}": ${topic} in it are not shown`);
+  if (denied.length > 0) onPartial();
+}
+
+async function findLocksBelow(lookup: LookupContext, root: string) {
+  const { states, denied } = await findLocks(lookup.session, { root, signal: lookup.signal });
+  reportDenied(lookup, denied, 'locks');
+  return states;
+}
+
+export async function reportLocks(lookup: LookupContext, root: string) {
+  const states = await findLocksBelow(lookup, root);
+  const contenders = states.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
+  const ownerOf = await lookUpOwners(lookup, contenders);
+  return states.map((state) => addLockOwners(state, ownerOf));
+}
+
+export async function reportLock(lookup: LookupContext, path: string) {
+  const { state, others } = await inspectLock(lookup.session, path);
+  const contenders = [state, ...others].flatMap(({ holders, waiters }) => [...holders, ...waiters]);
+  const ownerOf = await lookUpOwners(lookup, contenders);
+  return {
+    lock: addLockOwners(state, ownerOf),
+    ...(others.length > 0 && { others: others.map((other) => addLockOwners(other, ownerOf)) }),
+  };
+}
+
+export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphResult> {
+  const locks = await reportLocks(lookup, root);
+  const graph = buildWaitGraph(locks, contenderName);
+  const graphSessions = new Set(sessionsOf(graph));
+  const owners: Record<string, Owner> = {};
+  for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))
+    if (session !== null && graphSessions.has(session)) owners[session] = owner;
+  return { ...graph, owners };
+}
+
+export async function reportElections(lookup: LookupContext, root: string) {
+  const { states, denied } = await findElections(lookup.session, { root, signal: lookup.signal });
+  reportDenied(lookup, denied, 'elections');
+  const contenders = states.flatMap(({ leader, candidates }) => [leader, ...candidates]);
+  const ownerOf = await lookUpOwners(lookup, contenders);
+  return states.map((state) => addElectionOwners(state, ownerOf));
+}
+
+export async function reportElection(lookup: LookupContext, path: string) {
+  const { state, others } = await inspectElection(lookup.session, path);
+  const contenders = [state, ...others].flatMap(({ leader, candidates }) => [leader, ...candidates]);
+  const ownerOf = await lookUpOwners(lookup, contenders);
+  const election = addElectionOwners(state, ownerOf);
+  return { election, ...(others.length > 0 && { others: others.map((other) => addElectionOwners(other, ownerOf)) }) };
+}
+
+/** Yields each change of the holders, see {@link watchHolder}. A `released` event reuses the owner found earlier. */
+export async function* reportHolders(
+  path: string,
+  topic: 'lock' | 'election',
+  { openLookup, ...source }: Omit<SessionSource, 'open'> & { readonly openLookup: () => Promise<LookupContext> },
+) {
+  let lookup!: LookupContext;
+  const known = new Map<string, Contender>();
+  const keyOf = ({ node, session }: QueuedNode): string => `${node} ${session ?? ''}`;
+  const open = async () => {
+    lookup = await openLookup();
+    return lookup.session;
+  };
+  const events = watchHolder({
+    ...source,
+    path,
+    open,
+    keyOf,
+    readHolders: (session) => readHolders(session, path, topic),
+  });
+  for await (const { type, time, held } of events) {
+    const holder = known.get(keyOf(held)) ?? withOwner(await lookUpOwners(lookup, [held]))(held);
+    if (type === 'acquired') known.set(keyOf(held), holder);
+    else known.delete(keyOf(held));
+    yield { type, time, path, holder };
+  }
+}

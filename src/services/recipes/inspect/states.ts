@@ -1,0 +1,310 @@
+/** Derives the state of locks and elections from the znodes of a path. Pure. */
+import { readPermits } from '../../../servers/sessions/index.js';
+import { nodeName } from '../../../zookeeper/index.js';
+import type { ElectionState, LockKind, LockState, QueuedNode, Recipe } from './contender.js';
+import { latchRecipe } from './known-systems.js';
+import { groupByFamily, solrCandidateName, type ContenderName, type RecipeFamily } from './layouts.js';
+import { numberWarnings } from './number-warnings.js';
+import { buildQueueWithPossibleHolders, buildSemaphoreQueue, type QueueEntry } from './queue.js';
+import { textOf, type SnapshotNode, type Snapshot } from './snapshot.js';
+import { compare } from '../../../runtime/compare.js';
+
+export type Topic = 'lock' | 'election';
+
+/** The contenders in a path that belong to one family, which is a group of recipes that exclude each other. */
+export interface FamilyQueue {
+  readonly family: RecipeFamily;
+  readonly recipe: Recipe;
+  readonly kind: LockKind;
+  readonly topic: Topic | 'both';
+  readonly capacity: number | null;
+  /** The contenders, with the lock holders first. */
+  readonly queue: readonly QueuedNode[];
+  readonly warnings: readonly string[];
+}
+
+const TOPIC_BY_FAMILY: Readonly<Record<RecipeFamily, FamilyQueue['topic']>> = {
+  'curator-lock': 'both',
+  'curator-read-write': 'lock',
+  'curator-latch': 'election',
+  'curator-lease': 'lock',
+  'kazoo-lock': 'both',
+  'kazoo-lease': 'lock',
+  'zookeeper-lock': 'lock',
+  'zookeeper-election': 'election',
+  'solr-election': 'election',
+  'mesos-election': 'election',
+  'clickhouse-election': 'election',
+  'bookkeeper-election': 'election',
+  'hive-lock': 'lock',
+  'ruby-lock': 'lock',
+};
+
+/** Returns the recipe of a family. If a lock recipe and an election recipe use the same names, `topic` decides. */
+function recipeOf(
+  family: RecipeFamily,
+  topic: Topic,
+  contenders: readonly ContenderName[],
+  { path, nodes }: { readonly path: string; readonly nodes: NodesByName },
+): Recipe {
+  const isElection = topic === 'election';
+  switch (family) {
+    case 'curator-lock':
+      if (contenders.every(({ name }) => /^_c_[0-9a-f]{32}-/.test(name))) return 'go-zookeeper-lock';
+      return isElection ? 'curator-selector' : 'curator-mutex';
+    case 'kazoo-lock':
+      if (contenders.some(({ mode }) => mode === 'read')) return 'kazoo-read-write';
+      return isElection ? 'kazoo-election' : 'kazoo-lock';
+    case 'curator-latch':
+      return latchRecipe(path, nodes.get(contenders[0]?.name ?? '')?.data ?? null);
+    case 'solr-election':
+      return path.includes('/overseer_elect') ? 'solr-overseer' : 'solr-shard';
+    default:
+      return RECIPES_BY_FAMILY[family];
+  }
+}
+
+const RECIPES_BY_FAMILY = {
+  'curator-read-write': 'curator-read-write',
+  'curator-lease': 'curator-semaphore',
+  'kazoo-lease': 'kazoo-semaphore',
+  'zookeeper-lock': 'zookeeper-lock',
+  'zookeeper-election': 'zookeeper-election',
+  'mesos-election': 'mesos-master',
+  'clickhouse-election': 'clickhouse-replica',
+  'bookkeeper-election': 'bookkeeper-auditor',
+  'hive-lock': 'hive-lock',
+  'ruby-lock': 'ruby-zk-lock',
+} as const satisfies Partial<Record<RecipeFamily, Recipe>>;
+
+/** Returns one queue for each recipe family in the path, the oldest first, and the names that are not contenders. */
+export function readQueues(
+  snapshot: Snapshot,
+  topic: Topic,
+): { readonly queues: FamilyQueue[]; readonly others: readonly string[] } {
+  const { children, semaphore, path } = snapshot;
+  const { groups, others } = groupByFamily(children.map(({ name }) => name));
+  const nodes = indexByName(children);
+  const queues = Array.from(groups, ([family, contenders]) =>
+    family === 'kazoo-lease'
+      ? buildKazooSemaphore(snapshot, contenders, nodes)
+      : buildLockQueue(family, topic, contenders, { nodes, path, nowMs: snapshot.nowMs }),
+  ).filter((group) => group !== undefined);
+  const curator = semaphore && buildCuratorSemaphore(snapshot, semaphore);
+  const all = curator ? [curator, ...queues] : queues;
+  const parts = semaphore ? ['locks', 'leases'] : [];
+  // Every ISO 8601 time sorts before "9".
+  const oldestTimeOf = ({ queue }: FamilyQueue): string =>
+    queue.reduce((oldest, { since }) => (since < oldest ? since : oldest), '9');
+  return {
+    queues: all.sort((a, b) => compare(oldestTimeOf(a), oldestTimeOf(b))),
+    others: others.filter((name) => !parts.includes(name)),
+  };
+}
+
+type NodesByName = ReadonlyMap<string, SnapshotNode>;
+
+const indexByName = (nodes: readonly SnapshotNode[]): NodesByName => new Map(nodes.map((node) => [node.name, node]));
+
+function buildLockQueue(
+  family: RecipeFamily,
+  topic: Topic,
+  contenders: readonly ContenderName[],
+  { nodes, path, nowMs }: { readonly nodes: NodesByName; readonly path: string; readonly nowMs: number },
+): FamilyQueue {
+  const recipe = recipeOf(family, topic, contenders, { path, nodes });
+  const isReadWrite = contenders.some(({ mode }) => mode === 'read' || mode === 'write');
+  const isLeader =
+    TOPIC_BY_FAMILY[family] === 'election' || (topic === 'election' && TOPIC_BY_FAMILY[family] === 'both');
+  const modeOf = ({ mode }: ContenderName): QueuedNode['mode'] => {
+    if (isLeader) return 'leader';
+    return isReadWrite && mode === 'exclusive' ? 'write' : mode;
+  };
+  const queue = buildQueueWithPossibleHolders(contenders).map((entry) =>
+    toQueuedNode(entry, nodes, { nowMs, mode: modeOf(entry.contender) }),
+  );
+  return {
+    family,
+    recipe,
+    kind: isReadWrite ? 'read-write' : 'mutex',
+    topic: TOPIC_BY_FAMILY[family],
+    capacity: isReadWrite ? null : 1,
+    queue,
+    warnings: [...warningsOf(contenders, queue), ...writerSessionWarnings(queue)],
+  };
+}
+
+/**
+ * Returns a warning for each reader in the writer's session. A thread that has Curator's write lock may also take the
+ * read lock, but the znodes do not distinguish threads.
+ */
+function writerSessionWarnings(queue: readonly QueuedNode[]): string[] {
+  const [writer] = queue;
+  if (writer?.mode !== 'write' || writer.session === null) return [];
+  return queue
+    .filter(
+      ({ mode, session, waitsFor }) => mode === 'read' && session === writer.session && waitsFor[0] === writer.node,
+    )
+    .map(
+      ({ node }) =>
+        `"${nodeName(node)}" is a reader in the same session as the writer: it also holds the lock if both are in the same thread`,
+    );
+}
+
+function buildCuratorSemaphore(
+  { nowMs }: Snapshot,
+  { locks, leases }: NonNullable<Snapshot['semaphore']>,
+): FamilyQueue | undefined {
+  const nodes = indexByName([...locks, ...leases]);
+  const granted = groupByFamily(leases.map(({ name }) => name)).groups.get('curator-lease') ?? [];
+  const waiting = groupByFamily(locks.map(({ name }) => name)).groups.get('curator-lock') ?? [];
+  if (granted.length + waiting.length === 0) return undefined;
+  const sessionOf = (name: string): string | null => nodes.get(name)?.stat.ephemeralOwner ?? null;
+  // Curator does not store the capacity; zkd writes it to its leases.
+  const permits = leases.flatMap(({ data }) => (data && readPermits(data)) ?? []);
+  const capacity = permits.length === 0 ? null : Math.max(...permits);
+  const entries = buildSemaphoreQueue({ leases: granted, waiting, capacity, sessionOf });
+  const queue = entries.map((entry) => toQueuedNode(entry, nodes, { nowMs, mode: 'lease' }));
+  const warnings = warningsOf([...granted, ...waiting], queue);
+  return {
+    family: 'curator-lease',
+    recipe: 'curator-semaphore',
+    kind: 'semaphore',
+    topic: 'lock',
+    capacity,
+    queue,
+    warnings,
+  };
+}
+
+/**
+ * Returns the queue of a kazoo semaphore, which stores the number of leases in its node. Returns undefined if the node
+ * has no such number, because the names of kazoo's leases (32 hex digits) could also belong to anything else.
+ */
+function buildKazooSemaphore(
+  { node, kazooQueue, nowMs }: Snapshot,
+  leases: readonly ContenderName[],
+  nodes: NodesByName,
+): FamilyQueue | undefined {
+  const text = textOf(node.data) ?? '';
+  if (!/^\d{1,9}$/.test(text)) return undefined;
+  const capacity = Number(text);
+  const waiting = groupByFamily(kazooQueue.map(({ name }) => name)).groups.get('kazoo-lock') ?? [];
+  const all = new Map([...nodes, ...indexByName(kazooQueue)]);
+  const sessionOf = (name: string): string | null => all.get(name)?.stat.ephemeralOwner ?? null;
+  const createdAt = ({ name }: ContenderName): bigint => BigInt(nodes.get(name)?.stat.czxid ?? 0);
+  const byAge = [...leases].sort((a, b) => compare(createdAt(a), createdAt(b)));
+  const queue = buildSemaphoreQueue({ leases: byAge, waiting, capacity, sessionOf }).map((entry) =>
+    toQueuedNode(entry, all, { nowMs, mode: 'lease' }),
+  );
+  return {
+    family: 'kazoo-lease',
+    recipe: 'kazoo-semaphore',
+    kind: 'semaphore',
+    topic: 'lock',
+    capacity,
+    queue,
+    warnings: warningsOf([...leases, ...waiting], queue),
+  };
+}
+
+function toQueuedNode(
+  { contender, position, waitsFor }: QueueEntry,
+  nodes: NodesByName,
+  { nowMs, mode }: { readonly nowMs: number; readonly mode: QueuedNode['mode'] },
+): QueuedNode {
+  const node = nodes.get(contender.name);
+  const since = node?.stat.ctime ?? new Date(nowMs).toISOString();
+  return {
+    node: node?.path ?? contender.name,
+    sequence: contender.number === null ? null : Number(contender.number),
+    mode,
+    session: node?.stat.ephemeralOwner ?? null,
+    data: contender.family === 'solr-election' ? solrCandidateName(contender.name) : textOf(node?.data ?? null),
+    since,
+    ageMs: Math.max(0, nowMs - Date.parse(since)),
+    position,
+    waitsFor: waitsFor.map((name) => nodes.get(name)?.path ?? name),
+  };
+}
+
+function warningsOf(names: readonly ContenderName[], queue: readonly QueuedNode[]): string[] {
+  const orphanWarnings = queue
+    .filter(({ session }) => session === null)
+    .map(({ node }) => `"${nodeName(node)}" belongs to no session: it remains until it is removed manually`);
+  return [...numberWarnings(names), ...orphanWarnings];
+}
+
+/** Returns the queue whose recipe matches `topic` (lock or election), or else the oldest queue, if there is one. */
+export function chooseQueue(queues: readonly FamilyQueue[], topic: Topic): FamilyQueue | undefined {
+  return queues.find((group) => group.topic === topic) ?? queues.find((group) => group.topic === 'both') ?? queues[0];
+}
+
+/** Returns the warnings of the `chosen` queue, and warnings about all other znodes in the path. */
+export function pathWarnings(chosen: FamilyQueue, queues: readonly FamilyQueue[], others: readonly string[]): string[] {
+  const otherRecipeWarnings = queues
+    .filter((group) => group !== chosen)
+    .map(
+      ({ recipe, queue }) =>
+        `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
+    );
+  const warnings = [...chosen.warnings, ...otherRecipeWarnings];
+  if (others.length > 0) {
+    const names = others.slice(0, 3).map((name) => `"${name}"`);
+    if (others.length > 3) names.push('...');
+    warnings.push(`The path also has znodes that are not contenders: ${names.join(', ')}`);
+  }
+  return warnings;
+}
+
+export interface PathState<State> {
+  readonly state: State;
+  /** Other recipes in the same path. */
+  readonly others: readonly State[];
+}
+
+/** Returns the state of the lock in a snapshot, or undefined if the path has no contenders. */
+export function lockStateOf(snapshot: Snapshot): PathState<LockState<QueuedNode>> | undefined {
+  const { queues, others } = readQueues(snapshot, 'lock');
+  const chosen = chooseQueue(queues, 'lock');
+  if (!chosen) return undefined;
+  const toState = (group: FamilyQueue, warnings: readonly string[]): LockState<QueuedNode> => {
+    const holders = group.queue.filter(({ position }) => position === 0);
+    const { recipe, kind, capacity, queue } = group;
+    return {
+      path: snapshot.path,
+      recipe,
+      kind,
+      held: holders.length > 0,
+      capacity,
+      holders,
+      waiters: queue.filter(({ position }) => position > 0),
+      warnings,
+    };
+  };
+  return {
+    state: toState(chosen, pathWarnings(chosen, queues, others)),
+    others: queues.filter((group) => group !== chosen).map((group) => toState(group, group.warnings)),
+  };
+}
+
+/** Returns the state of the election in a snapshot, or undefined if the path has no candidates. */
+export function electionStateOf(snapshot: Snapshot): PathState<ElectionState<QueuedNode>> | undefined {
+  const { queues, others } = readQueues(snapshot, 'election');
+  const chosen = chooseQueue(queues, 'election');
+  if (!chosen) return undefined;
+  const toState = ({ recipe, queue }: FamilyQueue, warnings: readonly string[]): ElectionState<QueuedNode> => {
+    const leader = queue.find(({ position }) => position === 0) ?? null;
+    return {
+      path: snapshot.path,
+      recipe,
+      leader,
+      candidates: queue.filter((candidate) => candidate !== leader),
+      warnings,
+    };
+  };
+  return {
+    state: toState(chosen, pathWarnings(chosen, queues, others)),
+    others: queues.filter((group) => group !== chosen).map((group) => toState(group, group.warnings)),
+  };
+}

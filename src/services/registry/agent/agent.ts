@@ -1,0 +1,307 @@
+/**
+ * The agent keeps the registrations of an engine's containers up to date. The engine and ZooKeeper (session, lease,
+ * records) can each fail and recover independently. After a change on either side, the agent reconciles the records of
+ * the affected containers.
+ */
+import type { ContainerDetails, Engine, EngineIdentity } from '../../../engine/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { retryUntilAborted } from '../../../runtime/async/retry-during-outage.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { holdNode } from '../../../znodes/index.js';
+import { type Watch, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { watchMarks, type Marks } from '../records/marks.js';
+import { writeAgentCluster } from './agent-cluster.js';
+import { AgentLog, type AgentLogEntry } from './agent-log.js';
+import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
+import { followEngine } from './follow-engine.js';
+import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
+import { agentLeasePath, acquireLease } from './leader-lease.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
+import { ignoreError, markHandled } from '../../../runtime/ignore-error.js';
+
+/** Delay before failed ZooKeeper requests are retried. */
+const RETRY_DELAY_MS = 1000;
+
+export interface AgentRules extends RegistrationRules {
+  readonly resyncMs: number;
+  /**
+   * What happens to the records on exit. With `keep` they stay until the session expires, for another agent to adopt.
+   */
+  readonly onExit: 'deregister' | 'keep';
+}
+
+export interface AgentContext {
+  readonly engine: Engine;
+  readonly open: () => Promise<ZooKeeperSession>;
+  readonly signal: AbortSignal;
+  readonly log: (entry: AgentLogEntry) => void;
+  /** Called each time this agent becomes the leader, for other work that only one agent per engine may do. */
+  readonly onLead?: (session: ZooKeeperSession) => void;
+}
+
+/**
+ * Runs the agent until the signal aborts, and then removes or keeps the records according to `onExit`. Rejects if the
+ * engine or ZooKeeper is unreachable at the start. During later outages it waits.
+ */
+export async function runAgent(rules: AgentRules, context: AgentContext): Promise<void> {
+  const agent = new Agent(rules, context, await context.engine.identify());
+  await agent.run();
+}
+
+class Agent {
+  readonly #rules: AgentRules;
+  readonly #context: AgentContext;
+  readonly #identity: EngineIdentity;
+  readonly #log: AgentLog;
+  readonly #observer: ContainerObserver;
+  readonly #firstListing: Promise<void>;
+  #onFirstListing: () => void = () => undefined;
+  /** The reconciler of the current session; undefined while this agent is not the leader. */
+  #reconciler: RecordReconciler | undefined;
+  #session: ZooKeeperSession | undefined;
+  #marks: Marks = new Set();
+  /** The path of the znode that represents this agent's lease. */
+  #leaseNode: string | undefined;
+  /** Whether the records that earlier agents left behind have been removed. */
+  #areLeftoversCleared = false;
+  #fail: (error: unknown) => void = () => undefined;
+  /** Containers with a record that could not be written, for example because another instance has its path. */
+  readonly #conflicting = new Set<string>();
+  readonly #reconciling = new Set<string>();
+  readonly #pending = new Set<string>();
+  #retryTimer: NodeJS.Timeout | undefined;
+  get #isRetryScheduled(): boolean {
+    return this.#retryTimer !== undefined;
+  }
+
+  #isConnected = true;
+  /** Whether the log has reported that ZooKeeper is not responding. */
+  #isOutageReported = false;
+
+  constructor(rules: AgentRules, context: AgentContext, identity: EngineIdentity) {
+    this.#rules = rules;
+    this.#context = context;
+    this.#identity = identity;
+    this.#log = new AgentLog(context.log);
+    this.#observer = new ContainerObserver(context.engine, {
+      onChange: (id) => void this.#reconcile(id),
+      stopGraceMs: STOP_GRACE_MS,
+    });
+    this.#firstListing = new Promise((resolve) => {
+      this.#onFirstListing = resolve;
+    });
+  }
+
+  async run(): Promise<void> {
+    const { engine, signal } = this.#context;
+    const controller = new AbortController();
+    const following = followEngine(engine, this.#observer, {
+      resyncMs: this.#rules.resyncMs,
+      signal: AbortSignal.any([signal, controller.signal]),
+      onRefresh: () => {
+        this.#onFirstListing();
+        void this.#verify();
+      },
+      onAvailabilityChange: (problem) => this.#log.reportEngine(problem),
+    });
+    try {
+      const failed = new Promise<never>((_, reject) => {
+        this.#fail = reject;
+        // Only a failure of `following` ends the race. When the signal aborts, `following` resolves, but `#register`
+        // still has to remove or keep the records.
+        following.catch(reject);
+      });
+      await Promise.race([this.#register(), failed]);
+    } finally {
+      controller.abort();
+      clearTimeout(this.#retryTimer);
+    }
+  }
+
+  /** Runs as the leader with one session after another, until the signal aborts. */
+  async #register(): Promise<void> {
+    const { signal } = this.#context;
+    let session = await this.#context.open();
+    for (;;) {
+      try {
+        await this.#lead(session);
+      } catch (error) {
+        if (signal.aborted) return this.#shutDown(session);
+        if (!isSessionFailure(error)) throw error;
+        this.#log.reportSessionEnd(error);
+      }
+      this.#reconciler = undefined;
+      await session.close();
+      const next = await this.#reopen();
+      if (!next) return;
+      session = next;
+    }
+  }
+
+  /** Opens a new session and retries until it succeeds; returns undefined if the signal aborts first. */
+  async #reopen(): Promise<ZooKeeperSession | undefined> {
+    const { signal, open } = this.#context;
+    const onOutage = (error: unknown, isFirst: boolean): void => {
+      if (isFirst) this.#log.reportRetry(error);
+    };
+    return retryUntilAborted({ signal, isOutage: () => true, onOutage }, open);
+  }
+
+  /**
+   * Waits for the lease, and then registers the containers. Never resolves; rejects when the session ends or the lease
+   * is lost.
+   */
+  async #lead(session: ZooKeeperSession): Promise<never> {
+    const { signal } = this.#context;
+    const { root, cluster } = this.#rules;
+    const { id: engineId, name } = this.#identity;
+    const leasePath = agentLeasePath(engineId, root);
+    const { path } = await acquireLease(session, leasePath, signal, (leader) => this.#log.reportStandby(name, leader));
+    this.#leaseNode = path;
+    this.#areLeftoversCleared = false;
+    this.#isConnected = true;
+    await unlessAborted(writeAgentCluster(session, leasePath, cluster), signal);
+    await unlessAborted(this.#firstListing, signal);
+    const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
+    this.#marks = marks;
+    this.#log.reportLeading(name, root);
+    const reconciler = new RecordReconciler(session, {
+      mode: 'ephemeral',
+      engineId,
+      onChange: (change) => this.#onRecordChange(change),
+    });
+    this.#session = session;
+    this.#reconciler = reconciler;
+    this.#context.onLead?.(session);
+    const held = Promise.race([
+      holdNode(session, path, (isConnected) => this.#onConnectionChange(isConnected)),
+      this.#followMarks(session, watch),
+    ]);
+    void markHandled(held);
+    await unlessAborted(this.#reconcileAll(), signal);
+    void this.#verify();
+    return unlessAborted(held, signal);
+  }
+
+  /** Reconciles all containers whenever the marker znodes change, for example because a container is drained. */
+  async #followMarks(session: ZooKeeperSession, firstWatch: Watch): Promise<never> {
+    let watch = firstWatch;
+    for (;;) {
+      if ((await watch.next()) !== 'fired') continue;
+      const latest = await watchMarks(session, this.#identity.id);
+      this.#marks = latest.marks;
+      watch = latest.watch;
+      void this.#reconcileAll();
+    }
+  }
+
+  /** Reconciles the records of a container. If this is called again meanwhile, another pass runs afterwards. */
+  async #reconcile(id: string): Promise<void> {
+    this.#pending.add(id);
+    if (this.#reconciling.has(id)) return;
+    this.#reconciling.add(id);
+    try {
+      while (this.#reconciler && this.#pending.delete(id)) await this.#reconcileOnce(this.#reconciler, id);
+    } catch (error) {
+      this.#scheduleRetry(error);
+    } finally {
+      this.#reconciling.delete(id);
+    }
+  }
+
+  async #reconcileOnce(reconciler: RecordReconciler, id: string): Promise<void> {
+    const container = this.#observer.find(id);
+    const { records, problems, notes } = this.#desiredRecords(container);
+    const conflicts = await reconciler.reconcile(id, records);
+    if (conflicts.length > 0) this.#conflicting.add(id);
+    else this.#conflicting.delete(id);
+    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts, ...notes]);
+  }
+
+  #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
+    if (!container || !this.#observer.isUp(container.id)) return { records: [], problems: [], notes: [] };
+    return desiredRecords(container, this.#rules, {
+      identity: this.#identity,
+      marks: this.#marks,
+      find: (id) => this.#observer.find(id),
+    });
+  }
+
+  /** Reconciles all containers, including removed ones, because their records may still exist. */
+  async #reconcileAll(): Promise<void> {
+    const ids = new Set([...this.#observer.ids, ...(this.#reconciler?.containers ?? [])]);
+    await Promise.all([...ids].map((id) => this.#reconcile(id)));
+  }
+
+  /**
+   * Checks that this agent's records still exist, and removes records that earlier agents of this engine left behind.
+   */
+  async #verify(): Promise<void> {
+    const reconciler = this.#reconciler;
+    const session = this.#session;
+    if (!reconciler || !session) return;
+    try {
+      const lost = await reconciler.verify();
+      const gone = [...reconciler.containers].filter((id) => !this.#observer.find(id));
+      await Promise.all([...lost, ...gone, ...this.#conflicting].map((id) => this.#reconcile(id)));
+      if (this.#areLeftoversCleared) return;
+      await reconciler.clearLeftovers(await readAgentRecords(session, this.#rules.root, this.#identity.id));
+      this.#areLeftoversCleared = true;
+    } catch (error) {
+      this.#scheduleRetry(error);
+    }
+  }
+
+  /** Schedules a retry after a ZooKeeper request has failed. `#register` handles the end of a session. */
+  #scheduleRetry(error: unknown): void {
+    if (!(error instanceof ZkdError)) this.#fail(error);
+    const { signal } = this.#context;
+    if (this.#isRetryScheduled || signal.aborted) return;
+    // A lost connection and an ended session are reported elsewhere.
+    const hasSessionEnded = hasReason(error, 'session-expired', 'closed');
+    if (this.#isConnected && !this.#isOutageReported && !hasSessionEnded) {
+      this.#log.reportRetry(error);
+      this.#isOutageReported = true;
+    }
+    this.#retryTimer = setTimeout(() => void this.#retry(), RETRY_DELAY_MS);
+  }
+
+  async #retry(): Promise<void> {
+    this.#retryTimer = undefined;
+    await this.#verify();
+    await this.#reconcileAll();
+    if (!this.#reconciler || this.#isRetryScheduled || !this.#isOutageReported) return;
+    this.#isOutageReported = false;
+    this.#log.reportRecovery();
+  }
+
+  /** Removes or keeps the records when the agent exits, according to `onExit`. */
+  async #shutDown(session: ZooKeeperSession): Promise<void> {
+    const count = this.#reconciler?.size ?? 0;
+    this.#reconciler = undefined;
+    const keepsRecords = this.#rules.onExit === 'keep';
+    if (keepsRecords && this.#leaseNode !== undefined) {
+      // Release the lease, so that the next agent can become the leader before this session expires.
+      await session.delete(this.#leaseNode).catch(ignoreError('The lease also ends with the session'));
+    } else {
+      await session.close();
+    }
+    this.#log.reportStop(count, keepsRecords ? session.timeoutMs : undefined);
+  }
+
+  #onRecordChange(change: RecordChange): void {
+    this.#log.reportChange(change);
+    if (change.type !== 'deregistered') return;
+    // Another container may be waiting for the path that has just become free.
+    for (const id of this.#conflicting) void this.#reconcile(id);
+  }
+
+  #onConnectionChange(isConnected: boolean): void {
+    this.#isConnected = isConnected;
+    this.#log.reportConnection(isConnected);
+    if (isConnected) void this.#retry();
+  }
+}
+
+const isSessionFailure = (error: unknown): boolean =>
+  hasReason(error, 'session-expired', 'connection-lost', 'timeout', 'closed', 'no-node');

@@ -1,0 +1,129 @@
+/**
+ * The leader lease decides which of several zkd processes does work that only one may do. The first process gets the
+ * lease. The others wait for it, or report which process holds it.
+ */
+import { hostname } from 'node:os';
+import { hasReason } from '../../../errors.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { parseStoredObject } from '../../../runtime/stored-format.js';
+import { createNode } from '../../../znodes/index.js';
+import {
+  compareSequence,
+  isExhaustedSequence,
+  joinPath,
+  nodeName,
+  sequenceExhaustedError,
+  parentPath,
+  type ZooKeeperSession,
+} from '../../../zookeeper/index.js';
+import { encodeName } from '../records/registry-paths.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+const PREFIX = 'turn-';
+
+/** Returns the path below which the agents of an engine queue for the lease. */
+export const agentLeasePath = (engineId: string, root: string): string =>
+  joinPath(joinPath('/zkd/agents', encodeName(engineId)), encodeName(root));
+
+/**
+ * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
+ */
+const describeSelf = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
+
+export interface LeaderLease {
+  /** The node that represents the lease. */
+  readonly path: string;
+}
+
+/**
+ * Resolves when this session holds the lease below `base`. Each session creates an ephemeral sequential node there. The
+ * lowest number holds the lease, and deleting the node releases it. If the session has to wait, `onWait` is called once
+ * with a description of the process ahead of it. Rejects when the signal aborts or the session ends, and with
+ * `conflict` if `base` has no sequence numbers left.
+ */
+export async function acquireLease(
+  session: ZooKeeperSession,
+  base: string,
+  signal: AbortSignal,
+  onWait: (leader: string) => void,
+): Promise<LeaderLease> {
+  const path = await enqueue(session, base);
+  let isReported = false;
+  for (;;) {
+    const predecessor = await findPredecessor(session, path);
+    if (predecessor === undefined) return { path };
+    if (!isReported) onWait(await describeHolder(session, predecessor));
+    isReported = true;
+    await unlessAborted(waitForDeletion(session, predecessor), signal);
+  }
+}
+
+/** Takes the lease if it is free; otherwise returns a description of the process that has it. */
+export async function tryLease(session: ZooKeeperSession, base: string): Promise<LeaderLease | string> {
+  const path = await enqueue(session, base);
+  const predecessor = await findPredecessor(session, path);
+  if (predecessor === undefined) return { path };
+  const leader = await describeHolder(session, predecessor);
+  await session.delete(path).catch(ignoreError('The node disappears with the session'));
+  return leader;
+}
+
+/** Returns a description of the process that has the lease, or undefined if it is free. Changes nothing. */
+export async function findLeaseHolder(session: ZooKeeperSession, base: string): Promise<string | undefined> {
+  try {
+    const { children } = await session.children(base);
+    const [first] = children.toSorted(compareNodes);
+    return first === undefined ? undefined : await describeHolder(session, joinPath(base, first));
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Creates this session's node in the queue. Rejects with `conflict` if the sequence numbers are exhausted, because they
+ * no longer show who came first.
+ */
+async function enqueue(session: ZooKeeperSession, base: string): Promise<string> {
+  const request = {
+    path: joinPath(base, PREFIX),
+    data: describeSelf(),
+    parents: true,
+    mode: 'ephemeral-sequential',
+  } as const;
+  const path = await createNode(session, request).catch((error: unknown) => {
+    // All nodes have the same prefix, so a sequence number that is assigned twice results in a name that already
+    // exists.
+    throw hasReason(error, 'node-exists') ? sequenceExhaustedError(base, [base]) : error;
+  });
+  if (!isExhaustedSequence(nodeName(path).slice(PREFIX.length))) return path;
+  await session.delete(path).catch(ignoreError('The node disappears with the session'));
+  throw sequenceExhaustedError(base, [base]);
+}
+
+const compareNodes = (a: string, b: string): number => compareSequence(a.slice(PREFIX.length), b.slice(PREFIX.length));
+
+/** Returns the node directly ahead of this one in the queue, or undefined if this one is first. */
+async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
+  const base = parentPath(path) ?? '/';
+  const { children } = await session.children(base);
+  const nodesAhead = children.filter((name) => compareNodes(name, nodeName(path)) < 0);
+  const [nearest] = nodesAhead.sort((a, b) => compareNodes(b, a));
+  return nearest === undefined ? undefined : joinPath(base, nearest);
+}
+
+async function waitForDeletion(session: ZooKeeperSession, path: string): Promise<void> {
+  const { node, watch } = await session.watchNode(path);
+  if (!node) return;
+  while ((await watch.next()) !== 'fired');
+}
+
+async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {
+  try {
+    const { host, pid } = parseStoredObject((await session.get(path)).data) ?? {};
+    return typeof host === 'string' && typeof pid === 'number' ? `process ${pid} on ${host}` : 'an unknown process';
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return 'an unknown process';
+    throw error;
+  }
+}

@@ -1,0 +1,108 @@
+/** Registers an engine's containers once, for scripts. The records are persistent: they outlive this process. */
+import type { Engine, EngineIdentity } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import type { ChangePlan } from '../../../runtime/change.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { readMarks } from '../records/marks.js';
+import { writeAgentCluster } from './agent-cluster.js';
+import { ContainerObserver } from './container-observer.js';
+import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
+import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
+import { desiredRecords, type RegistrationRules } from '../records/desired-records.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+export interface RegisterOnceResult {
+  /** The changes to the records; empty if everything was up to date. */
+  readonly changes: readonly RecordChange[];
+  /** Number of records after the call. */
+  readonly registered: number;
+  readonly problems: readonly { readonly container: string; readonly problem: string }[];
+  /** Warnings about records that may cause problems for other clients. */
+  readonly notes: readonly string[];
+}
+
+/** Plans `containers agent --once`. Rejects with `conflict` while an agent registers the same containers. */
+export async function planRegisterOnce(
+  rules: RegistrationRules,
+  engine: Engine,
+  session: ZooKeeperSession,
+): Promise<ChangePlan<RegisterOnceResult>> {
+  const identity = await engine.identify();
+  const leaseBase = agentLeasePath(identity.id, rules.root);
+  const holder = await findLeaseHolder(session, leaseBase);
+  if (holder !== undefined) throw agentConflictError(identity, holder);
+  const context = { engine, session, identity };
+  return {
+    preview: () => reconcileOnce(rules, context, { mode: 'persistent', dryRun: true }),
+    async apply() {
+      const lease = await tryLease(session, leaseBase);
+      if (typeof lease === 'string') throw agentConflictError(identity, lease);
+      await writeAgentCluster(session, leaseBase, rules.cluster);
+      const result = await reconcileOnce(rules, context, { mode: 'persistent' });
+      await session.delete(lease.path).catch(ignoreError('The lease also ends with the session'));
+      return result;
+    },
+  };
+}
+
+/** Returns what an agent would change when it starts. If another agent is the leader, there are no changes. */
+export async function previewAgent(
+  rules: RegistrationRules,
+  engine: Engine,
+  session: ZooKeeperSession,
+): Promise<RegisterOnceResult> {
+  const identity = await engine.identify();
+  const holder = await findLeaseHolder(session, agentLeasePath(identity.id, rules.root));
+  if (holder === undefined)
+    return reconcileOnce(rules, { engine, session, identity }, { mode: 'ephemeral', dryRun: true });
+  const records = await readAgentRecords(session, rules.root, identity.id);
+  const note = `Another agent (${holder}) is registering the containers of ${identity.name}; this one would stand by`;
+  return { changes: [], registered: records.length, problems: [], notes: [note] };
+}
+
+interface PassContext {
+  readonly engine: Engine;
+  readonly session: ZooKeeperSession;
+  readonly identity: EngineIdentity;
+}
+
+async function reconcileOnce(
+  rules: RegistrationRules,
+  { engine, session, identity }: PassContext,
+  options: Pick<ReconcilerOptions, 'mode' | 'dryRun'>,
+): Promise<RegisterOnceResult> {
+  const observer = new ContainerObserver(engine, { onChange: () => undefined, stopGraceMs: 0 });
+  const [marks, records] = await Promise.all([
+    readMarks(session, identity.id),
+    readAgentRecords(session, rules.root, identity.id),
+    observer.refresh(),
+  ]);
+  const changes: RecordChange[] = [];
+  const reconciler = new RecordReconciler(session, {
+    ...options,
+    engineId: identity.id,
+    existing: records,
+    onChange: (change) => changes.push(change),
+  });
+  const problems: { container: string; problem: string }[] = [];
+  const notes: string[] = [];
+  await Promise.all(
+    observer.ids.map(async (id) => {
+      const container = observer.find(id);
+      if (!container) return;
+      const desired = desiredRecords(container, rules, { identity, marks, find: (otherId) => observer.find(otherId) });
+      const conflicts = await reconciler.reconcile(id, desired.records);
+      notes.push(...desired.notes);
+      for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });
+    }),
+  );
+  await reconciler.clearLeftovers(records);
+  return { changes, registered: reconciler.size, problems, notes: [...new Set(notes)] };
+}
+
+function agentConflictError({ id, name }: EngineIdentity, agent: string): ZkdError {
+  return new ZkdError('conflict', `An agent (${agent}) is already registering the containers of ${name}`, {
+    suggestions: ['If that agent was killed, run the command again when its session has expired'],
+    details: { engine: id, agent },
+  });
+}

@@ -1,0 +1,225 @@
+/** Registers a single container on request, and removes registrations. */
+import { hasReason, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
+import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/index.js';
+import { retryUntilAborted } from '../../../runtime/async/retry-during-outage.js';
+import type { ChangePlan } from '../../../runtime/change.js';
+import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
+import { createNode } from '../../../znodes/index.js';
+import type { NodeData, ZooKeeperSession } from '../../../zookeeper/index.js';
+import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
+import { isDrained, readMarks } from '../records/marks.js';
+import { readRegistry } from '../records/read-registry.js';
+import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
+import { instancePath } from '../records/registry-paths.js';
+import { defaultInstanceId } from '../records/desired-records.js';
+import { pathTakenError } from './record-writer.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+export interface RegisterRequest extends Advertisement {
+  readonly root: string;
+  readonly service: string;
+  /**
+   * The id of the instance. The default is the container's short id and the port, which is unique across all engines.
+   */
+  readonly id?: string;
+  readonly tags: readonly string[];
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly weight: number;
+  readonly payload: ZkdRecord['payload'];
+  /** Whether the record outlives the session. */
+  readonly isPersistent: boolean;
+}
+
+export interface RegisteredInstance extends ServiceAddress {
+  readonly service: string;
+  readonly id: string;
+  readonly path: string;
+  readonly container: string;
+}
+
+/**
+ * Plans the record of a running container. An existing record of the same container is recreated, because its node
+ * would disappear with the session that wrote it. Rejects with `not-found` if the container does not exist, and with
+ * `conflict` if it is not running or another instance has the id.
+ */
+export async function planRegistration(
+  session: ZooKeeperSession,
+  engine: Engine,
+  name: string,
+  request: RegisterRequest,
+): Promise<ChangePlan<RegisteredInstance>> {
+  const [container, identity] = await Promise.all([findRunning(engine, name), engine.identify()]);
+  const { root, service, tags, metadata, weight, payload, isPersistent } = request;
+  const address = serviceAddress(container, { ...request, swarmAddress: identity.swarmAddress });
+  const id = request.id ?? defaultInstanceId(container.id, request);
+  const path = instancePath(root, service, id);
+  const { id: containerId, name: containerName, image } = container;
+  const record = {
+    service,
+    id,
+    ...address,
+    registeredAtMs: Date.now(),
+    payload,
+    tags,
+    metadata,
+    weight,
+    container: { id: containerId, name: containerName, image },
+    engine: identity,
+    isDrained: isDrained(await readMarks(session, identity.id), containerId),
+  };
+  const existing = await readReplaceable(session, path, containerId);
+  const registered = { service, id, path, container: containerName, ...address };
+  return {
+    steps: [`${existing ? 'replace' : 'create'} record ${path}`],
+    preview: () => registered,
+    async apply() {
+      await writeRecord(session, path, record, isPersistent);
+      return registered;
+    },
+  };
+}
+
+async function findRunning(engine: Engine, name: string): Promise<ContainerDetails> {
+  const container = await engine.findContainer(name);
+  if (!container)
+    throw new ZkdError('not-found', `Container "${name}" does not exist`, {
+      suggestions: [cmd`docker ps --all`],
+      details: { container: name },
+    });
+  if (container.state === 'running') return container;
+  throw new ZkdError(
+    'conflict',
+    `Container "${container.name}" cannot be registered, because it is not running (${container.state})`,
+    {
+      suggestions: [cmd`docker start ${container.name}`],
+      details: { container: container.name, state: container.state },
+    },
+  );
+}
+
+/** Reads the record at a path, if there is one. Rejects if it belongs to another container or to a newer zkd. */
+async function readReplaceable(
+  session: ZooKeeperSession,
+  path: string,
+  containerId: string,
+): Promise<NodeData | undefined> {
+  const node = await session
+    .get(path)
+    .catch(ignoreError('There is no record to replace', { only: (error) => hasReason(error, 'no-node') }));
+  if (!node) return undefined;
+  const found = parseRecord(path, node.data);
+  if (found.newer) throw found.newer;
+  if (found.containerId === containerId) return node;
+  throw pathTakenError(path).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
+}
+
+async function writeRecord(
+  session: ZooKeeperSession,
+  path: string,
+  record: ZkdRecord,
+  isPersistent: boolean,
+): Promise<void> {
+  const createRecord = (unknown?: ZkdRecord['unknown']) => {
+    const data = Buffer.from(formatRecord({ ...record, unknown }));
+    return createNode(session, { path, data, parents: true, mode: isPersistent ? 'persistent' : 'ephemeral' });
+  };
+  try {
+    await createRecord();
+    return;
+  } catch (error) {
+    if (!hasReason(error, 'node-exists')) throw error;
+  }
+  const before = await readReplaceable(session, path, record.container.id);
+  if (before) {
+    try {
+      await session.delete(path, { version: before.stat.version });
+    } catch (error) {
+      // The session of a killed zkd may expire at this moment.
+      if (!hasReason(error, 'no-node')) throw error;
+    }
+  }
+  await createRecord(before && unknownFields(before.data));
+}
+
+/**
+ * Resolves when the container is no longer running, or when the signal aborts. Waits while the engine is unavailable,
+ * and calls `onOutage` with the cause when an outage starts.
+ */
+export async function waitForContainerExit(
+  engine: Engine,
+  name: string,
+  signal: AbortSignal,
+  onOutage?: (cause: string) => void,
+): Promise<void> {
+  const report = (error: unknown, isFirst: boolean) => (isFirst ? onOutage?.(messageOf(error)) : undefined);
+  await retryUntilAborted({ signal, onOutage: report }, async (recovered) => {
+    // Subscribe before inspecting the container, so that no later change is missed.
+    const events = engine.events({ labels: {}, signal });
+    const container = await engine.findContainer(name);
+    recovered();
+    if (container?.state === 'running' || container?.state === 'paused') await waitForExitCode(events, container.id);
+  });
+}
+
+/** Resolves with the container's exit code when it exits, or with undefined if the event stream ends first. */
+export async function waitForExitCode(
+  events: AsyncIterable<EngineEvent>,
+  containerId: string,
+): Promise<number | undefined> {
+  for await (const { type, action, id, attributes } of events)
+    if (type === 'container' && action === 'die' && id === containerId) return Number(attributes['exitCode']);
+  return undefined;
+}
+
+/**
+ * Plans to delete records. The plan's result is their paths. `target` is the container name or id that is stored in the
+ * records, or `SERVICE/ID` for a single record. If no record matches, rejects with `not-found`, or with `denied` if
+ * some records cannot be read.
+ */
+export async function planDeregistration(
+  session: ZooKeeperSession,
+  root: string,
+  target: string,
+): Promise<ChangePlan<string[]>> {
+  const { instances, denied } = await readRegistry(session, { root });
+  const isSelected = ({ service, id, record }: (typeof instances)[number]): boolean => {
+    if (target.includes('/')) return `${service}/${id}` === target;
+    const matchesId = target.length >= 12 && record.containerId !== null && record.containerId.startsWith(target);
+    return record.container?.name === target || matchesId;
+  };
+  const paths = instances.filter(isSelected).map(({ path }) => path);
+  const [deniedPath] = denied;
+  if (paths.length === 0 && deniedPath !== undefined) {
+    throw new ZkdError('denied', `Cannot find the records of "${target}": no permission to read "${deniedPath}"`, {
+      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
+      details: { path: deniedPath },
+    });
+  }
+  if (paths.length === 0) {
+    const withThatId = instances.filter(({ id }) => id === target);
+    const commands = withThatId.map(({ service, id }) => cmd`zkd containers deregister ${service}/${id}`);
+    throw new ZkdError('not-found', `Nothing is registered for "${target}"`, {
+      suggestions: [...commands, cmd`zkd containers ls`],
+      details: { instance: target },
+    });
+  }
+  return { preview: () => paths, apply: () => deleteRecords(session, paths) };
+}
+
+/** Deletes all records or none, so that an ACL cannot leave a container half deregistered. */
+async function deleteRecords(session: ZooKeeperSession, paths: string[]): Promise<string[]> {
+  let remaining = paths;
+  while (remaining.length > 0) {
+    try {
+      await session.transact(remaining.map((path) => ({ kind: 'delete', path })));
+      break;
+    } catch (error) {
+      // An agent may have removed some of the records because their container exited, or the response may have been
+      // lost.
+      if (!hasReason(error, 'no-node') && !mayBeDone(error)) throw error;
+      const stats = await Promise.all(remaining.map((path) => session.exists(path)));
+      remaining = remaining.filter((_, index) => stats[index] !== null);
+    }
+  }
+  return paths;
+}

@@ -1,0 +1,258 @@
+/**
+ * Determines from a container's labels and variables how to register it. This module reads zkd's own labels. It also
+ * reads labels and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and
+ * `bridge.go`, v7). Pure.
+ */
+import type { ContainerDetails, ExposedPort } from '../../../engine/index.js';
+import type { AdvertiseMode } from './advertise.js';
+import { isOneOff } from './compose.js';
+import type { ZkdRecord } from './records.js';
+
+/** Labels that control how a container is registered. */
+export const SERVICE_LABEL = {
+  /** Name of the service. */
+  service: 'zkd.service',
+  /** The port that the program listens on; required if the container exposes none or several. */
+  port: 'zkd.port',
+  /** The id of the instance. The default is the container's short id and the port. */
+  id: 'zkd.id',
+  /** The network whose address is registered, if the container is on several. */
+  network: 'zkd.network',
+  /** A comma-separated list of tags; `\,` is a comma within a tag. */
+  tags: 'zkd.tags',
+  /** The instance's share of the load, a number of at least 0. */
+  weight: 'zkd.weight',
+  /** One of {@link HEALTH_POLICIES}. */
+  health: 'zkd.health',
+  /** One of {@link PAYLOADS}. */
+  payload: 'zkd.payload',
+} as const;
+
+/** `zkd.metadata.<key>`: additional metadata for clients. */
+export const METADATA_LABEL = 'zkd.metadata.';
+
+/**
+ * How a container's health affects its registration. With `required`, the container is registered only while its health
+ * check succeeds. With `ignore`, it is registered as long as it is running.
+ */
+export const HEALTH_POLICIES = ['required', 'ignore'] as const;
+export type HealthPolicy = (typeof HEALTH_POLICIES)[number];
+
+/** The payload that a record contains for Curator clients. */
+export const PAYLOADS = ['none', 'spring'] as const satisfies readonly ZkdRecord['payload'][];
+
+/** Label of containers that zkd manages itself; they are not registered as services. */
+const MANAGED_LABEL = 'zkd.schema';
+
+const isExcluded = (labels: LabelledContainer['labels']): boolean =>
+  labels[MANAGED_LABEL] !== undefined || isOneOff(labels);
+
+/** Returns the service that a container names in its labels, whether or not it is registered yet. */
+export function labelledService(labels: LabelledContainer['labels']): string | undefined {
+  if (isExcluded(labels) || labels['SERVICE_IGNORE']) return undefined;
+  return labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
+}
+
+export type LabelledContainer = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
+  /** The ports that the container exposes or declares, including those of a container whose network it shares. */
+  readonly exposedPorts: readonly ExposedPort[];
+};
+
+export interface LabelRules {
+  readonly advertise: AdvertiseMode;
+  /** Whether only containers with an explicit service name are registered. */
+  readonly isExplicit: boolean;
+  /** Tags that are added to every instance. */
+  readonly tags: readonly string[];
+  readonly payload: ZkdRecord['payload'];
+}
+
+/** One port of a container as an instance of a service. */
+export interface DesiredService {
+  readonly service: string;
+  readonly id: string | undefined;
+  readonly port: number;
+  readonly protocol: ExposedPort['protocol'];
+  readonly tags: readonly string[];
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly weight: number;
+  readonly payload: ZkdRecord['payload'];
+}
+
+export interface DesiredServices {
+  readonly services: readonly DesiredService[];
+  readonly network: string | undefined;
+  readonly health: HealthPolicy;
+  /** Descriptions of the settings that cannot be applied. */
+  readonly problems: readonly string[];
+  /** Warnings about settings that may cause problems for other clients. */
+  readonly notes: readonly string[];
+}
+
+const NO_SERVICES: DesiredServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
+
+/**
+ * Returns the services to register for a container, one for each published port. With `--advertise network` or `host`,
+ * a port that is exposed but not published also counts, provided that the container names a service for it.
+ */
+export function servicesOf(container: LabelledContainer, rules: LabelRules): DesiredServices {
+  const { labels } = container;
+  if (isExcluded(labels)) return NO_SERVICES;
+  const zkdLabels = parseZkdLabels(labels);
+  const problems = [...zkdLabels.problems];
+  const ports = portsOf(container, rules, zkdLabels, problems);
+  const services = ports.flatMap(({ port, protocol }) => {
+    const settings = portSettings(container, String(port));
+    if (settings.ignore) return [];
+    const explicitName = zkdLabels.service ?? settings.name;
+    if (explicitName === '' && rules.isExplicit) return [];
+    const name = explicitName || imageBaseName(container.image);
+    const service = ports.length > 1 && !settings.isNamedByPort ? `${name}-${port}` : name;
+    const tags = [...settings.tags, ...zkdLabels.tags, ...rules.tags, ...(protocol === 'udp' ? ['udp'] : [])];
+    const { weight } = zkdLabels;
+    return [
+      {
+        service,
+        port,
+        protocol,
+        weight,
+        tags: [...new Set(tags)],
+        id: zkdLabels.id ?? (settings.id || undefined),
+        metadata: { ...settings.metadata, ...zkdLabels.metadata },
+        payload: zkdLabels.payload ?? rules.payload,
+      },
+    ];
+  });
+  const notes = zkdLabels.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
+  return { services, network: labels[SERVICE_LABEL.network] || undefined, health: zkdLabels.health, problems, notes };
+}
+
+/** Returns the warning that is shown wherever the Spring payload is requested. */
+export const springPayloadWarning = (service: string): string =>
+  `Curator clients without Spring Cloud cannot read the records of "${service}", because they have the Spring payload`;
+
+interface ZkdLabels {
+  readonly service: string | undefined;
+  readonly port: number | undefined;
+  readonly id: string | undefined;
+  readonly tags: readonly string[];
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly weight: number;
+  readonly health: HealthPolicy;
+  readonly payload: ZkdRecord['payload'] | undefined;
+  readonly problems: readonly string[];
+}
+
+function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
+  const problems: string[] = [];
+  const read = <T>(key: string, parse: (text: string) => T | undefined, expected: string): T | undefined => {
+    const text = labels[key] ?? '';
+    const value = text === '' ? undefined : parse(text);
+    if (text !== '' && value === undefined) problems.push(`label ${key}=${text} is ignored: it must be ${expected}`);
+    return value;
+  };
+  const oneOf =
+    <T extends string>(choices: readonly T[]) =>
+    (text: string) =>
+      choices.find((choice) => choice === text);
+  const metadata = Object.entries(labels).flatMap(([key, value]) =>
+    key.startsWith(METADATA_LABEL) ? [[key.slice(METADATA_LABEL.length), value] as const] : [],
+  );
+  return {
+    service: labels[SERVICE_LABEL.service] || undefined,
+    id: labels[SERVICE_LABEL.id] || undefined,
+    tags: splitTags(labels[SERVICE_LABEL.tags] ?? ''),
+    metadata: Object.fromEntries(metadata),
+    port: read(SERVICE_LABEL.port, asPort, 'a number from 1 to 65535'),
+    weight: read(SERVICE_LABEL.weight, asWeight, 'a number of at least 0') ?? 1,
+    health: read(SERVICE_LABEL.health, oneOf(HEALTH_POLICIES), HEALTH_POLICIES.join(' or ')) ?? 'required',
+    payload: read(SERVICE_LABEL.payload, oneOf(PAYLOADS), PAYLOADS.join(' or ')),
+    problems,
+  };
+}
+
+function asPort(text: string): number | undefined {
+  return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
+}
+
+function asWeight(text: string): number | undefined {
+  return /^\d+(\.\d+)?$/.test(text) && Number.isFinite(Number(text)) ? Number(text) : undefined;
+}
+
+type Port = Pick<ExposedPort, 'port' | 'protocol'>;
+
+function portsOf(
+  container: LabelledContainer,
+  { advertise }: LabelRules,
+  zkdLabels: ZkdLabels,
+  problems: string[],
+): readonly Port[] {
+  const { exposedPorts } = container;
+  if (zkdLabels.port !== undefined)
+    return [exposedPorts.find(({ port }) => port === zkdLabels.port) ?? { port: zkdLabels.port, protocol: 'tcp' }];
+  const isNamed = ({ port }: Port): boolean =>
+    zkdLabels.service !== undefined || portSettings(container, String(port)).name !== '';
+  const needsPublishedPort = advertise === 'published';
+  const isPublished = ({ bindings }: ExposedPort): boolean => bindings.length > 0;
+  const ports = exposedPorts.filter((port) => isPublished(port) || (!needsPublishedPort && isNamed(port)));
+  if (zkdLabels.service !== undefined && ports.length !== 1) {
+    const portKind = needsPublishedPort ? 'published' : 'exposed';
+    const problem = ports.length === 0 ? `has no ${portKind} port` : 'has several ports';
+    problems.push(`${problem}: set the label ${SERVICE_LABEL.port} to the port of "${zkdLabels.service}"`);
+    return [];
+  }
+  const unpublished = needsPublishedPort ? exposedPorts.filter((port) => !isPublished(port) && isNamed(port)) : [];
+  problems.push(...unpublished.map(({ port }) => `port ${port} is not published`));
+  return ports;
+}
+
+interface PortSettings {
+  readonly name: string;
+  readonly isNamedByPort: boolean;
+  readonly id: string;
+  readonly tags: readonly string[];
+  readonly ignore: boolean;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+/**
+ * Reads the `SERVICE_` settings for a port. `SERVICE_<port>_<key>` overrides `SERVICE_<key>`, which applies to all
+ * ports; a label overrides a variable of the same name.
+ */
+function portSettings({ env, labels }: LabelledContainer, port: string): PortSettings {
+  const settings = new Map<string, string>();
+  const portSpecificKeys = new Set<string>();
+  for (const [variable, value] of [...Object.entries(env), ...Object.entries(labels)]) {
+    if (!variable.startsWith('SERVICE_')) continue;
+    const key = variable.slice('SERVICE_'.length).toLowerCase();
+    if (portSpecificKeys.has(key)) continue;
+    const [, portInName, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
+    if (portInName === undefined || rest === undefined) settings.set(key, value);
+    else if (portInName === port) {
+      settings.set(rest, value);
+      portSpecificKeys.add(rest);
+    }
+  }
+  const { name = '', id = '', tags = '', ignore = '', ...metadata } = Object.fromEntries(settings);
+  return {
+    name,
+    id,
+    tags: splitTags(tags),
+    ignore: ignore !== '',
+    metadata,
+    isNamedByPort: portSpecificKeys.has('name'),
+  };
+}
+
+/** Splits a list of tags at each comma that is not escaped as `\,`. Omits empty tags. */
+export function splitTags(text: string): string[] {
+  return text
+    .split(/(?<!\\),/)
+    .map((tag) => tag.replaceAll('\\,', ','))
+    .filter((tag) => tag !== '');
+}
+
+/** Returns the image's name without registry, path, tag and digest. */
+function imageBaseName(image: string): string {
+  return (image.split('/').at(-1) ?? image).split(/[:@]/)[0] ?? image;
+}

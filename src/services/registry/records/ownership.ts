@@ -1,0 +1,96 @@
+/**
+ * Decides to which ZooKeeper a container or a balancer belongs, and defines the labels that record it. All commands
+ * and the agent use {@link ownershipOf}. Pure.
+ */
+import { parseContainerName } from '../../../cluster/index.js';
+import type { ContainerDetails, Labels } from '../../../engine/index.js';
+import { hasCode } from '../../../errors.js';
+import { parseConnectString, sharesServer, type ConnectTarget } from '../../../zookeeper/index.js';
+
+/**
+ * Label of containers created by `containers run`. Its value is a JSON object with a digest of each setting, which
+ * shows which settings differ without revealing their values. The first format has no `version` key, because zkd treats
+ * every key as a setting. Only formats from version 2 on have that key.
+ */
+export const RUN_LABEL = 'zkd.run';
+
+/** The variable that contains the connection string in every app container. */
+export const CONNECT_VARIABLE = 'ZOOKEEPER_CONNECT';
+
+export const OWNER_LABEL = {
+  /**
+   * The ensemble's name. Ensembles are compared by name, because a recreated one has a new id but the same addresses.
+   */
+  cluster: 'zkd.run.cluster',
+  /** The ensemble's id. */
+  ensemble: 'zkd.run.ensemble',
+  root: 'zkd.run.root',
+} as const;
+
+export interface Owner {
+  /** The ensemble's name. The name and the id are undefined if it was selected by a connection string. */
+  readonly cluster?: string;
+  readonly ensembleId?: string;
+  readonly root?: string;
+}
+
+export function ownerLabels({ cluster, ensembleId, root }: Owner): Labels {
+  return {
+    ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }),
+    ...(ensembleId !== undefined && { [OWNER_LABEL.ensemble]: ensembleId }),
+    ...(root !== undefined && { [OWNER_LABEL.root]: root }),
+  };
+}
+
+/** What is known about the ZooKeeper that a command has selected, or for which a container was created. */
+export interface RegistryIdentity {
+  /** The name of the ensemble, if it is known to run on this engine. */
+  readonly cluster?: string;
+  /** The connection string, if the ZooKeeper was selected by one. */
+  readonly connect?: ConnectTarget;
+  /** The id that is stored in the registry. */
+  readonly registryId?: string;
+}
+
+export type Ownership = 'own' | 'other' | 'unknown';
+
+/**
+ * Decides whether something that was created for `owner` belongs to the selected registry. Names and addresses come
+ * first, because they survive a restore and a recreation. The id is part of the data, so a restore can remove it or
+ * copy it to another ensemble. It only recognises a ZooKeeper that is reached by different addresses.
+ */
+export function ownershipOf(owner: RegistryIdentity, selected: RegistryIdentity): Ownership {
+  const areBothNamed = owner.cluster !== undefined && selected.cluster !== undefined;
+  if (areBothNamed && owner.cluster !== selected.cluster) return 'other';
+  const hasSameServers = areBothNamed || sharesServer(owner.connect?.servers ?? [], selected.connect?.servers ?? []);
+  if (hasSameServers) return chrootOf(owner) === chrootOf(selected) ? 'own' : 'unknown';
+  return owner.registryId !== undefined && owner.registryId === selected.registryId ? 'own' : 'unknown';
+}
+
+const chrootOf = ({ connect }: RegistryIdentity): string | null => connect?.chroot ?? null;
+
+/** Returns the identity in a stored name and connection string. Without a name, the first host may reveal it. */
+export function parseIdentity(cluster: string | undefined, connectString: string | undefined): RegistryIdentity {
+  const connect = connectString === undefined ? undefined : parseStoredConnectString(connectString);
+  return { cluster: cluster ?? parseContainerName(connect?.servers[0]?.host ?? '')?.cluster, connect };
+}
+
+function parseStoredConnectString(text: string): ConnectTarget | undefined {
+  try {
+    return parseConnectString(text);
+  } catch (error) {
+    if (hasCode(error, 'usage')) return undefined;
+    throw error;
+  }
+}
+
+type OwnedContainer = Pick<ContainerDetails, 'labels'> & Partial<Pick<ContainerDetails, 'env'>>;
+
+/** Returns the ZooKeeper for which `containers run` has created a container. Earlier releases set only the variable. */
+export function ownerOf({ labels, env }: OwnedContainer): RegistryIdentity {
+  return RUN_LABEL in labels ? parseIdentity(labels[OWNER_LABEL.cluster], env?.[CONNECT_VARIABLE]) : {};
+}
+
+/** Returns whether a container is known to belong to another ensemble than the selected one. */
+export const belongsElsewhere = (container: OwnedContainer, selected: RegistryIdentity): boolean =>
+  ownershipOf(ownerOf(container), selected) === 'other';

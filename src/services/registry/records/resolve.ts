@@ -1,0 +1,123 @@
+/** Chooses an instance of a service. For round-robin, independent processes share a counter in ZooKeeper. */
+import { createHash } from 'node:crypto';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { createNode } from '../../../znodes/index.js';
+import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { Registration } from './join-containers.js';
+import { encodeName, servicePath } from './registry-paths.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+export const STRATEGIES = ['round-robin', 'random', 'hash'] as const;
+export type Strategy = (typeof STRATEGIES)[number];
+
+/** An instance that has an address and a port. */
+export type AddressedRegistration = Registration & { readonly address: string; readonly port: number };
+
+export interface Choice {
+  readonly strategy: Strategy;
+  /** The key for `hash`. The same key selects the same instance for as long as that instance exists. */
+  readonly key?: string;
+}
+
+/** Returns the usable instances, in their original order. */
+export function selectUsable(registrations: readonly Registration[]): AddressedRegistration[] {
+  return registrations.filter(
+    (instance): instance is AddressedRegistration =>
+      instance.usable && instance.address !== null && instance.port !== null,
+  );
+}
+
+/**
+ * Chooses a usable instance by weight. An instance with twice the weight is chosen twice as often, or gets twice as
+ * many keys with `hash`. Rejects with `not-found` if there is no usable instance.
+ */
+export async function chooseInstance(
+  service: string,
+  registrations: readonly Registration[],
+  { strategy, key }: Choice,
+  {
+    session,
+    root,
+    random = Math.random,
+  }: { readonly session: ZooKeeperSession; readonly root: string; readonly random?: () => number },
+): Promise<AddressedRegistration> {
+  const usable = selectUsable(registrations);
+  if (usable.length === 0) throw noUsableInstanceError(service, registrations.length);
+  switch (strategy) {
+    case 'random':
+      return pickByShare(usable, random());
+    case 'hash':
+      return pickByHash(usable, key ?? '');
+    case 'round-robin':
+      return pickByPosition(usable, await nextPosition(session, root, service));
+  }
+}
+
+/**
+ * Returns the instance at a round-robin position. Each instance has as many positions as its weight, and at least one.
+ * The positions are computed instead of stored in an array, because a record may have an arbitrarily large weight.
+ */
+function pickByPosition(usable: readonly AddressedRegistration[], position: number): AddressedRegistration {
+  const weights = usable.map(({ weight }) => Math.max(1, Math.round(weight)));
+  let remaining = position % weights.reduce((sum, count) => sum + count, 0);
+  const chosen = usable.find((_, index) => {
+    remaining -= weights[index] ?? 0;
+    return remaining < 0;
+  });
+  return chosen ?? (usable.at(-1) as AddressedRegistration);
+}
+
+function noUsableInstanceError(service: string, count: number): ZkdError {
+  const reason = count === 0 ? 'nothing is registered' : `none of the registered instances (${count}) is healthy`;
+  return new ZkdError('not-found', `Service "${service}" has no usable instance: ${reason}`, {
+    details: { service, registered: count },
+    suggestions: [cmd`zkd containers ls`],
+  });
+}
+
+/** Returns the instance at the fraction `share` (at least 0, below 1) of the instances' cumulative weight. */
+function pickByShare(usable: readonly AddressedRegistration[], share: number): AddressedRegistration {
+  let remaining = share * usable.reduce((sum, { weight }) => sum + weight, 0);
+  for (const instance of usable) {
+    remaining -= instance.weight;
+    if (remaining < 0) return instance;
+  }
+  return usable.at(-1) as AddressedRegistration;
+}
+
+/**
+ * Chooses by rendezvous hashing: each instance gets a score for the key, and the highest score wins. If an instance
+ * disappears, only its own keys move; a new one takes keys from all others evenly. The weights are applied by
+ * Schindelhauer and Schomaker's logarithmic method.
+ */
+function pickByHash(usable: readonly AddressedRegistration[], key: string): AddressedRegistration {
+  const score = ({ id, weight }: AddressedRegistration): number => {
+    const hash = createHash('sha256').update(`${id}\0${key}`).digest();
+    return -weight / Math.log((hash.readUIntBE(0, 6) + 0.5) / 2 ** 48);
+  };
+  return usable.reduce((best, instance) => (score(instance) > score(best) ? instance : best));
+}
+
+/**
+ * Returns the next value of a counter below `/zkd`. The counter is the version of a node that each call writes, so that
+ * one request both increments and reads it.
+ */
+async function nextPosition(session: ZooKeeperSession, root: string, service: string): Promise<number> {
+  const path = joinPath('/zkd/round-robin', encodeName(servicePath(root, service)));
+  const emptyData = Buffer.alloc(0);
+  const increment = async (): Promise<number> => {
+    const { version } = await session.set(path, emptyData);
+    // The version is a signed 32-bit number that wraps around.
+    return version >>> 0;
+  };
+  try {
+    return await increment();
+  } catch (error) {
+    if (!hasReason(error, 'no-node')) throw error;
+  }
+  await createNode(session, { path, data: emptyData, parents: true }).catch(
+    ignoreError('Another process has created the counter', { only: (error) => hasReason(error, 'node-exists') }),
+  );
+  return increment();
+}

@@ -1,0 +1,30 @@
+/** Warns about flags that touch what zkd has put into a container. Rejecting them would break scripts. Pure. */
+import { containerUserVariables } from '../../../cluster/index.js';
+import type { ContainerSpec, Labels } from '../../../engine/index.js';
+import { CONNECT_VARIABLE } from '../records/ownership.js';
+import { hasUser, readSettings, type SettingChanges } from './app-settings.js';
+
+/** Returns a warning for each variable in `env` that replaces one of `--user-files`. */
+export function describeOverrides(env: Labels | undefined, connect: string): string[] {
+  const provided = Object.entries(containerUserVariables(connect));
+  return provided
+    .filter(([name, value]) => (env?.[name] ?? value) !== value)
+    .map(
+      ([name]) =>
+        `--env ${name} overrides the value that zkd sets for --user-files. To restore it, run a rollout with --unset env=${name}`,
+    );
+}
+
+/** Returns a warning for each change that overrides a variable of zkd, or has no effect because it would remove one. */
+export function describeReservedChanges(spec: ContainerSpec, { set, unset }: SettingChanges): string[] {
+  const settings = readSettings(spec);
+  const warnings = hasUser(spec) ? describeOverrides(set.env, spec.env?.[CONNECT_VARIABLE] ?? '') : [];
+  for (const { setting, key } of unset) {
+    if (key === undefined || (setting !== 'env' && setting !== 'label')) continue;
+    const field = setting === 'env' ? 'env' : 'labels';
+    if (spec[field]?.[key] === undefined || settings[field]?.[key] !== undefined) continue;
+    const remedy = settings.connectNames.includes(key) ? `. To remove it, use --unset connect-env=${key}` : '';
+    warnings.push(`--unset ${setting}=${key} has no effect, because zkd sets ${key} itself${remedy}`);
+  }
+  return warnings;
+}

@@ -1,0 +1,133 @@
+/** Suggests the rollout that would give existing containers the settings of a `containers run` command. */
+import type { ContainerSummary, Engine, HealthCheck } from '../../../engine/index.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { SERVICE_LABEL } from '../records/labels.js';
+import { belongsElsewhere } from '../records/ownership.js';
+import { digestKey, hasUser, readSettings, SETTING_NAMES, type SettingName } from './app-settings.js';
+import { containerNames, type RunRequest } from './run-plan.js';
+import { findSurplus, removalAdvice, type Conflict } from './run-steps.js';
+import { describeSuccessor } from './successor.js';
+
+const CHANGEABLE_KEYS = new Set(['IMAGE', ...SETTING_NAMES.map(digestKey)]);
+
+/** The placeholder for a command, which is not shown because it may contain a secret. */
+const PLACEHOLDER = 'COMMAND';
+
+/**
+ * Returns the suggestions for conflicting containers: a rollout, or their removal if no rollout can change them.
+ * Suggests nothing for containers of another ensemble.
+ */
+export async function adviseOnConflicts(
+  request: RunRequest,
+  conflicts: readonly Conflict[],
+  existing: readonly ContainerSummary[],
+  engine: Engine,
+): Promise<Suggestion[]> {
+  const containers = existing.filter(({ name }) => conflicts.some(({ container }) => container === name));
+  if (containers.some(({ labels }) => belongsElsewhere({ labels }, request.owner ?? {}))) return [];
+  const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
+  if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
+  const specs = await Promise.all(containers.map((container) => describeSuccessor(engine, container, container.image)));
+  const present = specs.map((spec) => readSettings(spec).env ?? {});
+  // A rollout can neither add a user nor remove one.
+  if (specs.some((spec) => hasUser(spec) !== (request.hasUser === true))) return removalAdvice(conflicts);
+  return [rolloutAdvice(request, existing, keys, present)];
+}
+
+/** Returns the rollout command for the settings that differ. `present` has the variables of each existing container. */
+function rolloutAdvice(
+  request: RunRequest,
+  existing: readonly ContainerSummary[],
+  keys: ReadonlySet<string>,
+  present: readonly Variables[],
+): Suggestion {
+  const { command, env = {}, healthCheck, image } = request.container;
+  const differs = (name: SettingName): boolean => keys.has(digestKey(name));
+  const variables = differs('env') ? compareVariables(env, present) : { changed: [], removed: [] };
+  const args = [
+    ...selectContainers(request, existing),
+    ...(keys.has('IMAGE') ? ['--image', image] : []),
+    ...variables.changed.flatMap((name) => ['--env', name]),
+    ...variables.removed.flatMap((name) => ['--unset', `env=${name}`]),
+    ...SETTING_NAMES.filter((name) => name !== 'env' && differs(name)).flatMap((name) => flagsFor(name, request)),
+    ...(differs('command') && command ? ['--', PLACEHOLDER] : []),
+  ];
+  const hasPlaceholder = (differs('command') && command) || (differs('health-cmd') && healthCheck);
+  const conditions = [
+    ...(variables.changed.length > 0 ? [`export ${variables.changed.join(', ')}`] : []),
+    ...(hasPlaceholder ? [`fill in ${PLACEHOLDER}`] : []),
+  ];
+  const preparation = conditions.length > 0 ? `, ${conditions.join(', ')} and run` : '';
+  return advice`To update them${preparation}: ${cmd`zkd containers rollout ${request.service} ${args}`}`;
+}
+
+type Variables = Readonly<Record<string, string>>;
+
+/**
+ * Returns the names of the variables that were changed or removed. Values are left out, because they may be secrets.
+ */
+function compareVariables(desired: Variables, present: readonly Variables[]): { changed: string[]; removed: string[] } {
+  const changed = Object.keys(desired).filter((name) => present.some((env) => env[name] !== desired[name]));
+  const removed = [...new Set(present.flatMap(Object.keys))].filter((name) => !(name in desired));
+  return changed.length + removed.length > 0 ? { changed, removed } : { changed: Object.keys(desired), removed };
+}
+
+/** Returns `--name` if the service also has containers with other names, and `--replicas` if replicas are missing. */
+function selectContainers(request: RunRequest, existing: readonly ContainerSummary[]): string[] {
+  const { service, name = service, replicas } = request;
+  const names = containerNames(request);
+  const surplus = findSurplus(request, existing);
+  const serviceContainers = existing.filter(({ labels }) => labels[SERVICE_LABEL.service] === service);
+  const existingNames = serviceContainers.map((container) => container.name);
+  const hasOthers = existingNames.some(
+    (existingName) => !names.includes(existingName) && !surplus.includes(existingName),
+  );
+  const areReplicasMissing = surplus.length === 0 && names.some((desiredName) => !existingNames.includes(desiredName));
+  return [...(hasOthers ? ['--name', name] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
+}
+
+const pairsOf = (pairs: Variables = {}): string[] => Object.entries(pairs).map(([key, value]) => `${key}=${value}`);
+
+function flagsFor(name: SettingName, request: RunRequest): string[] {
+  const { command, ports = [], mounts = [], memoryBytes, cpus, user, restart, healthCheck, labels } = request.container;
+  const { port, id, weight, health, payload } = request;
+  if (name === 'command') return command ? [] : ['--unset', name];
+  if (name === 'health-cmd' && healthCheck) return healthFlags(healthCheck);
+  const lists: Partial<Record<SettingName, readonly string[]>> = {
+    'connect-env': request.connectNames,
+    tag: request.tags,
+    metadata: pairsOf(request.metadata),
+    label: pairsOf(labels),
+    publish: ports.map(
+      ({ hostAddress, hostPort, containerPort }) => `${hostAddress}:${hostPort || ''}:${containerPort}`,
+    ),
+    volume: mounts.map(
+      ({ volume, hostPath, target, readOnly }) => `${volume ?? hostPath}:${target}${readOnly ? ':ro' : ''}`,
+    ),
+  };
+  const items = lists[name];
+  if (items) return ['--unset', name, ...items.flatMap((item) => [`--${name}`, item])];
+  const values: Partial<Record<SettingName, string | number | undefined>> = {
+    port,
+    id,
+    weight,
+    health,
+    payload,
+    memory: memoryBytes,
+    cpus,
+    user,
+    restart,
+  };
+  const value = values[name];
+  return value === undefined ? ['--unset', name] : [`--${name}`, String(value)];
+}
+
+function healthFlags({ intervalMs, timeoutMs, startPeriodMs, retries }: HealthCheck): string[] {
+  const durations = Object.entries({ interval: intervalMs, timeout: timeoutMs, 'start-period': startPeriodMs });
+  return [
+    '--health-cmd',
+    PLACEHOLDER,
+    ...durations.flatMap(([flag, value]) => (value === undefined ? [] : [`--health-${flag}`, `${value}ms`])),
+    ...(retries === undefined ? [] : ['--health-retries', String(retries)]),
+  ];
+}

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { acquireLease, tryLease } from '../../../../src/services/registry/agent/leader-lease.js';
+import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
+import { failureOf } from '../../../support/failure-of.js';
+
+const BASE = '/zkd/agents/e/docker';
+
+const OUT_OF_NUMBERS = { code: 'conflict', details: { reason: 'out-of-numbers', path: BASE } };
+
+it.each([2 ** 31 - 1, -(2 ** 31)])(
+  'a lease with the number %i is rejected until its parent is removed',
+  async (next) => {
+    const server = new FakeZooKeeper();
+    server.put(BASE);
+    server.tree.setCreations(BASE, next);
+    const session = await openFakeSession(server);
+    expect(await failureOf(tryLease(session, BASE))).toMatchObject(OUT_OF_NUMBERS);
+    const waiting = acquireLease(session, BASE, new AbortController().signal, () => undefined);
+    expect(await failureOf(waiting)).toMatchObject(OUT_OF_NUMBERS);
+    await session.delete(BASE);
+    expect(await tryLease(session, BASE)).toEqual({ path: `${BASE}/turn-0000000000` });
+  },
+);
+
+it('a lease is rejected with the same error if an earlier release holds it with the last number', async () => {
+  const server = new FakeZooKeeper();
+  server.put(`${BASE}/turn-2147483647`);
+  server.tree.setCreations(BASE, 2 ** 31 - 1);
+  expect(await failureOf(tryLease(await openFakeSession(server), BASE))).toMatchObject(OUT_OF_NUMBERS);
+});
