@@ -5,11 +5,11 @@ export {
   checkFirstSource,
   type BackupSources,
   type UnacceptedLoss,
-} from './actions/backup-sources.js';
+} from './actions/files/backup-sources.js';
 export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
-export { takeDown } from './actions/down.js';
-export type { RemovalResult } from './actions/removal-result.js';
-export { removeContainers } from './actions/remove-containers.js';
+export { takeDown } from './actions/removal/down.js';
+export type { RemovalResult } from './actions/removal/removal-result.js';
+export { removeContainers } from './actions/removal/remove-containers.js';
 export {
   ENVIRONMENT_FORMATS,
   formatEnvironment,
@@ -42,14 +42,14 @@ export {
   restoreEnsemble,
   type MembersPlan,
   type RestoreTarget,
-} from './actions/restore.js';
-export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/final-copy.js';
-export { rescueEnsemble, type RescueResult } from './actions/rescue.js';
-export { restartMembers, type RestartResult } from './actions/restart.js';
-export { adoptAndBringUp } from './actions/adopt.js';
+} from './actions/recovery/restore.js';
+export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/recovery/final-copy.js';
+export { rescueEnsemble, type RescueResult } from './actions/recovery/rescue.js';
+export { restartMembers, type RestartResult } from './actions/lifecycle/restart.js';
+export { adoptAndBringUp } from './actions/up/adopt.js';
 export { suggestAdoption } from './model/adoption.js';
 export { listUnlabelledEnsembles } from './observe/files/copied-volumes.js';
-export { readLastEpoch } from './actions/replaced-files.js';
+export { readLastEpoch } from './actions/recovery/replaced-files.js';
 export { findMemberByContainer, selectCluster, explicitName, suggestFirstEnsemble } from './observe/select.js';
 export {
   checkDowngrade,
@@ -72,7 +72,7 @@ export {
 } from './model/settings.js';
 export type { ActionResult } from './actions/member-actions.js';
 export { readSpecFile } from './model/spec-file.js';
-export { startMembers } from './actions/start.js';
+export { startMembers } from './actions/lifecycle/start.js';
 export {
   checkStatus,
   readStatus,
@@ -80,16 +80,16 @@ export {
   type StatusCheck,
   type StatusResult,
 } from './health/status/status.js';
-export { stopMembers } from './actions/stop.js';
-export { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './actions/up.js';
+export { stopMembers } from './actions/lifecycle/stop.js';
+export { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './actions/up/up.js';
 export type { UpRequest } from './plan/up-request.js';
 export type { UpContext } from './gather/up-context.js';
-export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/wait.js';
+export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/lifecycle/wait.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';
-export { addUsers, type AddedUser } from './actions/add-users.js';
-export { removeUser, type UserRemoval } from './actions/remove-user.js';
-export { listUsers, type User, type UserChange } from './actions/users.js';
+export { addUsers, type AddedUser } from './actions/users/add-users.js';
+export { removeUser, type UserRemoval } from './actions/users/remove-user.js';
+export { listUsers, type User, type UserChange } from './actions/users/users.js';
 export { isInRecord, isRemoval, type UserState } from './observe/security/user-states.js';
 export { parseUserName } from './model/security.js';
 export {
@@ -99,22 +99,22 @@ export {
   hasOtherCa,
   mountsUserFolder,
   readUserFolder,
-} from './actions/container-user.js';
+} from './actions/users/container-user.js';
 export type { RestoreMark } from './model/record.js';
-export { readSuperUserAccess } from './actions/super-credential.js';
-export { heal, type HealResult } from './actions/heal.js';
+export { readSuperUserAccess } from './actions/users/super-credential.js';
+export { heal, type HealResult } from './actions/lifecycle/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { injectFault, type FaultResult } from './faults/inject-fault.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
-export { generateRunName, withEnsemble } from './actions/run.js';
+export { generateRunName, withEnsemble } from './actions/lifecycle/run.js';
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
 export type { ServerLogs, ServerLogsRequest } from './logs/server-logs.js';
 /** Loads the reader for the logs of servers that zkd does not manage. */
 export const loadServerLogs = () => import('./logs/server-logs.js');
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
-export { findPurgeObstacles, refreshAfterPurge } from './actions/purge-guard.js';
-export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/member-volumes.js';
+export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
+export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/files/member-volumes.js';
 export { LOG_FOLDER, SNAPSHOT_FOLDER } from './model/data-names.js';
 export { suggestRenewal } from './model/renewal.js';

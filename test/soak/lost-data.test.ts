@@ -1,6 +1,6 @@
 /**
  * The short forms: test/e2e/cluster/suggested-fixes.test.ts, and on a fake engine
- * test/unit/cluster/actions/convergence.test.ts.
+ * test/unit/cluster/actions/up/convergence.test.ts.
  */
 import { expect, it } from 'vitest';
 import {

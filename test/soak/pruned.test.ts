@@ -1,4 +1,4 @@
-/** Removes by hand what a prune would remove. More cases: test/unit/cluster/actions/pruned.test.ts. */
+/** Removes by hand what a prune would remove. More cases: test/unit/cluster/actions/up/pruned.test.ts. */
 import { expect, it } from 'vitest';
 import { listResources, docker, succeed, up, useEnsembles } from '../support/scenario.js';
 

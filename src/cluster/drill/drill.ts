@@ -4,7 +4,7 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { USE_YES } from '../../runtime/consent.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
-import { heal } from '../actions/heal.js';
+import { heal } from '../actions/lifecycle/heal.js';
 import { requirePerl } from '../faults/partition.js';
 import type { FaultContext } from '../faults/targets.js';
 import { lockVolumeName } from '../model/names.js';
@@ -18,7 +18,7 @@ import { Writers } from './writers.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
-import { checkStart } from '../actions/start.js';
+import { checkStart } from '../actions/lifecycle/start.js';
 import type { UpContext } from '../gather/up-context.js';
 import { step } from '../../runtime/step-observer.js';
 

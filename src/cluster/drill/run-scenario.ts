@@ -3,7 +3,7 @@ import { hasCode, hasReason, messageOf } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { systemClock, waitUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { heal } from '../actions/heal.js';
+import { heal } from '../actions/lifecycle/heal.js';
 import { queryMembers } from '../faults/clients.js';
 import { expireSessions } from '../faults/expire.js';
 import { injectFault } from '../faults/inject-fault.js';

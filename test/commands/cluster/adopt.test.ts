@@ -1,8 +1,8 @@
 /** `cluster up --adopt-volumes` on fakes. The scripts run for real in test/e2e/cluster/adopt.test.ts. */
 import { posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { adoptAndBringUp } from '../../../src/cluster/actions/adopt.js';
-import { UP_WITH_STORED_SETTINGS } from '../../../src/cluster/actions/up.js';
+import { adoptAndBringUp } from '../../../src/cluster/actions/up/adopt.js';
+import { UP_WITH_STORED_SETTINGS } from '../../../src/cluster/actions/up/up.js';
 import FILL_VOLUMES from '../../../src/cluster/apply/fill-volumes.sh';
 import SAVE_VOLUMES from '../../../src/cluster/apply/save-volumes.sh';
 import { isNeverStarted, observe } from '../../../src/cluster/observe/observe.js';

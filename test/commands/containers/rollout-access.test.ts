@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { UserFolder } from '../../../src/cluster/actions/user-folder.js';
+import { UserFolder } from '../../../src/cluster/actions/users/user-folder.js';
 import { readInternalAccess } from '../../../src/cluster/index.js';
 import { issueUser } from '../../../src/cluster/member/certificates.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';

@@ -1,6 +1,6 @@
 /**
  * SIGINT and SIGTERM during `up`: new resources are removed, and existing ones are kept.
- * test/unit/cluster/actions/up-failures.test.ts interrupts every engine call on a fake engine.
+ * test/unit/cluster/actions/up/up-failures.test.ts interrupts every engine call on a fake engine.
  */
 import { describe, expect, it } from 'vitest';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';

@@ -1,7 +1,7 @@
 /**
  * An ensemble grows and shrinks, on an image whose servers and zkCli.sh start as slowly as those of the official one.
  * test/soak/resize.test.ts continues to five members, also on ZooKeeper 3.8.
- * test/unit/cluster/actions/resize-interrupted.test.ts kills zkd at every change on a fake engine.
+ * test/unit/cluster/actions/up/resize-interrupted.test.ts kills zkd at every change on a fake engine.
  */
 // @module-tag curator
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * A running ensemble is changed repeatedly. Members are replaced one at a time, and a client loses no write.
  * test/soak/roll.test.ts kills zkd at other points and covers the digest of an older zkd.
- * test/unit/cluster/actions/roll.test.ts kills zkd at every point on a fake engine.
+ * test/unit/cluster/actions/up/roll.test.ts kills zkd at every point on a fake engine.
  */
 // @module-tag curator
 import { createHash } from 'node:crypto';

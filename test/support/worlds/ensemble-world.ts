@@ -12,11 +12,15 @@ import {
   type RemovalResult,
   type WaitResult,
 } from '../../../src/cluster/index.js';
-import { restartMembers, type RestartRequest, type RestartResult } from '../../../src/cluster/actions/restart.js';
-import type { StartRequest } from '../../../src/cluster/actions/start.js';
-import type { StopRequest } from '../../../src/cluster/actions/stop.js';
-import type { WaitRequest } from '../../../src/cluster/actions/wait.js';
-import { bringUp, type UpResult } from '../../../src/cluster/actions/up.js';
+import {
+  restartMembers,
+  type RestartRequest,
+  type RestartResult,
+} from '../../../src/cluster/actions/lifecycle/restart.js';
+import type { StartRequest } from '../../../src/cluster/actions/lifecycle/start.js';
+import type { StopRequest } from '../../../src/cluster/actions/lifecycle/stop.js';
+import type { WaitRequest } from '../../../src/cluster/actions/lifecycle/wait.js';
+import { bringUp, type UpResult } from '../../../src/cluster/actions/up/up.js';
 import type { UpContext } from '../../../src/cluster/gather/up-context.js';
 import type { UpRequest } from '../../../src/cluster/plan/up-request.js';
 import type { StepObserver } from '../../../src/runtime/step-observer.js';

@@ -1,0 +1,96 @@
+/**
+ * Records how far the ensemble's data has advanced. This happens before servers are stopped, and after they are found
+ * healthy.
+ */
+import { ZkdError } from '../../../errors.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { quorumOf, isVoter } from '../../../servers/health/index.js';
+import { formatMemberIds } from '../../../runtime/text/member-ids.js';
+import { checkProgress, refreshProgress, type ProgressCheck } from '../../health/checks/check-progress.js';
+import { describeCluster } from '../../health/status/describe.js';
+import type { ObservedEnsemble } from '../../observe/observe.js';
+import { describeUnsaved, listProgressCauses } from '../../health/problems/progress-problems.js';
+import { compareIfMismatched, withComparison } from '../../health/checks/record-comparison.js';
+import { viewMembers, type EnsembleView } from '../../health/view.js';
+import type { ActionContext } from '../../../action-context.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+
+/** This timeout is short, because a server that hangs must not delay its own stop. */
+const QUICK_PROBE_TIMEOUT_MS = 500;
+
+/** Probes the members with a short timeout. Returns a view without members if they cannot be queried. */
+export function viewQuickly(
+  observed: ObservedEnsemble,
+  { engine, probe, signal }: ActionContext,
+): Promise<EnsembleView> {
+  const fallback: EnsembleView = { observed, members: [] };
+  return viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
+    ignoreError('The command can continue without the state of the members', { fallback }),
+  );
+}
+
+export interface ShutdownRequest {
+  /** The members whose servers will be stopped. */
+  readonly ids: readonly number[];
+  readonly force: boolean;
+}
+
+/**
+ * Checks that servers can stop safely, and returns the data's progress, which the caller saves before the stop. Changes
+ * nothing. Rejects with `refused` if the servers have data in memory that no quorum has on disk.
+ */
+export async function checkShutdown(
+  observed: ObservedEnsemble,
+  { ids, force }: ShutdownRequest,
+  context: ActionContext,
+): Promise<ProgressCheck> {
+  const { name } = observed;
+  const view = await viewQuickly(observed, context);
+  const { engine, probe, signal } = context;
+  const comparison = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
+    ignoreError('The progress can be saved without a comparison of the members', { fallback: [] }),
+  );
+  const progress = await unlessAborted(checkProgress(engine, view), signal);
+  const check = withComparison(progress, await comparison);
+  const atRisk = check.unsaved.filter(({ id }) => ids.includes(id));
+  if (atRisk.length === 0) return check;
+  const voters = view.members.filter(isVoter);
+  const isSaved = (id: number): boolean => check.unsaved.every((member) => member.id !== id);
+  const intact = voters.filter(({ id, health }) => health.status?.mode && isSaved(id));
+  const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
+  if (force || intact.length >= quorumOf(voters.length)) {
+    for (const cause of causes)
+      context.observer.warn(advice`${cause}; to fix this, run ${cmd`zkd cluster up ${name}`}`);
+    return check;
+  }
+  const unsaved = atRisk.map(({ id }) => id);
+  const message = `Stopping ${formatMemberIds(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
+  throw new ZkdError('refused', [message, ...causes].join('\n  '), {
+    suggestions: [
+      'Save the data first:',
+      cmd`zkd cluster up ${name}`,
+      'If the data does not matter, run the same command with --force',
+    ],
+    details: { cluster: name, unsaved, override: '--force' },
+  });
+}
+
+/** Records the progress of members that were found healthy, and warns if data is lost or only in memory. */
+export async function recordProgress(
+  view: EnsembleView,
+  { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
+): Promise<void> {
+  const check = await checkProgress(engine, view);
+  await refreshProgress(engine, withComparison(check, describeCluster(view, engine.endpoint, []).members));
+  warnAboutDataProblems(view.observed.name, check, { observer });
+}
+
+export function warnAboutDataProblems(
+  name: string,
+  check: ProgressCheck,
+  { observer }: Pick<ActionContext, 'observer'>,
+): void {
+  for (const { member, cause } of listProgressCauses(check))
+    observer.warn(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
+}

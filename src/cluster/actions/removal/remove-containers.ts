@@ -1,0 +1,106 @@
+/** `rm`: removes the containers of some or all members and, only if requested, their data volumes. */
+import { isUp } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import { endPartitions } from '../../apply/partition.js';
+import { chooseVolumes, removeVolumes } from '../../apply/remove-volumes.js';
+import { chooseMembers } from '../../observe/choose-members.js';
+import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../../observe/observe.js';
+import { findQuorumLoss } from '../../plan/quorum-guard.js';
+import { findExternalContainers, NO_NETWORKS, removeNetworks } from '../../apply/remove-networks.js';
+import { cancelDowngrade } from '../../apply/cancel-downgrade.js';
+import { ensureRecordSaved } from '../../apply/save-record.js';
+import { viewAfterElection } from '../../health/await-election.js';
+import { PROBE_TIMEOUT_MS } from '../../../servers/health/index.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { executeChange } from '../../../runtime/change.js';
+import { saveProgress } from '../../health/checks/check-progress.js';
+import {
+  buildRemovalResult,
+  describeNetworkSteps,
+  NO_VOLUMES,
+  previewRemoval,
+  type RemovalResult,
+} from './removal-result.js';
+import { checkRemoval, removeMembers, type RemovalContext } from './remove-members.js';
+import { pluralize } from '../../../runtime/text/plural.js';
+
+export interface RemoveContainersRequest {
+  readonly name: string;
+  /** The members to remove. An empty list selects all members. */
+  readonly members: readonly number[];
+  readonly force: boolean;
+  readonly volumes: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Removes stopped containers, and running ones only with `force`. The network is removed with the last container. */
+export async function removeContainers(
+  request: RemoveContainersRequest,
+  context: RemovalContext,
+): Promise<RemovalResult> {
+  const startedAt = performance.now();
+  const { engine } = context;
+  const observed = await observe(engine, request.name);
+  if (!observed.record) throw noSuchEnsemble(request.name);
+  const chosen = withOrphans(chooseMembers(observed, request.members), observed);
+  const running = chosen.filter(({ container }) => isUp(container));
+  if (running.length > 0 && !request.force) throw await explainRunningMembers(request, running, observed, context);
+  const ids = request.members.length > 0 ? request.members : undefined;
+  const isAll = chosen.length === observed.members.size + observed.orphans.length;
+  const isNetworkUnused = isAll && (await findExternalContainers(engine, observed)).length === 0;
+  const unused = isNetworkUnused ? observed.networks : [];
+  const check = await checkRemoval(request, observed, chosen, context);
+  const apply = async (): Promise<RemovalResult> => {
+    await saveProgress(engine, check);
+    if (!request.volumes) {
+      await ensureRecordSaved(engine, observed);
+      await cancelDowngrade(observed, context);
+    }
+    await endPartitions(engine, observed.partitionContainers);
+    const members = await removeMembers(chosen, [], context).members;
+    const hasFailed = members.some(({ error }) => error !== null);
+    const networks = isNetworkUnused && !hasFailed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
+    if (request.volumes) await removeFilesContainer(engine, request.name);
+    const volumes = request.volumes && !hasFailed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
+    return buildRemovalResult({ observed, members, volumes, networks, startedAt });
+  };
+  const preview = (): RemovalResult =>
+    previewRemoval(observed, chosen, request.volumes ? chooseVolumes(observed, ids).volumeNames : [], unused.length);
+  return executeChange(
+    { steps: describeNetworkSteps(observed, unused, []), preview, apply },
+    { dryRun: request.dryRun ?? false, yes: false, show: context.show },
+  );
+}
+
+/** Returns the chosen members' containers, including leftover ones from an interrupted replacement. */
+function withOrphans(chosen: readonly ObservedMember[], { orphans }: ObservedEnsemble): ObservedMember[] {
+  return chosen.flatMap((member) => [member, ...orphans.filter(({ id }) => id === member.id)]);
+}
+
+/** Creates the error (exit code 12) for running members. It mentions the quorum if removing them would break it. */
+async function explainRunningMembers(
+  { name, members: ids, volumes }: RemoveContainersRequest,
+  running: readonly ObservedMember[],
+  observed: ObservedEnsemble,
+  { engine, probe, observer, signal }: RemovalContext,
+): Promise<ZkdError> {
+  if (ids.length > 0) {
+    const { members } = await viewAfterElection(engine, observed, {
+      probe,
+      timeoutMs: PROBE_TIMEOUT_MS,
+      signal,
+      observer,
+    });
+    const loss = findQuorumLoss({ name, members, affected: ids, command: 'rm' });
+    if (loss) return loss;
+  }
+  const flags = [...new Set(ids)].flatMap((id) => ['--member', id]);
+  const forceFlags = volumes ? ['--volumes', '--force'] : ['--force'];
+  const runningIds = running.map(({ id }) => id);
+  const subject = `${pluralize(running.length, 'Member')} ${runningIds.join(', ')} of ensemble "${name}"`;
+  return new ZkdError('refused', `${subject} ${pluralize(running.length, 'is', 'are')} still running`, {
+    suggestions: [cmd`zkd cluster stop ${name} ${flags}`, cmd`zkd cluster rm ${name} ${flags} ${forceFlags}`],
+    details: { running: runningIds, override: '--force' },
+  });
+}
