@@ -1,4 +1,7 @@
-/** Enforces the import rules of docs/architecture.md, forbids cycles, and limits which files may import a library. */
+/**
+ * Enforces the import rules of docs/development/architecture.md, forbids cycles, and limits which files may import a
+ * library.
+ */
 const { readdirSync } = require('node:fs');
 const { join } = require('node:path');
 

@@ -91,9 +91,9 @@ class SlowFilesFirst extends BaseSequencer {
 }
 
 /**
- * One project for each kind of test; docs/testing.md says what each kind may access. Tests on a real engine run after
- * the others. They form a single project, because each project has its own workers, and each worker starts a shared
- * ensemble.
+ * One project for each kind of test; docs/development/testing.md says what each kind may access. Tests on a real engine
+ * run after the others. They form a single project, because each project has its own workers, and each worker starts a
+ * shared ensemble.
  */
 export default defineConfig({
   root,

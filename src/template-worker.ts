@@ -1,4 +1,7 @@
-/** The worker thread of `services/configuration/templates/template-limits.ts`: renders one template and posts the result. */
+/**
+ * The worker thread of `services/configuration/templates/template-limits.ts`: renders one template and posts the
+ * result.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { WorkerResponse } from './services/configuration/templates/template-limits.js';
 import { prepareTask, type TemplateTask } from './services/configuration/templates/template-task.js';

@@ -1,4 +1,6 @@
-/** Kills `lb up` at each of its steps on a real engine. test/unit/services/balancer covers every call, on a fake engine. */
+/**
+ * Kills `lb up` at each of its steps on a real engine. test/unit/services/balancer covers every call, on a fake engine.
+ */
 import { expect, it } from 'vitest';
 import { at, useBalancedServices, type UpDocument } from '../support/scenarios/balanced-services.js';
 import { freePort } from '../support/free-port.js';

@@ -1,4 +1,6 @@
-/** Recovery when no voting member has usable data. The same on fakes: test/unit/cluster/actions/recovery/rescue.test.ts. */
+/**
+ * Recovery when no voting member has usable data. The same on fakes: test/unit/cluster/actions/recovery/rescue.test.ts.
+ */
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { damage } from '../support/damage.js';

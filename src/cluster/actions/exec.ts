@@ -15,7 +15,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export interface ExecTarget {
   readonly member: number;
   readonly container: string;
-  /** The command that connects `zkCli.sh` to this member, at the only address it listens on (docs/adr/0003). */
+  /** The command that connects `zkCli.sh` to this member, at the only address it listens on (ADR 3). */
   readonly shell: readonly string[];
   /** Starts a command in the container. */
   start(options: AttachedExecOptions): Promise<AttachedExec>;

@@ -1,5 +1,5 @@
 /**
- * Decides which of several zkd processes may work on an ensemble that was never started (docs/adr/0004). Each operation
+ * Decides which of several zkd processes may work on an ensemble that was never started (ADR 4). Each operation
  * in this file succeeds for only one process. The other processes get a `conflict` with the reason `claimed`, and start
  * over from the new state.
  */

@@ -1,4 +1,4 @@
-/** Isolates a container from a list of addresses, using a sidecar that shares its network (docs/adr/0028). */
+/** Isolates a container from a list of addresses, using a sidecar that shares its network (ADR 28). */
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil, waitUntil } from '../../runtime/async/retry-until.js';

@@ -1,7 +1,7 @@
 /**
  * Replaces or restarts one member of a running ensemble; its data, identity and name are kept. At most one member is
  * down at a time, even with several zkd processes: each step creates a container with a name that is fixed for the
- * ensemble (docs/adr/0013), and only the process that holds this name may stop a member. A healthy member is stopped
+ * ensemble (ADR 13), and only the process that holds this name may stop a member. A healthy member is stopped
  * only while all others are in sync, and the step then waits until it is in sync again.
  */
 import type { ContainerSpec } from '../../engine/index.js';

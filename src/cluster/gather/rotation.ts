@@ -43,7 +43,7 @@ export async function withRotation(
   return withLockouts(plan, request.name, await readLockouts(observed, context));
 }
 
-/** Returns the clients that cannot verify the members after the next rotation (docs/adr/0032). */
+/** Returns the clients that cannot verify the members after the next rotation (ADR 32). */
 export async function readLockouts(observed: ObservedEnsemble, { engine }: ActionContext): Promise<Lockout[]> {
   const security = observed.record?.security;
   if (!security) return [];

@@ -1,4 +1,4 @@
-/** Describes the container of a member (for the reasons see docs/adr/0002 and 0003). Pure. */
+/** Describes the container of a member (for the reasons see ADR 2 and ADR 3). Pure. */
 import type { ContainerSpec, PortBinding } from '../../engine/index.js';
 import { ADMIN_JAVA_OPTION, adminPortOf, hasAdminServer, INTERNAL_ADMIN_PORT } from '../model/admin-server.js';
 import { omitsClientParts } from '../model/alias.js';
@@ -15,7 +15,7 @@ import { MIB } from '../../runtime/bytes.js';
 
 /**
  * Up to this heap size, a simpler garbage collector and compiler form the quorum sooner
- * (docs/adr/0029-servers-are-tuned-to-start.md).
+ * (ADR 29).
  */
 const SMALL_HEAP_BYTES = 1024 * MIB;
 /** The initial heap size. It lets a server start without a garbage collection, and unused pages cost nothing. */

@@ -100,7 +100,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['maxClientCnxns', '0'],
     // A single server that may grow later must not start in standalone mode, because it could not be reconfigured.
     ['standaloneEnabled', String(isStandalone({ settings }))],
-    // A server that has lost its data does not vote until it has synced from a leader (docs/adr/0005).
+    // A server that has lost its data does not vote until it has synced from a leader (ADR 5).
     ...(isStandalone({ settings }) ? [] : [['db.autocreate', 'false'] as const]),
     ['reconfigEnabled', 'true'],
     ...Object.entries(hasAdminServer(settings) ? ADMIN_ZOO_CFG : { 'admin.enableServer': 'false' }),

@@ -1,5 +1,5 @@
 /**
- * Defines what an alias changes in an ensemble (docs/adr/0030). An alias is a DNS name that all members share on their
+ * Defines what an alias changes in an ensemble (ADR 30). An alias is a DNS name that all members share on their
  * network. A client connects to the alias on a single port, so all members listen on the same port in their containers.
  * Pure.
  */

@@ -1,6 +1,6 @@
 /**
  * Tracks which generations of `ca.pem` the users may have, and which of them the members' certificate chain supports
- * after a rotation (docs/adr/0032). Pure.
+ * after a rotation (ADR 32). Pure.
  */
 import { FIRST_GENERATION, keyStateOf } from './rotation.js';
 import type { Security, UserCertificate } from './security.js';

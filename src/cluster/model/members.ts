@@ -26,7 +26,7 @@ export interface DesiredMember extends MemberEntry {
   /** The published client port. */
   readonly port: number;
   /**
-   * The client port inside the member's container. It is the same as the published port (docs/adr/0003), unless the
+   * The client port inside the member's container. It is the same as the published port (ADR 3), unless the
    * ensemble has an alias.
    */
   readonly internalPort: number;

@@ -123,7 +123,7 @@ export function parseVolumeName(cluster: string, name: string): { id: number; ki
 }
 /**
  * Returns the name of the empty volume whose labels store changed settings. The labels of existing volumes cannot be
- * changed (docs/adr/0013).
+ * changed (ADR 13).
  */
 export const settingsVolumeName = (cluster: string, revision: number): string => `zkd-${cluster}-settings-${revision}`;
 /** Returns the name of the empty volume that exists while the ensemble is being restored from a backup. */

@@ -1,6 +1,6 @@
 /**
  * Defines the progress record, which stores the last transactions that an ensemble is known to have committed
- * (docs/adr/0005). Each member has a copy that describes all members, so it survives the loss of single volumes. Pure.
+ * (ADR 5). Each member has a copy that describes all members, so it survives the loss of single volumes. Pure.
  */
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { isNewBeginning } from '../../zookeeper/files/index.js';

@@ -1,5 +1,5 @@
 /**
- * Defines the file in each member's data volume that holds a copy of the ensemble's record (docs/adr/0001). The file
+ * Defines the file in each member's data volume that holds a copy of the ensemble's record (ADR 1). The file
  * contains the labels of the settings volume, including their format version. Pure.
  */
 import type { Labels } from '../../engine/index.js';

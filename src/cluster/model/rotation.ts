@@ -1,5 +1,5 @@
 /**
- * Tracks the state of a secure ensemble's keys (docs/adr/0032). A rotation creates a new generation in two steps: first
+ * Tracks the state of a secure ensemble's keys (ADR 32). A rotation creates a new generation in two steps: first
  * the members present certificates of the new CA, and then they stop trusting the old one. Pure.
  */
 import type { EnsembleRecord } from './record.js';

@@ -1,5 +1,5 @@
 /**
- * Defines the TLS state and users in the record of a secure ensemble (docs/adr/0026). The record holds no private keys.
+ * Defines the TLS state and users in the record of a secure ensemble (ADR 26). The record holds no private keys.
  * Pure.
  */
 import { invalidValue, ZkdError } from '../../errors.js';

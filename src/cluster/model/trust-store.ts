@@ -1,5 +1,5 @@
 /**
- * Reads and edits a member's trust store, `users.pem` (docs/adr/0026). While a server is running, zkd adds users to
+ * Reads and edits a member's trust store, `users.pem` (ADR 26). While a server is running, zkd adds users to
  * that file but never removes any. So the file always lists every user who may be connected to the server. Pure.
  */
 import { X509Certificate } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * Determines how zkd reaches an ensemble's members. Pure. The first match applies (docs/adr/0010):
+ * Determines how zkd reaches an ensemble's members. Pure. The first match applies (ADR 10):
  * - zkd runs in a container on the ensemble's network: by the members' own names.
  * - The engine is local: at the published address.
  * - The engine is remote (tcp or ssh): at the engine's host.

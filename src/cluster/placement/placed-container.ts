@@ -1,5 +1,5 @@
 /**
- * Describes the container of a member on a Docker Swarm (docs/adr/0023). A manager cannot write into the member's
+ * Describes the container of a member on a Docker Swarm (ADR 23). A manager cannot write into the member's
  * volumes, so the member writes its own configuration at each start, from files that the swarm provides.
  */
 import { posix } from 'node:path';

@@ -1,4 +1,4 @@
-/** Runs members as services of a Docker Swarm, each on its own host (docs/adr/0023). */
+/** Runs members as services of a Docker Swarm, each on its own host (ADR 23). */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';

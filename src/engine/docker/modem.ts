@@ -1,6 +1,6 @@
 /**
  * An adapter between dockerode's methods and its HTTP layer, docker-modem. It corrects how requests are sent and
- * responses are read; see docs/adr/0025. Requests reject with an EngineApiError or with the connection's own error, and
+ * responses are read; see ADR 25. Requests reject with an EngineApiError or with the connection's own error, and
  * `errors.ts` translates both.
  */
 import type { IncomingMessage } from 'node:http';

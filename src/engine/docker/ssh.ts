@@ -1,6 +1,6 @@
 /**
  * Connects to a Docker engine through `ssh`: like the docker command, it uses the user's own ssh to run `docker system
- * dial-stdio` on the remote host. So the user's keys, agent, known hosts and configuration apply (docs/adr/0012).
+ * dial-stdio` on the remote host. So the user's keys, agent, known hosts and configuration apply (ADR 12).
  */
 import { once } from 'node:events';
 import { Agent as HttpAgent } from 'node:http';

@@ -1,4 +1,4 @@
-/** Helpers for running the user's own ssh, which zkd uses for engines and for tunnels (docs/adr/0012). */
+/** Helpers for running the user's own ssh, which zkd uses for engines and for tunnels (ADR 12). */
 import { runHelper } from './run-helper.js';
 
 export interface SshLogin {

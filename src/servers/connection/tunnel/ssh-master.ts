@@ -1,6 +1,6 @@
 /**
  * One ssh login. It forwards a Unix socket in a private folder to each server, so a connection costs neither a login
- * nor a process (docs/adr/0033).
+ * nor a process (ADR 33).
  */
 import { existsSync, mkdtempSync } from 'node:fs';
 import { createConnection } from 'node:net';
