@@ -10,7 +10,7 @@ import { removeFilesContainer } from '../observe/files/volume-access.js';
 /** The time after which the container exits by itself, in case zkd is killed. */
 const LIFETIME_SECONDS = 3600;
 
-export interface MemberVolumes {
+export interface MemberMounts {
   readonly record: EnsembleRecord;
   readonly id: number;
   readonly mounts: readonly VolumeMount[];
@@ -19,7 +19,7 @@ export interface MemberVolumes {
 /** Calls `work` with the id of a running container that mounts the member's /data and /datalog, and has no network. */
 export async function withFilesContainer<T>(
   engine: Engine,
-  { record, id, mounts }: MemberVolumes,
+  { record, id, mounts }: MemberMounts,
   work: (containerId: string) => Promise<T>,
 ): Promise<T> {
   const name = filesContainerName(record.cluster);

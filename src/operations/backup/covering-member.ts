@@ -2,7 +2,7 @@
 import type { BackupMember } from '../../cluster/index.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { snapshotZxids } from '../../zookeeper/files/index.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 import { openMembers } from './sources/open-data.js';
 
@@ -33,6 +33,6 @@ export async function findCoveringMember(
 async function hasAllChangesSince(source: DataSource, since: bigint): Promise<boolean> {
   const start = snapshotZxids(source.files.data).find((zxid) => zxid <= since);
   if (start === undefined) return false;
-  for await (const { fault } of readLogs(source, start)) if (fault?.kind === 'loss') return false;
+  for await (const { fault } of readTransactionLogs(source, start)) if (fault?.kind === 'loss') return false;
   return true;
 }

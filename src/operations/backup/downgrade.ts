@@ -18,7 +18,7 @@ import { OP } from '../../zookeeper/jute/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
 import { backUp } from './backup.js';
 import type { Transaction } from '../../zookeeper/files/index.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { RestoreRequest } from './restore-request.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type EnsembleFacts } from './sources/open-data.js';
@@ -102,7 +102,7 @@ async function requireStep<Result>(
 }
 
 async function findCreate2InMulti(source: DataSource, signal: AbortSignal): Promise<bigint | undefined> {
-  for await (const { transactions } of readLogs(source)) {
+  for await (const { transactions } of readTransactionLogs(source)) {
     signal.throwIfAborted();
     const found = transactions.find(isMultiWithCreate2);
     if (found) return found.zxid;

@@ -11,7 +11,7 @@ import {
 } from '../../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
 import { compareToPoint, formatPoint, formatStamp, type LogPoint, type TransactionStamp } from './log-point.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
 /** The position in the logs at which a restore stops. */
@@ -37,7 +37,7 @@ async function isReplacedState(source: DataSource, zxid: bigint): Promise<boolea
   const snapshots = snapshotZxids(source.files.data);
   if (source.ensemble || !snapshots.some((snapshot) => snapshot > zxid)) return false;
   if (snapshots.includes(zxid)) return true;
-  for await (const { transactions } of readLogs(source, zxid - 1n)) {
+  for await (const { transactions } of readTransactionLogs(source, zxid - 1n)) {
     const [first] = transactions;
     if (first) return first.zxid === zxid;
   }
@@ -46,7 +46,7 @@ async function isReplacedState(source: DataSource, zxid: bigint): Promise<boolea
 
 async function findCutoffInLogs(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
   let last: bigint | undefined;
-  for await (const { fault, transactions } of readLogs(source)) {
+  for await (const { fault, transactions } of readTransactionLogs(source)) {
     if (isGap(fault)) last = undefined;
     for (const transaction of transactions) {
       const { zxid } = transaction;
@@ -83,7 +83,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
     const snapshot = await readSnapshot(source.read('data', name)).catch(catchDamage);
     if (snapshot instanceof DamageError) continue;
     let range: Range | undefined;
-    for await (const { fault, transactions } of readLogs(source, zxidIn(name))) {
+    for await (const { fault, transactions } of readTransactionLogs(source, zxidIn(name))) {
       if (isGap(fault)) {
         // A snapshot that is older than the logs starts no range, so this is not a gap between two ranges.
         if (range) gaps.add(fault.message);

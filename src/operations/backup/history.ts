@@ -7,7 +7,7 @@ import { changesOf, snapshotZxids, type LoggedChange, type Transaction } from '.
 import type { LogFault } from './formats/log-chain.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
 import { compareToPoint, type LogPoint, type TransactionStamp } from './log-point.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
 export interface HistoryRequest {
@@ -87,7 +87,7 @@ export class History {
   /** Yields the changes in order, in batches. It reports a fault in the logs to `onFault`, and continues. */
   async *read(source: DataSource, onFault: (fault: LogFault) => void): AsyncGenerator<HistoryEntry[], void, undefined> {
     this.#tracker = new DeletionTracker(this.#root, snapshotZxids(source.files.data));
-    for await (const { fault, transactions } of readLogs(source)) {
+    for await (const { fault, transactions } of readTransactionLogs(source)) {
       const [next] = transactions;
       if (next && (!this.first || fault?.kind === 'loss')) this.#tracker.resumeAt(next);
       if (fault && this.#isGapInPeriod(next)) onFault(fault);

@@ -17,7 +17,7 @@ import {
 import type { LogFault } from './formats/log-chain.js';
 import { OP } from '../../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
 import { startsWithFirstTransaction, withEmptySnapshot } from './sources/take-stock.js';
@@ -181,7 +181,7 @@ async function replay<Visitor extends DataVisitor>(
   let last: Transaction | undefined;
   let largestBytes = 0;
   let hasBareClose = false;
-  for await (const { fault, transactions, server } of readLogs(source, start, knownZxids)) {
+  for await (const { fault, transactions, server } of readTransactionLogs(source, start, knownZxids)) {
     const reached = last?.zxid ?? start;
     // What follows the requested state does not have to be intact.
     if (reached + 1n === cutoffZxid && reached >= snapshot.maxZxid) break;

@@ -17,7 +17,7 @@ import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
 import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
 import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 import { step } from '../../runtime/step-observer.js';
 
@@ -89,7 +89,7 @@ async function recordLaterCounters(
   { zxid, visitor }: LoadedState<SubtreeVisitor>,
   { signal }: ReadContext,
 ): Promise<void> {
-  for await (const { transactions } of readLogs(source, zxid)) {
+  for await (const { transactions } of readTransactionLogs(source, zxid)) {
     signal.throwIfAborted();
     for (const change of transactions.flatMap(changesOf)) visitor.recordCounter(change);
   }

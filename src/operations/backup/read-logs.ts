@@ -15,7 +15,7 @@ export interface LogBatch {
 }
 
 /** Yields the transactions after the zxid `after`, or from the oldest log. For `known`, see {@link LogChain}. */
-export async function* readLogs(
+export async function* readTransactionLogs(
   source: DataSource,
   after?: bigint,
   known: readonly bigint[] = [],

@@ -16,7 +16,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesOf, CONFIG_NODE, type Transaction } from '../../zookeeper/files/index.js';
 import { parseLogPoint, type LogPoint } from './log-point.js';
 import { toUpRequest, type RestorePlan } from './plan-restore.js';
-import { readLogs } from './read-logs.js';
+import { readTransactionLogs } from './read-logs.js';
 import type { NamedRequest, RestoreRequest, RestoreResult } from './restore-request.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 
@@ -121,7 +121,7 @@ function isUnchangedSince(epoch: number, name: string, context: UpContext): Prom
     const sourceContext = { ...context, defer, openEngine: async () => context.engine };
     const { source } = await openData({ cluster: name }, ['datalog'], sourceContext);
     let first: bigint | undefined;
-    for await (const { fault, transactions } of readLogs(source, start)) {
+    for await (const { fault, transactions } of readTransactionLogs(source, start)) {
       context.signal.throwIfAborted();
       // The gap before the first transaction is the restore itself.
       if ((fault && first !== undefined) || transactions.some(changesZnode)) return false;

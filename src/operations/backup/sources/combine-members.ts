@@ -13,14 +13,14 @@ interface EpochChange {
   readonly confidence: Confidence;
 }
 
-export interface MemberFiles {
+export interface ReadableMember {
   readonly source: DataSource;
   /** The member's last zxid. */
   readonly zxid: bigint;
 }
 
 /** Sorts members by the start of their logs. The logs differ because a member that joined late has only recent ones. */
-export function sortByOldestLog<Member extends MemberFiles>(members: readonly Member[]): Member[] {
+export function sortByOldestLog<Member extends ReadableMember>(members: readonly Member[]): Member[] {
   const startOf = ({ source, zxid }: Member): bigint => {
     const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
     return oldest === undefined ? zxid : zxidIn(oldest);

@@ -7,7 +7,7 @@ import {
 } from '../../../servers/connection/index.js';
 import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { Unavailable } from '../../../servers/access/index.js';
-import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
+import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
 import { readLogFiles } from './log-files.js';
@@ -41,7 +41,7 @@ export async function openExternalServers(
   const survey = await surveyServers(connection, signal);
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, inspectorOptions);
-  const open = async ({ server, zxid }: ServingServer): Promise<MemberFiles | UnreadServer> => {
+  const open = async ({ server, zxid }: ServingServer): Promise<ReadableMember | UnreadServer> => {
     const access = await inspector.accessTo(server.address);
     const files = await openServerFiles(access, context);
     // A pod or a container is the server by construction, but the user's command may lead anywhere.

@@ -7,7 +7,7 @@ import { sourceOf, type DataSource, type LocatedFolder, type ReadContext } from 
 import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
 import { groupLocations, isSingleServer, type LocationContent } from './group-locations.js';
 import { openFolder } from './local-files.js';
-import { chooseServer, listServers, startsWithFirstTransaction, takeStock, type Server } from './take-stock.js';
+import { chooseServer, listServers, startsWithFirstTransaction, compareCopies, type Server } from './take-stock.js';
 import { removeAbandonedContainers } from './temporary-containers.js';
 
 export interface NamedLocation {
@@ -163,7 +163,7 @@ async function severalServersError(
   const servers: Server[] = [];
   for (const group of groupLocations(folders) ?? folders.map((each) => [each]))
     servers.push(await locateServer(group, needsSnapshot, context));
-  const lines = listServers(await takeStock(servers, needsSnapshot, context));
+  const lines = listServers(await compareCopies(servers, needsSnapshot, context));
   const heading = `Found ${FILE_KINDS[folder]}s in several subfolders of ${describeLocation(opened)}:`;
   return new ZkdError('usage', [heading, ...lines].join('\n'), {
     suggestions: ['Pass the flags of one of these lines, or of all lines to use the best one'],

@@ -5,7 +5,7 @@ import type { Bytes } from '../../../runtime/streams/tar.js';
 import type { Scope } from '../../../servers/access/index.js';
 import type { Folder } from '../../../zookeeper/files/index.js';
 import type { BackupManifest } from '../formats/manifest.js';
-import { combineMembers, sortByOldestLog, type MemberFiles } from './combine-members.js';
+import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
 import { openExternalServers, type ExternalServers } from './external-servers.js';
@@ -90,7 +90,7 @@ function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): st
   return `zkd reads only ${readableMembers}, and did not read ${formatMemberIds(unread)}`;
 }
 
-interface OpenedMember extends MemberFiles {
+interface OpenedMember extends ReadableMember {
   readonly member: BackupMember;
 }
 

@@ -60,7 +60,7 @@ export function withEmptySnapshot(source: DataSource): DataSource {
 }
 
 /** Reads all files of the servers. Unless `needsSnapshot` is set, logs count even if no snapshot precedes them. */
-export function takeStock<S extends Server>(
+export function compareCopies<S extends Server>(
   servers: readonly S[],
   needsSnapshot: boolean,
   context: ReadContext,
@@ -121,7 +121,7 @@ export async function chooseServer<S extends Server>(
   needsSnapshot: boolean,
   context: ReadContext,
 ): Promise<S> {
-  const stock = await takeStock(servers, needsSnapshot, context);
+  const stock = await compareCopies(servers, needsSnapshot, context);
   const lines = listServers(stock);
   const histories = findHistories(stock);
   const [best] = histories;

@@ -15,7 +15,7 @@ import {
 } from '../../../zookeeper/files/index.js';
 import type { LogFault } from '../formats/log-chain.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
-import { readLogs } from '../read-logs.js';
+import { readTransactionLogs } from '../read-logs.js';
 import type { DataSource } from '../sources/data-source.js';
 import { DeletedTrees } from './deleted-trees.js';
 import { PastState, type SnapshotState, type Transition } from './past-state.js';
@@ -137,7 +137,7 @@ export class VersionReader {
     const collector = new ChangeCollector(this.path);
     const segments: Segment[] = [];
     let current: Segment | undefined;
-    for await (const { fault, transactions } of readLogs(source)) {
+    for await (const { fault, transactions } of readTransactionLogs(source)) {
       if (fault) onFault(fault);
       if (fault && fault.kind !== 'torn') {
         current?.state.interrupt();

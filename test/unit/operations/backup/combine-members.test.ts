@@ -5,7 +5,7 @@ import { formatLog, LogReader } from '../../../../src/zookeeper/files/transactio
 import { parseLogPoint, type DataSource } from '../../../../src/operations/backup/index.js';
 import { loadData } from '../../../../src/operations/backup/load-data.js';
 import { DataRequirements } from '../../../../src/operations/backup/required-settings.js';
-import { readLogs } from '../../../../src/operations/backup/read-logs.js';
+import { readTransactionLogs } from '../../../../src/operations/backup/read-logs.js';
 import { combineMembers } from '../../../../src/operations/backup/sources/combine-members.js';
 import { SILENT_PROGRESS } from '../../../../src/cli/terminal/progress.js';
 import { OP, type PacketWriter } from '../../../../src/zookeeper/jute/index.js';
@@ -41,7 +41,7 @@ const ensemble = (until: string, ...members: DataSource[]): Promise<DataSource> 
 /** Returns the zxids, with the kind of each fault at its position. */
 async function read(source: DataSource): Promise<string> {
   const words: string[] = [];
-  for await (const { fault, transactions } of readLogs(source))
+  for await (const { fault, transactions } of readTransactionLogs(source))
     words.push(...(fault ? [fault.kind] : []), ...transactions.map((transaction) => textOf(transaction.zxid)));
   return words.join(' ');
 }
