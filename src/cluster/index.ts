@@ -34,6 +34,8 @@ export {
   TEMPORARY_LABEL,
   type NamedMember,
   parseClusterName,
+  LOG_FOLDER,
+  SNAPSHOT_FOLDER,
 } from './model/names.js';
 export {
   findRestoreTarget,
@@ -116,5 +118,4 @@ export const loadServerLogs = () => import('./logs/server-logs.js');
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
 export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/files/member-volumes.js';
-export { LOG_FOLDER, SNAPSHOT_FOLDER } from './model/data-names.js';
 export { suggestRenewal } from './model/renewal.js';

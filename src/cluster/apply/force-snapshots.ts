@@ -7,7 +7,7 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { ActionContext } from '../../action-context.js';
-import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/names.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import {
   checkProgress,

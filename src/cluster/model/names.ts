@@ -159,3 +159,6 @@ export type LockKind = (typeof LOCK_KINDS)[number];
 /** Returns the name of the empty volume that exists during a drill or a recovery. Its label identifies the process. */
 export const lockVolumeName = (cluster: string, kind: LockKind): string => `zkd-${cluster}.${kind}`;
 export const lockLabel = (kind: LockKind): string => `zkd.${kind}`;
+
+export const SNAPSHOT_FOLDER = '/data/version-2';
+export const LOG_FOLDER = '/datalog/version-2';

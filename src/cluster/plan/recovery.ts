@@ -8,7 +8,7 @@ import { describeState, isLoadable, NO_FILES } from '../../zookeeper/files/index
 import type { UnsavedMember } from '../health/checks/check-progress.js';
 import type { EnsembleView } from '../health/view.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/names.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside, type SetAsidePlan } from './plan-set-aside.js';

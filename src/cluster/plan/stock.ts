@@ -1,9 +1,8 @@
 /** Combines what the files of the members contain with what zkd has recorded about the ensemble. Pure. */
-import { describeCopy, Stock, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
+import { describeCopy, Stock, zxidIn, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
 import { isVoter } from '../../servers/health/index.js';
-import { zxidOfFile } from '../model/data-names.js';
 import {
   emptyProgress,
   isNewerProgress,
@@ -61,10 +60,7 @@ export function buildStock(
     const found = files.get(member.id);
     return found ? [toSource(member, found, progress)] : [];
   });
-  const committed = Object.values(progress.members).flatMap(({ zxid, logs }) => [
-    BigInt(zxid),
-    ...logs.map(zxidOfFile),
-  ]);
+  const committed = Object.values(progress.members).flatMap(({ zxid, logs }) => [BigInt(zxid), ...logs.map(zxidIn)]);
   const restartedFrom = progress.loss && BigInt(progress.loss.zxid ?? 0);
   return {
     members: new Stock(sources, { committed, restartedFrom }),

@@ -1,8 +1,7 @@
 /** Groups the deletions in a tree's history into operations, such as one recursive delete. Pure. */
 import { isWithin } from '../../znodes/index.js';
 import { OP } from '../../zookeeper/jute/index.js';
-import type { LoggedChange, TransactionHeader } from '../../zookeeper/files/index.js';
-import { counterOf } from '../../zookeeper/index.js';
+import { checkContinuity, type LoggedChange, type TransactionHeader } from '../../zookeeper/files/index.js';
 import type { TransactionStamp } from './log-point.js';
 
 /** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
@@ -165,9 +164,9 @@ export class DeletionTracker {
 
   #pointAt({ zxid, timeMs }: TransactionStamp): UndoPoint {
     const resumed = this.#resumedAt.zxid;
-    // The snapshot that precedes the start of an epoch can have any lower zxid.
-    const oldest = counterOf(resumed) === 1n ? 0n : resumed - 1n;
-    const isRestorable = this.snapshots.some((snapshot) => snapshot >= oldest && snapshot < zxid);
+    const isRestorable = this.snapshots.some(
+      (snapshot) => snapshot < zxid && checkContinuity(snapshot, resumed) !== 'gap',
+    );
     return { zxid, timeMs, restoredCount: 0, isRestorable };
   }
 

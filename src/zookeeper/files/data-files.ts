@@ -25,9 +25,15 @@ export const isDataFile = (folder: Folder, name: string): boolean =>
 
 export const isAnyDataFile = (name: string): boolean => FOLDERS.some((folder) => isDataFile(folder, name));
 
-/** Returns the zxid in a file's name: the tree's zxid at the start of a snapshot, or the first zxid in a log. */
-export const zxidIn = (name: string): bigint =>
-  BigInt(`0x${(SNAPSHOT_NAME.exec(name) ?? LOG_NAME.exec(name))?.[1] ?? '0'}`);
+/**
+ * Returns the zxid in a file's name: the tree's zxid at the start of a snapshot, or the first zxid in a log. Returns 0
+ * if there is no such file.
+ */
+export function zxidIn(name: string | null): bigint {
+  if (name === null) return 0n;
+  const match = SNAPSHOT_NAME.exec(name) ?? LOG_NAME.exec(name);
+  return BigInt(`0x${match?.[1] ?? '0'}`);
+}
 
 const byZxid = (a: string, b: string): number => compare(zxidIn(a), zxidIn(b));
 
@@ -42,12 +48,16 @@ export const snapshotsIn = (names: readonly string[]): string[] =>
 export const snapshotZxids = (listing: ReadonlyMap<string, number>): bigint[] =>
   snapshotsIn([...listing.keys()]).map(zxidIn);
 
+/** Returns the distinct names of the logs, oldest first. */
+export const logsIn = (names: Iterable<string>): string[] =>
+  [...new Set(names)].filter((name) => isDataFile('datalog', name)).sort(byZxid);
+
 /**
  * Returns the logs that contain the transactions after a zxid. These are the last log that starts at or before the
  * zxid, and all later logs.
  */
 export function logsSince(names: readonly string[], zxid: bigint): string[] {
-  const logs = names.filter((name) => isDataFile('datalog', name)).sort(byZxid);
+  const logs = logsIn(names);
   const laterCount = logs.filter((name) => zxidIn(name) > zxid).length;
   return logs.slice(Math.max(logs.length - laterCount - 1, 0));
 }

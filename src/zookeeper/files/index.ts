@@ -11,6 +11,7 @@ export {
   isAnyDataFile,
   isDataFile,
   isSealed,
+  logsIn,
   logsSince,
   SEAL_BYTES,
   snapshotsIn,
@@ -19,13 +20,14 @@ export {
   zxidIn,
   type Folder,
 } from './data-files.js';
+export { checkContinuity, type Continuity } from './continuity.js';
+export { CONFIDENCE, isRestoreStart, rateEpochChange, type Confidence } from './epoch-change.js';
 export { createRestoreLog, epochAfter, isNewBeginning } from './restore-log.js';
 export { readSnapshot, type Snapshot } from './snapshot.js';
 export {
   LOG_HEADER,
   LogReader,
   startOf,
-  TRANSACTION_HEADER_BYTES,
   type LogEnd,
   type Transaction,
   type TransactionHeader,

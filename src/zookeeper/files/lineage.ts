@@ -75,12 +75,9 @@ export class Lineage {
     return this.#forksBefore(tip).at(-1)?.from ?? tip;
   }
 
-  /** Returns whether transactions that led to `next` are missing between two zxids. */
-  hasGap(last: bigint, next: bigint): boolean {
-    if (next <= last + 1n) return false;
-    if (counterOf(next) !== 1n) return true;
-    const epoch = epochOf(next);
-    const predecessors = [this.#starts.get(epoch) ?? 0n, ...(this.#isVerified(epoch) ? this.#committed : [])];
-    return predecessors.some((zxid) => isTransaction(zxid) && zxid > last && zxid < next);
+  /** Returns the transactions that the history of a zxid's epoch is known to include. */
+  reachedBy(zxid: bigint): bigint[] {
+    const epoch = epochOf(zxid);
+    return [this.#starts.get(epoch) ?? 0n, ...(this.#isVerified(epoch) ? this.#committed : [])];
   }
 }

@@ -1,6 +1,7 @@
 /** Compares the copies of an ensemble's data that several sources have, and finds the best one. Pure. */
 import { compare } from '../../runtime/compare.js';
 import { counterOf, epochOf } from '../four-letter-words.js';
+import { checkContinuity } from './continuity.js';
 import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry } from './inventory.js';
 import { Lineage, type KnownHistory } from './lineage.js';
 
@@ -128,7 +129,8 @@ export class Stock<S extends Source = Source> {
       const hasReceivedSnapshot = inventory.snapshots.some(
         (other) => other.isIntact && other.zxid > zxid && other.zxid < range.first,
       );
-      const isGap = this.#lineage.hasGap(zxid, range.first) || (range.followsDamage && range.first > zxid + 1n);
+      const evidence = { reached: this.#lineage.reachedBy(range.first), isLogIntact: !range.followsDamage };
+      const isGap = checkContinuity(zxid, range.first, evidence) !== 'continuous';
       if (hasReceivedSnapshot || (isGap && !isServed)) break;
       if (isGap) gapAt ??= zxid;
       zxid = maxZxid([zxid, range.last]);
@@ -148,7 +150,7 @@ export class Stock<S extends Source = Source> {
   }
 }
 
-/** Lists the ranges of all logs. After a damaged log, nothing shows whether a new epoch has skipped transactions. */
+/** Lists the ranges of all logs. */
 const listRanges = ({ logs }: Inventory): (LoggedRange & { followsDamage: boolean })[] =>
   logs.flatMap(({ ranges }, index) =>
     ranges.map((range) => ({ ...range, followsDamage: logs[index - 1]?.end === 'damaged' })),

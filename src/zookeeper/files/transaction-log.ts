@@ -55,7 +55,7 @@ export const PEEK_BYTES = ZXID_OFFSET + 8;
 export const TRANSACTION_HEADER_BYTES = 32;
 /** The digest of the tree after a transaction: the version number 2, followed by 8 bytes. */
 export const DIGEST_BYTES = 12;
-const DIGEST_VERSION = 2;
+export const DIGEST_VERSION = 2;
 const END_OF_RECORD = 0x42;
 /** An upper limit that is far above the size of any real transaction or znode. */
 export const MAX_RECORD_BYTES = 256 * MIB;

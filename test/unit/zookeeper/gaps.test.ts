@@ -64,7 +64,7 @@ describe.each(HISTORIES)('files with %s', (_name, first, next, quick, isAccepted
   const files = filesOf(first, next);
 
   it(`are rated "${quick}" by the health check`, async () => {
-    expect((await storedFiles(files).data()).hasGap).toBe(quick === 'gap');
+    expect((await storedFiles(files).data()).continuity).toBe(quick);
   });
 
   it(`are ${isAccepted ? 'complete' : 'incomplete'} for both a recovery and the history`, async () => {

@@ -24,8 +24,6 @@ export interface EmptiedMember {
   readonly id: number;
   /** The last zxid in the member's files, or undefined if it has no snapshot. */
   readonly zxid: bigint | undefined;
-  /** Whether the member's transaction logs have a gap, so that a server cannot use the logs after the gap. */
-  readonly hasGap: boolean;
 }
 
 export interface EmptiedMembers {
@@ -58,9 +56,9 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
   const emptiedMembers = await Promise.all(
     examined.map(async (voter): Promise<EmptiedMember[]> => {
       if (!(await isEmptied(voter, examined, quorum))) return [];
-      if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined, hasGap: false }];
-      const { snapshot, zxid, hasGap } = await voter.files.data();
-      return [{ id: voter.id, zxid: snapshot === undefined ? undefined : zxid, hasGap }];
+      if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined }];
+      const { snapshot, zxid } = await voter.files.data();
+      return [{ id: voter.id, zxid: snapshot === undefined ? undefined : zxid }];
     }),
   );
   return { members: emptiedMembers.flat().sort((a, b) => a.id - b.id), progress };
@@ -117,5 +115,6 @@ async function wasOnlyBehind(
   const holders = all.filter((other) => other.state === 'complete' && BigInt(other.recorded?.zxid ?? 0) >= zxid);
   const data = await files.data();
   const hasLastLog = data.newestLog !== undefined && data.newestLog === recorded.logs.at(-1);
-  return holders.length >= quorum && hasLastLog && data.snapshot !== undefined && !data.hasGap && data.zxid < zxid;
+  const isLoadable = data.snapshot !== undefined && data.continuity !== 'gap';
+  return holders.length >= quorum && hasLastLog && isLoadable && data.zxid < zxid;
 }

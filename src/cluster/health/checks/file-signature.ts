@@ -1,6 +1,6 @@
 /** Notices changes to the files of running members, without starting a process in their containers. */
 import type { Engine } from '../../../engine/index.js';
-import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../model/data-names.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../model/names.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import type { MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';

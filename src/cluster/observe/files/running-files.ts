@@ -4,8 +4,7 @@
  */
 import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
-import { isSealed, logsSince } from '../../../zookeeper/files/index.js';
-import { filesOfKind, isGap, logsBetween, zxidOfFile } from '../../model/data-names.js';
+import { checkContinuity, isSealed, logsIn, logsSince, snapshotsIn, zxidIn } from '../../../zookeeper/files/index.js';
 import type { MemberProgress } from '../../model/progress.js';
 import LIST_FILES from './list-files.sh';
 
@@ -64,17 +63,17 @@ function parseRunningFiles(output: Buffer): RunningFiles | undefined {
   const damaged = [...findDamagedFiles(output), ...values('emptied')];
   const usable = values('file').filter((file) => !damaged.includes(file));
   const closed = [...usable, ...damaged].filter((file) => !isOpen(file));
-  const snapshots = filesOfKind('snapshot', closed);
+  const snapshots = snapshotsIn(closed);
   const lost = openFiles.filter(({ name, isDeleted }) => isDeleted || damaged.includes(name)).map(({ name }) => name);
   return {
     process,
     listedAt: new Date(seconds * 1000).toISOString(),
-    snapshot: snapshots.findLast((file) => usable.includes(file)) ?? null,
+    snapshot: snapshots.find((file) => usable.includes(file)) ?? null,
     isWritingSnapshot: openFiles.some(({ name }) => name.startsWith('snapshot.')),
-    isNewestSnapshotTruncated: damaged.includes(snapshots.at(-1) ?? ''),
-    logs: filesOfKind('log', usable),
-    damagedLogs: filesOfKind('log', damaged),
-    lostOpenLogs: filesOfKind('log', lost),
+    isNewestSnapshotTruncated: damaged.includes(snapshots[0] ?? ''),
+    logs: logsIn(usable),
+    damagedLogs: logsIn(damaged),
+    lostOpenLogs: logsIn(lost),
     progress: values('progress')[0] ?? '',
   };
 }
@@ -87,13 +86,13 @@ function findDamagedFiles(output: Buffer): string[] {
   const matches = output.toString('latin1').matchAll(EXCERPT);
   const excerpts = new Map(Array.from(matches, ([, name = '', bytes = '']) => [name, bytes]));
   const names = [...excerpts.keys()];
-  const logs = filesOfKind('log', names);
+  const logs = logsIn(names);
   // The server writes the header just after it has created a log.
   if (excerpts.get(logs.at(-1) ?? '') === '') logs.pop();
   const isTruncated = (name: string): boolean =>
     isSealed(name, Buffer.from(excerpts.get(name) ?? '', 'latin1')) === false;
   const hasNoHeader = (name: string): boolean => excerpts.get(name) !== LOG_MAGIC;
-  return [...filesOfKind('snapshot', names).filter(isTruncated), ...logs.filter(hasNoHeader)];
+  return [...snapshotsIn(names).filter(isTruncated), ...logs.filter(hasNoHeader)];
 }
 
 export type NeededFiles = Pick<MemberProgress, 'snapshot' | 'logs'>;
@@ -104,23 +103,33 @@ export type NeededFiles = Pick<MemberProgress, 'snapshot' | 'logs'>;
  */
 export function neededFiles(files: RunningFiles, recorded: MemberProgress | undefined, zxid: bigint): NeededFiles {
   const snapshots = [files.snapshot, recorded?.snapshot].flatMap((name) => name ?? []);
-  const snapshot = filesOfKind('snapshot', snapshots).at(-1) ?? null;
+  const [snapshot = null] = snapshotsIn(snapshots);
   const recordedLogs = recorded?.logs ?? [];
   const known = [...files.logs, ...files.damagedLogs, ...files.lostOpenLogs, ...recordedLogs];
-  const logs = logsBetween(known, zxidOfFile(snapshot), zxid);
-  return { snapshot, logs: filesOfKind('log', snapshot === recorded?.snapshot ? [...recordedLogs, ...logs] : logs) };
+  const logs = logsBetween(known, zxidIn(snapshot), zxid);
+  return { snapshot, logs: logsIn(snapshot === recorded?.snapshot ? [...recordedLogs, ...logs] : logs) };
+}
+
+/** Returns the logs that are certainly needed to get from a snapshot to a transaction. */
+function logsBetween(names: readonly string[], snapshot: bigint, zxid: bigint): string[] {
+  if (zxid <= snapshot) return [];
+  const logs = logsIn(names).filter((name) => zxidIn(name) <= zxid);
+  const earlier = logs.filter((name) => zxidIn(name) <= snapshot);
+  const later = logs.slice(earlier.length);
+  const needsEarlier = later[0] === undefined || checkContinuity(snapshot, zxidIn(later[0])) === 'gap';
+  return needsEarlier ? [...earlier.slice(-1), ...later] : later;
 }
 
 /** Returns the files that would be missing or damaged at the server's next startup. Pure. */
 export function missingFiles(files: RunningFiles, recorded: MemberProgress | undefined): string[] {
   const needed = neededFiles(files, recorded, BigInt(recorded?.zxid ?? 0));
   // A server also opens the last log before its snapshot, even if it needs no transaction from it.
-  const opened = logsSince([...files.logs, ...files.damagedLogs], zxidOfFile(files.snapshot));
+  const opened = logsSince([...files.logs, ...files.damagedLogs], zxidIn(files.snapshot));
   const unusable = [...needed.logs, ...opened].filter((name) => !files.logs.includes(name));
-  const logs = filesOfKind('log', [...unusable, ...files.lostOpenLogs]);
+  const logs = logsIn([...unusable, ...files.lostOpenLogs]);
   if (files.snapshot === null) return ['all snapshots', ...logs];
-  if (zxidOfFile(needed.snapshot) > zxidOfFile(files.snapshot)) return [String(needed.snapshot), ...logs];
+  if (zxidIn(needed.snapshot) > zxidIn(files.snapshot)) return [String(needed.snapshot), ...logs];
   const [oldest] = files.logs;
-  const hasGap = oldest !== undefined && isGap(zxidOfFile(files.snapshot), zxidOfFile(oldest));
+  const hasGap = oldest !== undefined && checkContinuity(zxidIn(files.snapshot), zxidIn(oldest)) === 'gap';
   return logs.length === 0 && hasGap ? [`the logs before ${oldest}`] : logs;
 }

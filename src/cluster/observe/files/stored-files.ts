@@ -7,14 +7,20 @@ import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
 import {
+  checkContinuity,
+  isDataFile,
+  logsIn,
   readInventory,
   includesZxid,
   readZxidRanges,
+  snapshotsIn,
+  zxidIn,
+  type Continuity,
   type Inventory,
   type ZxidRange,
 } from '../../../zookeeper/files/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
-import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../model/names.js';
 import type { MemberProgress } from '../../model/progress.js';
 
 /** What a server would load from its files. */
@@ -24,7 +30,8 @@ export interface StoredData {
   readonly newestLog: string | undefined;
   /** The transactions after the snapshot, up to the first gap. */
   readonly ranges: readonly ZxidRange[];
-  readonly hasGap: boolean;
+  /** It is `unknown` if the logs span several epochs, because their checksums are not verified. */
+  readonly continuity: Continuity;
   /** The last zxid that the server would load. */
   readonly zxid: bigint;
 }
@@ -80,7 +87,7 @@ export class StoredFiles {
     if (snapshot === undefined) return false;
     // A higher last zxid is not enough, because the server may have restarted without these transactions and then
     // written new ones.
-    const recordedZxids = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
+    const recordedZxids = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidIn)];
     return recordedZxids.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
   }
 
@@ -104,8 +111,8 @@ export class StoredFiles {
   async isEpochLogMissing(epoch: number): Promise<boolean> {
     const first = (BigInt(epoch) << 32n) + 1n;
     if ((await this.has(`${LOG_FOLDER}/log.${first.toString(16)}`)) || !(await this.hasRemovedLog())) return false;
-    const { zxid, newestLog, hasGap } = await this.data();
-    return !hasGap && epochOf(zxid) < epoch && (await this.hasRemovedLog(newestLog));
+    const { zxid, newestLog, continuity } = await this.data();
+    return continuity !== 'gap' && epochOf(zxid) < epoch && (await this.hasRemovedLog(newestLog));
   }
 
   /**
@@ -114,8 +121,8 @@ export class StoredFiles {
   async isLastLogMissing(recordedLog: string | undefined): Promise<boolean> {
     const hasRecordedLog = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
     if (!(await this.hasRemovedLog(hasRecordedLog ? recordedLog : undefined))) return false;
-    const { ranges, newestLog, hasGap } = await this.data();
-    return ranges.length === 0 && !hasGap && (await this.hasRemovedLog(newestLog));
+    const { ranges, newestLog, continuity } = await this.data();
+    return ranges.length === 0 && continuity !== 'gap' && (await this.hasRemovedLog(newestLog));
   }
 
   async #hasRecordedFiles({ zxid, snapshot, logs }: MemberProgress): Promise<boolean> {
@@ -124,7 +131,7 @@ export class StoredFiles {
     const last = paths.pop();
     const results = await Promise.all([
       ...[`${SNAPSHOT_FOLDER}/${snapshot}`, ...paths].map((path) => this.has(path)),
-      last === undefined ? zxidOfFile(snapshot) >= BigInt(zxid) : this.#logIncludes(last, BigInt(zxid)),
+      last === undefined ? zxidIn(snapshot) >= BigInt(zxid) : this.#logIncludes(last, BigInt(zxid)),
     ]);
     return results.every(Boolean);
   }
@@ -150,25 +157,28 @@ export class StoredFiles {
     const loggedRanges: ZxidRange[] = [];
     for await (const { name, content } of this.#streamData()) {
       names.push(name);
-      if (filesOfKind('log', [name]).length > 0) loggedRanges.push(...(await readZxidRanges(content)));
+      if (isDataFile('datalog', name)) loggedRanges.push(...(await readZxidRanges(content)));
     }
-    const newest = filesOfKind('snapshot', names).at(-1);
-    const snapshot = newest === undefined ? undefined : zxidOfFile(newest);
-    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };
+    const [newest] = snapshotsIn(names);
+    const snapshot = newest === undefined ? undefined : zxidIn(newest);
+    return { snapshot, newestLog: logsIn(names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };
   }
 }
 
 function followRanges(
   snapshot: bigint,
   loggedRanges: readonly ZxidRange[],
-): Pick<StoredData, 'ranges' | 'hasGap' | 'zxid'> {
+): Pick<StoredData, 'ranges' | 'continuity' | 'zxid'> {
   const ranges: ZxidRange[] = [];
   let zxid = snapshot;
+  let continuity: Continuity = 'continuous';
   for (const range of loggedRanges.toSorted((a, b) => Number(a.first - b.first))) {
     if (range.last <= zxid) continue;
-    if (isGap(zxid, range.first)) return { ranges, hasGap: true, zxid };
+    const transition = checkContinuity(zxid, range.first);
+    if (transition !== 'continuous') continuity = transition;
+    if (transition === 'gap') break;
     ranges.push(range);
     zxid = range.last;
   }
-  return { ranges, hasGap: false, zxid };
+  return { ranges, continuity, zxid };
 }

@@ -1,4 +1,5 @@
 /** Tracks which zxids an ensemble has committed. Pure. */
+import { checkContinuity } from '../../../zookeeper/files/index.js';
 import { counterOf } from '../../../zookeeper/index.js';
 
 export class CommittedRange {
@@ -26,12 +27,10 @@ export class CommittedRange {
 
   /** Returns whether it is known that nothing was committed between two zxids. */
   follows(last: bigint, next: bigint): boolean {
-    if (next === last + 1n) return true;
-    const predecessor = this.predecessors.get(next);
-    return predecessor !== undefined && last >= predecessor;
+    return checkContinuity(last, next, { predecessor: this.predecessorOf(next) }) === 'continuous';
   }
 
-  hasPredecessor(first: bigint): boolean {
-    return this.predecessors.has(first);
+  predecessorOf(first: bigint): bigint | undefined {
+    return this.predecessors.get(first);
   }
 }

@@ -1,8 +1,16 @@
 /** Follows the transactions through several logs, and finds the places where transactions are missing. Pure. */
-import { counterOf, epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
+import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import type { CommittedRange } from './committed-range.js';
-import { CONFIDENCE, isRestoreStart, rateEpochChange } from './epoch-change.js';
-import type { LogEnd, LogReader, Transaction } from '../../../zookeeper/files/index.js';
+import {
+  checkContinuity,
+  CONFIDENCE,
+  isRestoreStart,
+  rateEpochChange,
+  type Confidence,
+  type LogEnd,
+  type LogReader,
+  type Transaction,
+} from '../../../zookeeper/files/index.js';
 
 export interface LogFault {
   /**
@@ -13,6 +21,11 @@ export interface LogFault {
   readonly kind: 'torn' | 'restore' | 'loss';
   readonly message: string;
 }
+
+const MISSING_CHANGES = {
+  gap: 'are missing',
+  unknown: 'may be missing, which happens when a server receives a snapshot',
+} as const;
 
 export class LogChain {
   /** The fault at the end of the previous log. It is dropped if the next log continues with the very next zxid. */
@@ -49,29 +62,27 @@ export class LogChain {
   #findFaultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
     const { zxid: last } = this;
     if (last === undefined) return this.#suspectedFault;
-    if (this.committed?.follows(last, next.zxid)) return findRestoreFault(last, next);
     const suspected = this.#suspectedFault;
-    if (suspected?.kind === 'loss') return suspected;
-    const gap = this.#describeGap(last, next, snapshots);
-    if (gap === undefined) return findRestoreFault(last, next) ?? suspected;
+    const isLogIntact = suspected?.kind !== 'loss';
+    const predecessor = this.committed?.predecessorOf(next.zxid);
+    const confidence = snapshots && this.#rateTransition(last, next, snapshots);
+    const continuity = checkContinuity(last, next.zxid, { predecessor, reached: this.known, isLogIntact, confidence });
+    // If it is known where the epoch has ended, a fault after that point does not matter.
+    if (continuity === 'continuous')
+      return findRestoreFault(last, next) ?? (predecessor === undefined ? suspected : undefined);
+    if (!isLogIntact) return suspected;
+    const changes = `the changes between ${formatHex(last)} and ${formatHex(next.zxid)} (in ${next.file})`;
+    const gap = `${changes} ${MISSING_CHANGES[continuity]}`;
     const endsEpoch = this.#previous !== undefined && epochOf(last) !== epochOf(next.zxid);
     const message = endsEpoch ? `${gap}, and the last ones before the gap may never have been committed` : gap;
     return { kind: 'loss', message: suspected ? `${suspected.message}, and ${message}` : message };
   }
 
-  /** Describes the gap before `next`. Returns undefined if `next` starts an epoch, and nothing suggests a gap. */
-  #describeGap(last: bigint, next: Transaction, snapshots: readonly bigint[] | undefined): string | undefined {
-    const changes = `the changes between ${formatHex(last)} and ${formatHex(next.zxid)} (in ${next.file})`;
-    const skipsKnown = this.#knownAfter(last).some((other) => other < next.zxid);
-    if (counterOf(next.zxid) !== 1n || skipsKnown || this.committed?.hasPredecessor(next.zxid))
-      return `${changes} are missing`;
-    if (!snapshots) return undefined;
+  #rateTransition(last: bigint, next: Transaction, snapshots: readonly bigint[]): Confidence {
     // No member's logs contain both `last` and `next`. So `next` is known to follow `last` only if the member that
     // logged `next` started from a snapshot at `last`.
     const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
-    const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
-    if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;
-    return `${changes} may be missing, which happens when a server receives a snapshot`;
+    return isUnconnected ? CONFIDENCE.none : rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
   }
 
   endLog({ file, usedBytes }: LogReader, end: LogEnd): void {

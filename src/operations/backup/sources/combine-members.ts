@@ -1,8 +1,15 @@
 /** Combines the files of an ensemble's members into one source, and finds out where each epoch really ended. */
 import { epochOf } from '../../../zookeeper/index.js';
 import { CommittedRange } from '../formats/committed-range.js';
-import { logsSince, snapshotZxids, zxidIn, type Transaction } from '../../../zookeeper/files/index.js';
-import { CONFIDENCE, rateEpochChange, type Confidence } from '../formats/epoch-change.js';
+import {
+  CONFIDENCE,
+  logsIn,
+  rateEpochChange,
+  snapshotZxids,
+  zxidIn,
+  type Confidence,
+  type Transaction,
+} from '../../../zookeeper/files/index.js';
 import type { DataSource } from './data-source.js';
 import { readLogFiles } from './log-files.js';
 
@@ -22,7 +29,7 @@ export interface ReadableMember {
 /** Sorts members by the start of their logs. The logs differ because a member that joined late has only recent ones. */
 export function sortByOldestLog<Member extends ReadableMember>(members: readonly Member[]): Member[] {
   const startOf = ({ source, zxid }: Member): bigint => {
-    const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
+    const [oldest] = logsIn(source.files.datalog.keys());
     return oldest === undefined ? zxid : zxidIn(oldest);
   };
   return members.toSorted((a, b) => Number(startOf(a) - startOf(b)));
@@ -83,7 +90,7 @@ function isBetter(change: EpochChange, other: EpochChange | undefined): boolean 
 
 /** Returns the epoch changes of a member. It reads only the files in which an epoch ends, according to their names. */
 async function findEpochChanges(member: DataSource, until: bigint): Promise<EpochChange[]> {
-  const starts = logsSince([...member.files.datalog.keys()], 0n).map(zxidIn);
+  const starts = logsIn(member.files.datalog.keys()).map(zxidIn);
   const changes: EpochChange[] = [];
   for (const [index, start] of starts.entries()) {
     const end = starts[index + 1] ?? until;

@@ -8,7 +8,7 @@ import {
   formatEmptySnapshot,
   hasLaterSnapshot,
   isLoadable,
-  logsSince,
+  logsIn,
   maxZxid,
   readInventory,
   Stock,
@@ -41,7 +41,7 @@ function inventoryOf(source: DataSource): Promise<Inventory> {
 
 /** Returns whether the logs can be loaded without a snapshot. */
 export async function startsWithFirstTransaction(source: DataSource): Promise<boolean> {
-  const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
+  const [oldest] = logsIn(source.files.datalog.keys());
   const datalog = new Map([...source.files.datalog].filter(([name]) => name === oldest));
   const inventory = await inventoryOf({ ...source, files: { data: new Map(), datalog } });
   return new Stock([{ inventory }]).copies.some(isLoadable);

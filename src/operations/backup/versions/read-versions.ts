@@ -1,11 +1,12 @@
 /** Reads the latest changes of a znode with the states before and after each, and the trees deleted below it. */
 import { readDeclaration, type DeclaredOwner } from '../../../servers/sessions/index.js';
 import { absolutePath, COUNTER_CHILD_NAME, isWithin, relativePath } from '../../../znodes/index.js';
-import { counterOf, copyData, type AclEntry } from '../../../zookeeper/index.js';
+import { copyData, type AclEntry } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import {
   catchDamage,
   changesOf,
+  checkContinuity,
   DamageError,
   readSnapshot,
   snapshotsIn,
@@ -162,9 +163,9 @@ export class VersionReader {
   async #resolve(source: DataSource, { state, first, lastZxid }: Segment, isFirst: boolean): Promise<void> {
     const newestFirst = snapshotsIn([...source.files.data.keys()]);
     const previous = newestFirst.find((name) => zxidIn(name) < first.zxid);
-    // The snapshot that precedes the start of an epoch can have any lower zxid.
-    const startsEpoch = isFirst && counterOf(first.zxid) === 1n;
-    const oldest = startsEpoch && previous !== undefined ? zxidIn(previous) : first.zxid - 1n;
+    const followsPrevious =
+      isFirst && previous !== undefined && checkContinuity(zxidIn(previous), first.zxid) !== 'gap';
+    const oldest = followsPrevious ? zxidIn(previous) : first.zxid - 1n;
     for (const name of newestFirst.toReversed()) {
       if (zxidIn(name) < oldest || zxidIn(name) > lastZxid) continue;
       const snapshot = await this.#readSnapshot(source, name);

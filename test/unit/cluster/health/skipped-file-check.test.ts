@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { checkStatus } from '../../../../src/cluster/index.js';
-import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../../../src/cluster/model/data-names.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../../../src/cluster/model/names.js';
 import { PROGRESS_FILE } from '../../../../src/cluster/model/progress.js';
 import { SNAPSHOT } from '../../../fakes/fake-data.js';
 import type { FakeFileSystem } from '../../../fakes/fake-files.js';

@@ -3,17 +3,15 @@
  * their counter starts again. Yet a server that received a snapshot may be missing the end of the old epoch, or may
  * have proposals that were never committed. Pure.
  */
-import { counterOf } from '../../../zookeeper/index.js';
-import { OP, PacketReader } from '../../../zookeeper/jute/index.js';
-import { CONFIG_NODE, TRANSACTION_HEADER_BYTES, type Transaction } from '../../../zookeeper/files/index.js';
+import { counterOf } from '../four-letter-words.js';
+import { OP, PacketReader } from '../jute/index.js';
+import { CONFIG_NODE } from './data-files.js';
+import { DIGEST_BYTES, DIGEST_VERSION, TRANSACTION_HEADER_BYTES, type Transaction } from './transaction-log.js';
 
 /** How certain it is that one transaction directly precedes another in the ensemble's history. */
 export const CONFIDENCE = { none: 0, plausible: 1, sameTree: 2, certain: 3 } as const;
 export type Confidence = (typeof CONFIDENCE)[keyof typeof CONFIDENCE];
 
-const DIGEST_VERSION = 2;
-/** The size of a digest: its version and its value. */
-const DIGEST_BYTES = 12;
 /**
  * The size of a transaction that opens or closes a session: a header, one integer, and the digest. It is longer if it
  * lists ephemeral znodes.
