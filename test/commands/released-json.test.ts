@@ -2,17 +2,20 @@
  * JSON documents of all releases keep their fields. `test/support/run-command.ts` checks the documents that tests
  * really print.
  */
+import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { BUILTINS } from '../../src/cli/shell/builtins.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { RELEASED_JSON } from '../released/json-released.js';
 import { jsonPage } from '../released/json-page.js';
 import { findJsonBreaks } from '../released/json-shapes.js';
 import { readJsonShapes } from '../released/json-types.js';
 import { expectNoBreaks } from '../released/surface-breaks.js';
+import { loadCommands } from '../support/commands.js';
 import { createLockWorld, enqueue } from '../support/worlds/lock-world.js';
 
 useFakeHostPorts();
@@ -22,6 +25,26 @@ const shapes = readJsonShapes(fileURLToPath(new URL('../../src/', import.meta.ur
 it.each(RELEASED_JSON)('every field of $release still exists, with its type and its values', (released) => {
   expect(Object.keys(released.shapes.results)).toContain('cluster up');
   expectNoBreaks(findJsonBreaks(released.shapes, shapes), released.file);
+});
+
+const commands = Array.from((await loadCommands()).keys(), (id) => id.replaceAll(':', ' '));
+const inShell = (name: string): string => `znode shell: ${name}`;
+
+/** The shell prints only the documents of the commands that it runs, and some of those have no result. */
+const WITHOUT_DOCUMENT = ['znode shell', ...['cd', 'addauth', 'sync', 'close', 'connect', 'exit', 'quit'].map(inShell)];
+
+it('every command has its document listed, or is known to have none', () => {
+  const all = [...commands, ...Array.from(BUILTINS.keys(), inShell)];
+  const unlisted = all.filter((command) => !(command in shapes.results || command in shapes.lines));
+  expect(unlisted).toEqual(WITHOUT_DOCUMENT);
+});
+
+it('every command that can stream has its lines listed, even if it also has a result', () => {
+  const streaming = commands.filter((command) => {
+    const file = new URL(`../../src/commands/${command.replaceAll(' ', '/')}.ts`, import.meta.url);
+    return /\b(isStream|Streamed)\b/.test(readFileSync(file, 'utf8'));
+  });
+  expect(streaming.filter((command) => !(command in shapes.lines))).toEqual(['znode shell']);
 });
 
 it('all types have names that a reader can tell apart, and no field is untyped', () => {

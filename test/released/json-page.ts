@@ -16,7 +16,10 @@ zkd cluster status --json | jq .healthy
 
 - A command prints exactly one JSON document on stdout. Progress and warnings go to stderr. The exit code is the same as
   without \`--json\`.
-- A command that keeps running, such as \`znode watch\`, prints one document per line.
+- A command that lists events, such as \`znode watch\` or \`znode history\`, or that keeps running, prints one
+  document per line.
+- \`znode shell\` prints the document of each command that it runs, one per line. The commands that exist only there
+  are listed under names such as \`znode shell: pwd\`. Those without a result, such as \`cd\`, print nothing.
 - Commands that run a program leave stdout to that program: \`cluster exec\`, \`cluster shell\`, \`lock run\`, \`leader run\`,
   \`config exec\`, \`cluster run -- COMMAND\` and \`znode watch -- COMMAND\`. To get their document, use \`--result FILE\` if
   the command has that flag. If they fail before the program starts, \`--json\` prints the error on stdout.

@@ -50,7 +50,8 @@ export class TypeWriter {
     return Object.fromEntries(
       this.propertiesOf(type, hint).map(({ name, isOptional, parts }) => [
         `${name}${isOptional ? '?' : ''}`,
-        this.union(parts, name),
+        // A list of values is named after its field, and also after its object if that name is taken.
+        this.union(parts, asName(name) in this.values ? `${hint} ${name}` : name),
       ]),
     );
   }

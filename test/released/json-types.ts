@@ -54,6 +54,10 @@ export function readJsonShapes(sources: string): Shapes {
     put(lines, words, writtenBy(checker, classes.slice(0, baseIndex)));
     base = classes.slice(baseIndex);
   }
+  for (const [name, run] of findBuiltins(checker, program.getSourceFile(join(sources, 'cli/shell/builtins.ts')))) {
+    const types = findProperties(run, 'document').map((property) => checker.getTypeAtLocation(property));
+    put(results, `znode shell: ${name}`, types);
+  }
   put(results, 'COMMAND that fails', writtenIn(checker, base));
   const own = program.getSourceFiles().filter(({ fileName }) => fileName.startsWith(sources));
   const hookSources = own.filter(({ fileName }) => hooks.includes(fileName));
@@ -97,8 +101,30 @@ function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
   ts.forEachChild(node, (child) => visit(child, visitor));
 }
 
+/** Returns the properties with this name in all object literals below a node. */
+function findProperties(root: ts.Node, name: string): readonly ts.ObjectLiteralElementLike[] {
+  const properties: ts.ObjectLiteralElementLike[] = [];
+  visit(root, (node) => {
+    if (!ts.isObjectLiteralExpression(node)) return;
+    properties.push(...node.properties.filter((property) => property.name?.getText() === name));
+  });
+  return properties;
+}
+
+/** Returns the `run` function of each command that exists only in `znode shell`, by the command's name. */
+function findBuiltins(checker: ts.TypeChecker, source: ts.SourceFile | undefined): ReadonlyMap<string, ts.Node> {
+  if (!source) throw new Error('The file with the commands of "znode shell" was not found');
+  const builtins = new Map<string, ts.Node>();
+  for (const run of findProperties(source, 'run')) {
+    const entry = run.parent.parent;
+    const declaration = checker.getTypeAtLocation(run).getSymbol()?.valueDeclaration;
+    if (ts.isPropertyAssignment(entry) && declaration) builtins.set(entry.name.getText(), declaration);
+  }
+  return builtins;
+}
+
 /** The calls that write documents other than the result of `run()`. A new kind of call must be added here. */
-const WRITES = /^(JSON\.stringify|formatJson)$|\.(logJson|writePart)$/;
+const WRITES = /^(JSON\.stringify|formatJson)$|\.(logJson|writeParts?)$/;
 
 /** Returns the types of the objects that these nodes serialize as JSON. */
 function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly ts.Type[] {
@@ -106,10 +132,14 @@ function writtenIn(checker: ts.TypeChecker, nodes: readonly ts.Node[]): readonly
   const visitor = (node: ts.Node): void => {
     if (!ts.isCallExpression(node) || !WRITES.test(node.expression.getText())) return;
     const [document] = node.arguments;
-    if (document) types.push(typeOfDocument(checker, document));
+    if (!document) return;
+    const type = typeOfDocument(checker, document);
+    const isList = node.expression.getText().endsWith('.writeParts');
+    const element = isList ? checker.getIndexTypeOfType(type, ts.IndexKind.Number) : undefined;
+    types.push(element ?? type);
   };
   for (const node of nodes) visit(node, visitor);
-  return types.filter((type) => includes(type, ts.TypeFlags.Object));
+  return types.filter((type) => includes(type, ts.TypeFlags.Object | ts.TypeFlags.Intersection));
 }
 
 /** Returns the type of a document. If a function declares only `object`, returns the type of its body instead. */
