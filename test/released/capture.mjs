@@ -15,20 +15,31 @@ import {
   killMove,
   startContainers,
 } from './capture/data.mjs';
-import { captureAliased, captureOne, captureRestore, captureThree } from './capture/ensembles.mjs';
+import {
+  captureAdmin,
+  captureAliased,
+  captureExternalBackup,
+  captureOne,
+  captureRestore,
+  captureThree,
+} from './capture/ensembles.mjs';
 import { captureAbandonedRun } from './capture/faults.mjs';
+import { captureAdoption, captureRecovery } from './capture/interrupted.mjs';
 import {
   ABANDONED,
+  ADMIN,
   ALIASED,
   BALANCER,
   buildRelease,
   children,
   CONTAINERS,
   docker,
+  EXTERNAL,
   formatSamples,
   IMAGE,
   ONE,
   out,
+  RECOVERED,
   releaseFolder,
   replaced,
   RESTORED,
@@ -47,7 +58,12 @@ try {
   replaced.set(await docker('info', '--format', '{{.ID}}'), '00000000-0000-4000-8000-000000000001');
   replaced.set(await docker('image', 'inspect', '--format', '{{.Id}}', IMAGE), `sha256:${'0'.repeat(64)}`);
   replaced.set(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), 'id-of-the-boot');
+  replaced.set(out, '/folder-of-the-samples');
   await captureRemotes();
+  await captureAdmin();
+  await captureAdoption();
+  await captureRecovery();
+  await captureExternalBackup();
   await captureAliased();
   await captureSwarm('swarm.json');
   await captureSwarm('secure-swarm.json', { isSecure: true });
@@ -74,10 +90,10 @@ try {
 } finally {
   for (const child of children) child.kill('SIGKILL');
   await Promise.all(children);
-  await execa('docker', ['rm', '--force', '--volumes', BALANCER, ...CONTAINERS, ...SERVICE_CONTAINERS], {
+  await execa('docker', ['rm', '--force', '--volumes', BALANCER, EXTERNAL, ...CONTAINERS, ...SERVICE_CONTAINERS], {
     reject: false,
   });
-  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED])
+  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED, ADMIN, RECOVERED])
     await start(['cluster', 'down', name, '--volumes']);
   rmSync(work, { recursive: true, force: true });
 }

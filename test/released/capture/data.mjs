@@ -126,7 +126,7 @@ export async function captureFiles() {
   write('delivered.json', toJson(await describeContainer(container, ['/srv'])));
 }
 
-/** Records a remotes file with every setting. */
+/** Records both remotes files with every setting. */
 export async function captureRemotes() {
   const folder = join(files, 'remotes');
   mkdirSync(folder);
@@ -146,8 +146,11 @@ export async function captureRemotes() {
   await add('prod', '--connect', '127.0.0.1:28121', '--auth-file', file('auth'), '--protect');
   await add('jump', '--connect', 'zk1.example:2281,zk2.example:2281/app', '--via', 'ssh://ops@bastion.example', ...tls);
   await add('pod', '--connect', 'zk.example:2181', '--via-command', 'nc %h %p');
+  const pods = ['--kube-context', 'us-2', '--kube-container', 'zookeeper', '--kube-port', 'client'];
+  await add('kafka', '--kube', 'prod/zk', ...pods, '--chroot', '/app', '--auth-file', file('auth'), '--protect');
+  await add('vms', '--connect', 'zk1.example:2181', '--exec-via', 'ssh %h sudo -n -u zookeeper');
   replaced.set(folder, '/folder-of-the-remotes');
-  write('remotes.json', readFileSync(file('zkd/remotes.json'), 'utf8'));
+  for (const name of ['remotes.json', 'platform-remotes.json']) write(name, readFileSync(file(`zkd/${name}`), 'utf8'));
 }
 
 /** Kills a move that is too large for one transaction, once it has started to copy. */

@@ -1,10 +1,14 @@
 // Samples of ensembles on one engine, and of their backups.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeEnsemble } from './describe.mjs';
 import { captureDrill, captureLogs, capturePartition } from './faults.mjs';
 import {
+  ADMIN,
   ALIASED,
   docker,
+  EXTERNAL,
+  files,
   IMAGE,
   ONE,
   openSession,
@@ -83,6 +87,29 @@ export async function captureAliased() {
   await until(hasRecordedLoss, 'the loss is recorded');
   write('lost-writes.json', toJson(await describeEnsemble(ALIASED)));
   await zkd(['cluster', 'down', ALIASED, '--volumes']);
+}
+
+/** Records an ensemble with a log level and an AdminServer, and the cached check of its files. */
+export async function captureAdmin() {
+  const settings = ['--size', '1', '--client-port', '28201', '--heap', '64m', '--tick-time', '500ms'];
+  await zkd(['cluster', 'up', ADMIN, '--log-level', 'warn', '--admin-port', '28202', '--image', IMAGE, ...settings]);
+  await zkd(['znode', 'create', '/kept', 'with an AdminServer', '--cluster', ADMIN]);
+  const state = join(files, 'state');
+  await zkd(['cluster', 'status', ADMIN], { env: { XDG_STATE_HOME: state } });
+  await replaceCredential(`zkd-${ADMIN}-1`);
+  write('admin-ensemble.json', toJson(await describeEnsemble(ADMIN)));
+  write('file-checks.json', readFileSync(join(state, 'zkd/file-checks-v1'), 'utf8'));
+}
+
+/** Records a backup of a server that was started with `docker run`, under the name that zkd gives it. */
+export async function captureExternalBackup() {
+  const address = '127.0.0.1:28211';
+  const settings = ['--env', 'JVMFLAGS=-Xmx80m -Dzookeeper.preAllocSize=64 -Djute.maxbuffer=4194304'];
+  await docker('run', '--detach', '--name', EXTERNAL, '--publish', `${address}:2181`, ...settings, IMAGE);
+  await zkd(['cluster', 'wait', '--connect', address]);
+  await zkd(['znode', 'create', '/kept', 'by an external server', '--connect', address]);
+  await zkd(['cluster', 'backup', '--dir', join(out, 'external-backup'), '--connect', address]);
+  await docker('rm', '--force', '--volumes', EXTERNAL);
 }
 
 /** Answers a session that sees everything. */

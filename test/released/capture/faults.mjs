@@ -15,18 +15,10 @@ import {
   THREE,
   toJson,
   until,
+  withNeutralOwner,
   write,
   zkd,
 } from './release.mjs';
-
-/** Replaces what identifies this machine and the process in the labels that name an owner. */
-function withNeutralOwner(json) {
-  return json
-    .replaceAll(/(?<=\\"boot\\":\\")[^\\]+/g, 'id-of-the-boot')
-    .replaceAll(/(?<=\\"namespace\\":\\")[^\\]+/g, 'id-of-the-namespace')
-    .replaceAll(/(?<=\\"pid\\":)\d+/g, '99999999')
-    .replaceAll(/(?<=\\"startedAt\\":\\")[^\\]+/g, '88888888');
-}
 
 /** Records the side container that isolates member 3. */
 export async function capturePartition() {

@@ -32,6 +32,9 @@ export const RESTORED = 'oldrestored';
 export const SECURE = 'oldsecure';
 export const ALIASED = 'oldaliased';
 export const ABANDONED = 'oldrun';
+export const ADMIN = 'oldadmin';
+export const RECOVERED = 'oldrecovered';
+export const EXTERNAL = 'oldexternal';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);
 export const BALANCER = `${ONE}-lb`;
 const SUPER = 'super:not-a-secret';
@@ -44,7 +47,7 @@ export const docker = async (...args) => (await execa('docker', args)).stdout;
 export const start = (args, env = {}, input = '') =>
   execa(process.execPath, [join(checkout, 'bin/run.js'), ...args], {
     cwd: files,
-    env: { ...CLEAN, ZKD_CLUSTER: undefined, ...env },
+    env: { ...CLEAN, ZKD_CLUSTER: undefined, XDG_CONFIG_HOME: work, XDG_STATE_HOME: work, ...env },
     input,
     reject: false,
   });
@@ -91,6 +94,15 @@ const HOST = new RegExp(`(?<=")${hostname()}(?=\\\\*")`, 'g');
 export const neutral = (text) =>
   [...replaced].reduce((all, [own, made]) => all.replaceAll(own, made), text).replace(HOST, 'machine.example');
 export const write = (name, text) => writeFileSync(join(out, name), neutral(text));
+
+/** Replaces what identifies this machine and the process in the labels that name an owner. */
+export function withNeutralOwner(json) {
+  return json
+    .replaceAll(/(?<=\\"boot\\":\\")[^\\]+/g, 'id-of-the-boot')
+    .replaceAll(/(?<=\\"namespace\\":\\")[^\\]+/g, 'id-of-the-namespace')
+    .replaceAll(/(?<=\\"pid\\":)\d+/g, '99999999')
+    .replaceAll(/(?<=\\"startedAt\\":\\")[^\\]+/g, '88888888');
+}
 
 /** The credential is random, and a reader could not tell that it protects nothing. Returns the one in this text. */
 export function replaceCredentialIn(text, algorithms = ['sha1']) {

@@ -44,7 +44,7 @@ export async function captureService(session) {
 }
 
 /**
- * Records a container after a rollout, with the file that has its previous settings. The key of that file is derived
+ * Records a container after a rollout, with a delivered file and its previous settings. Their key is derived
  * from the id of the network and the name of the service. An agent must be running.
  */
 export async function captureRollout() {
@@ -52,9 +52,11 @@ export async function captureRollout() {
   const run = ['containers', 'run', '--service', ROLLED, '--port', '80', '--env', 'MODE=before', '--wait'];
   await zkd([...run, PROXY, '--', 'sleep', '100000'], only);
   await zkd(['containers', 'rollout', ROLLED, '--env', 'MODE=after', '--stop-timeout', '1s'], only);
+  await docker('exec', '--user', '0', name, 'mkdir', '-p', '/srv');
+  await zkd(['config', 'sync', 'app', '--service', ROLLED, '--path', '/srv/app.env', '--exec', 'true'], only);
   await replaceId(name);
   const sample = {
-    container: await describeContainer(name, []),
+    container: await describeContainer(name, ['/srv', '/.zkd-delivered']),
     networkId: await docker('network', 'inspect', '--format', '{{.Id}}', `zkd-${ONE}`),
     imageId: await docker('image', 'inspect', '--format', '{{.Id}}', PROXY),
     history: await docker('exec', '--user', '0', name, 'cat', '/.zkd-rollout'),
