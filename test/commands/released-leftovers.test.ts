@@ -1,16 +1,19 @@
 /** Labels and files of the releases that the current zkd can use without a real server. Samples: test/released. */
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { basename, join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { findCleanCheck, rememberCleanCheck, type CleanCheck } from '../../src/cluster/health/checks/clean-checks.js';
 import { listClusters } from '../../src/cluster/index.js';
 import { lockLabel } from '../../src/cluster/model/names.js';
 import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
+import { createFakeKubectl, statefulSet } from '../fakes/fake-kubectl.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
-import { RELEASES } from '../released/releases.js';
+import { releasesSince } from '../released/releases.js';
 import {
+  listSampleFiles,
   ownerReplacements,
   readSample,
   recreateContainer,
@@ -21,13 +24,19 @@ import {
   type SampleContainer,
 } from '../released/samples.js';
 import { runCommand, runJson } from '../support/run-command.js';
+import { createBackupWorld } from '../support/worlds/backup-world.js';
 import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
 import { createRemoteWorld } from '../support/worlds/remote-world.js';
 
 useFakeHostPorts();
 
-// The releases before v3 had none of these.
-describe.each(RELEASES.slice(2))('what %s has left:', (release) => {
+async function createFolder(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  return folder;
+}
+
+describe.each(releasesSince('v3'))('what %s has left:', (release) => {
   describe('the ensemble of a "cluster run -- COMMAND"', () => {
     /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
     async function runAnother(words: Record<string, string>): Promise<string[]> {
@@ -85,8 +94,7 @@ describe.each(RELEASES.slice(2))('what %s has left:', (release) => {
   });
 
   it('cluster trace reads its log export, and a new export replaces it', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
-    onTestFinished(() => rm(folder, { recursive: true }));
+    const folder = await createFolder();
     await recreateFolder(folder, readSample(`${release}/logs.json.gz`));
     const world = createWorld();
     const { exitCode, stdout } = await runCommand('cluster:trace', ['--from-dir', folder, '--json'], world);
@@ -102,10 +110,10 @@ describe.each(RELEASES.slice(2))('what %s has left:', (release) => {
   });
 });
 
-describe('the remotes file of v4', () => {
+describe.each(releasesSince('v4'))('the remotes file of %s', (release) => {
   it('keeps every setting when a remote is added', async () => {
     const { store, run, listed } = await createRemoteWorld();
-    await store(readSample('v4/remotes.json'));
+    await store(readSample(`${release}/remotes.json`));
     expect(await run('remote:add', 'new --connect zk.example')).toMatchObject({ exitCode: 0 });
     expect(await listed()).toMatchObject([
       {
@@ -127,8 +135,90 @@ describe('the remotes file of v4', () => {
 
   it('selects a remote, and keeps it protected', async () => {
     const { store, run, folder } = await createRemoteWorld();
-    await store(readSample('v4/remotes.json', { '/folder-of-the-remotes': folder }));
+    await store(readSample(`${release}/remotes.json`, { '/folder-of-the-remotes': folder }));
     expect(await run('znode:get', '/app/config --cluster prod')).toMatchObject({ exitCode: 0, stdout: 'blue' });
     expect(await run('znode:set', '/app/config red --cluster prod')).toMatchObject({ exitCode: 2, mutations: [] });
+  });
+});
+
+describe.each(releasesSince('v5'))('the file of platform remotes of %s', (release) => {
+  async function createWorldWithSample() {
+    const world = await createRemoteWorld();
+    await world.store('');
+    const sample = readSample(`${release}/platform-remotes.json`, { '/folder-of-the-remotes': world.folder });
+    await writeFile(join(world.folder, 'zkd/platform-remotes.json'), sample);
+    return world;
+  }
+
+  it('keeps every setting when a remote is added', async () => {
+    const { run, listed, folder } = await createWorldWithSample();
+    expect(await run('remote:add', 'new --connect zk.example --exec-via %h')).toMatchObject({ exitCode: 0 });
+    expect(await listed()).toMatchObject([
+      {
+        name: 'kafka',
+        kube: 'prod/zk',
+        kubeContext: 'us-2',
+        kubeContainer: 'zookeeper',
+        kubePort: 'client',
+        chroot: '/app',
+        authFile: join(folder, 'auth'),
+        protected: true,
+      },
+      { name: 'new' },
+      { name: 'vms', connect: 'zk1.example:2181', execVia: 'ssh %h sudo -n -u zookeeper', protected: false },
+    ]);
+  });
+
+  it('selects the pods of a remote in its own context, and keeps it protected', async () => {
+    const { run } = await createWorldWithSample();
+    const containers = [{ name: 'zookeeper', ports: [{ name: 'client', containerPort: 2181 }] }];
+    const { env, readCalls } = await createFakeKubectl({ 'statefulsets.apps zk': statefulSet('zk', 3, containers) });
+    const { exitCode, sessions } = await run('znode:ls', '/ --cluster kafka', { env });
+    expect(exitCode).toBe(0);
+    expect(sessions).toMatchObject([
+      { chroot: '/app', servers: [{ host: 'zk-0' }, { host: 'zk-1' }, { host: 'zk-2' }] },
+    ]);
+    expect(await readCalls()).toEqual([expect.stringMatching(/^--context=us-2 /)]);
+    expect(await run('znode:create', '/new --cluster kafka', { env })).toMatchObject({ exitCode: 2, mutations: [] });
+  });
+});
+
+describe.each(releasesSince('v5'))('the files that %s has written:', (release) => {
+  it('--keep keeps a marked backup, for the reason in its marker', async () => {
+    const folder = await createFolder();
+    for (const file of listSampleFiles(`${release}/kept-backup`))
+      await copyFile(file, join(folder, basename(file).replace('oldrecovered', 'zk')));
+    const before = await readdir(folder);
+    // Without the marker, the reason would be that this is another ensemble.
+    const reason = 'it is the last backup before a restore, a rescue or an accepted loss';
+    expect(await runJson('cluster:backup', ['--dir', folder, '--keep', '1'], await createBackupWorld())).toMatchObject({
+      exitCode: 0,
+      document: { removed: [], kept: [{ reason }] },
+    });
+    expect(await readdir(folder)).toEqual(expect.arrayContaining(before));
+  });
+
+  it('a backup of an external server names its origin', async () => {
+    const files = listSampleFiles(`${release}/external-backup`);
+    expect(await runJson('cluster:backup:inspect', files, createWorld())).toMatchObject({
+      exitCode: 0,
+      document: { backup: { external: { server: '127.0.0.1:28211', userZnodes: 1 } } },
+    });
+  });
+
+  it('a check of the files is remembered until it is due, also after a check of another ensemble', async () => {
+    const sample = readSample(`${release}/file-checks.json`);
+    const [[ensemble, check]] = Object.entries(JSON.parse(sample) as object) as [[string, CleanCheck]];
+    const folder = await createFolder();
+    await recreateFolder(folder, JSON.stringify({ 'zkd/file-checks-v1': sample }));
+    onTestFinished(() => void vi.useRealTimers().unstubAllEnvs());
+    vi.stubEnv('XDG_STATE_HOME', folder);
+    vi.useFakeTimers({ toFake: ['Date'], now: check.dueAtMs - 1 });
+
+    rememberCleanCheck('another', check);
+    expect(await readFile(join(folder, 'zkd/file-checks-v1'), 'utf8')).toContain('"another"');
+    expect(findCleanCheck(ensemble)).toEqual(check);
+    vi.setSystemTime(check.dueAtMs);
+    expect(findCleanCheck(ensemble)).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@
  * folder (see README.md). The names, ports and ids in the samples are unique strings, so a test can replace them with
  * its own.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -74,6 +74,10 @@ export function readSample(file: string, replacements: Replacements = {}): strin
 
 export const samplePath = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
+/** Returns the paths of the files in a sample that is a folder, because zkd has chosen their names. */
+export const listSampleFiles = (folder: string): string[] =>
+  readdirSync(samplePath(folder)).map((name) => samplePath(`${folder}/${name}`));
+
 /** Writes the files of a sample, which maps relative paths to their text, below a folder. */
 export async function recreateFolder(folder: string, sample: string): Promise<void> {
   for (const [name, text] of Object.entries(JSON.parse(sample) as Record<string, string>)) {
@@ -94,14 +98,42 @@ export async function ownerReplacements(engine: Engine): Promise<Replacements> {
   return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
 }
 
-/** Recreates the network, the volumes with their content and the running containers of an ensemble. */
+/** Recreates the network, the volumes with their content and the containers of an ensemble. */
 export async function recreateEnsemble(engine: Engine, sample: string): Promise<void> {
   const { containers, networks, volumes } = JSON.parse(sample) as SampleEnsemble;
   await Promise.all([
     ...networks.map((network) => engine.createNetwork(network)),
     ...volumes.map(({ name, labels }) => engine.createVolume(name, labels)),
   ]);
-  await Promise.all(containers.map((container) => start(engine, container)));
+  await Promise.all(containers.map((member) => (member.isStopped ? recreateStopped : start)(engine, member)));
+}
+
+/**
+ * Recreates a member that has run and is stopped. zkd assumes that members which were never started have no data, so
+ * the container runs once, with an empty configuration that keeps the server from writing any.
+ */
+async function recreateStopped(engine: Engine, member: SampleContainer): Promise<string> {
+  const configuration = member.files.filter(({ path }) => path === '/conf/zoo.cfg');
+  const id = await start(engine, { ...member, files: configuration.map((file) => ({ ...file, text: '' })) });
+  await engine.startContainer(id);
+  await engine.stopContainer(id, { timeoutMs: 0 });
+  await engine.writeFiles(id, withFolders(member.files));
+  return id;
+}
+
+/** Recreates volumes that no container uses. The sample has the files of each below `/volumes/NAME`. */
+export async function recreateVolumes(engine: Engine, sample: string): Promise<void> {
+  const { volumes, files } = JSON.parse(sample) as { volumes: readonly Labelled[]; files: readonly SampleFile[] };
+  await Promise.all(volumes.map(({ name, labels }) => engine.createVolume(name, labels)));
+  const mounts = volumes.map(({ name }) => ({ volume: name, target: `/volumes/${name}` }));
+  const id = await engine.createContainer({
+    name: `${volumes[0]?.name}-filler`,
+    image: IMAGE,
+    network: 'none',
+    mounts,
+  });
+  await engine.writeFiles(id, withFolders(files));
+  await engine.removeContainer(id, { anonymousVolumes: true });
 }
 
 /** Recreates and starts a container with its files; returns its id. */

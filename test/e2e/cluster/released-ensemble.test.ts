@@ -5,14 +5,16 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { expect, it } from 'vitest';
-import { RELEASES, type Release } from '../../released/releases.js';
+import { afterEach, expect, it } from 'vitest';
+import { releasesSince, type Release } from '../../released/releases.js';
 import {
   imageReplacements,
+  listSampleFiles,
   ownerReplacements,
   readSample,
   recreateEnsemble,
   recreateFolder,
+  recreateVolumes,
   samplePath,
   SUPER,
   type Labelled,
@@ -33,15 +35,29 @@ import {
   up,
   useEnsembles,
   ensembleResources,
+  type Cluster,
   type RemovalDocument,
+  type UpDocument,
 } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
+afterEach(() => ensembles.removeAll());
 
-/** The records of plain ensembles in v3 and v4 have the format of v2, so only the soak run repeats their tests. */
-const TESTED: readonly Release[] = isSoak ? RELEASES : ['v1', 'v2'];
-const SINCE_V2 = TESTED.slice(1);
+/** Returns the first release that has a sample. The soak run repeats the test for all later ones. */
+const since = (first: Release): readonly Release[] => (isSoak ? releasesSince(first) : [first]);
+
+/** Returns the releases for a variant of another test, which only the soak run executes. */
+const inSoakSince = (first: Release): readonly Release[] => (isSoak ? releasesSince(first) : []);
+
+/** Chooses a new name and free ports, and returns them with the replacements for a sample. */
+async function chooseNames(oldName: string, oldPorts: readonly number[]) {
+  const name = ensembles.name();
+  const ports = await Promise.all(oldPorts.map(() => freePort()));
+  const own = Object.fromEntries(oldPorts.map((port, index) => [port, String(ports[index])]));
+  const words = { ...(await imageReplacements(ensembles.engine)), ...own, [oldName]: name };
+  return { name, ports, words };
+}
 
 /** Recreates a sample under a new name, with free ports in place of the sample's. */
 async function recreate(
@@ -50,11 +66,8 @@ async function recreate(
   oldPorts: readonly number[],
   additional: Record<string, string> = {},
 ) {
-  const name = ensembles.name();
-  const ports = await Promise.all(oldPorts.map(() => freePort()));
-  const own = Object.fromEntries(oldPorts.map((port, index) => [port, String(ports[index])]));
-  const words = { ...(await imageReplacements(ensembles.engine)), ...own, [oldName]: name, ...additional };
-  await recreateEnsemble(ensembles.engine, readSample(file, words));
+  const { name, ports, words } = await chooseNames(oldName, oldPorts);
+  await recreateEnsemble(ensembles.engine, readSample(file, { ...words, ...additional }));
   return { name, ports };
 }
 
@@ -70,9 +83,12 @@ async function recreateUsers(release: Release, port: number | undefined) {
   };
 }
 
+const queryAlias = (container: string): Promise<string> =>
+  docker('exec', container, 'bash', '-c', 'exec 3<>/dev/tcp/zookeeper/2181; echo ruok >&3; cat <&3');
+
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
 
-it.each(TESTED)(
+it.each(inSoakSince('v1'))(
   'three members of %s are adopted unchanged, and a lost container is recreated with its data',
   async (release) => {
     const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
@@ -103,7 +119,7 @@ it.each(TESTED)(
   },
 );
 
-it.each(TESTED)(
+it.each(since('v1'))(
   'an ensemble that %s has changed keeps its settings, data and credential in the next change',
   async (release) => {
     const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
@@ -126,7 +142,7 @@ it.each(TESTED)(
   },
 );
 
-it.each(SINCE_V2)(
+it.each(since('v2'))(
   'an ensemble that %s has resized keeps its members, and a new member gets an unused id',
   async (release) => {
     const { name } = await recreate(`${release}/resized-ensemble.json`, 'oldthree', [28111, 28114]);
@@ -135,6 +151,10 @@ it.each(SINCE_V2)(
       { id: 4, mode: 'observer' },
     ];
     expect(await up(name)).toMatchObject({ changed: false, cluster: { members } });
+    const { plan } = await succeed<UpDocument>(['cluster', 'up', name, '--observers', '2', '--dry-run']);
+    expect(plan.join('\n')).toContain(`zkd-${name}-5`);
+    if (!isSoak) return;
+
     const { cluster } = await up(name, '--observers', '2', '--yes');
     expect(cluster.members.map(({ id }) => id)).toEqual([1, 4, 5]);
     for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
@@ -143,7 +163,7 @@ it.each(SINCE_V2)(
   },
 );
 
-it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can be finished', async (release) => {
+it.each(since('v2'))('an unfinished restore of %s starts no empty member, and can be finished', async (release) => {
   const { name } = await recreate(`${release}/unfinished-restore.json`, 'oldrestored', [28141]);
   const refused = await zkd(['cluster', 'up', name]);
   expect(refused).toMatchObject({ exitCode: 12, stderr: expect.stringContaining('restore') as string });
@@ -153,54 +173,56 @@ it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can b
   expect(await listResources(name)).toEqual(ensembleResources(name, 1));
 });
 
-it('a Java property that had no effect in v1 restarts nothing, but applies to all members when one joins', async () => {
-  const { name } = await recreate('v1/changed-ensemble.json', 'oldone', [28121], { snapCount: 'jute.maxbuffer' });
-  expect(await up(name)).toMatchObject({ changed: false });
-  const { cluster, plan } = await up(name, '--observers', '1', '--yes');
-  expect(plan.join('\n')).toContain('-Djute.maxbuffer=20000 takes effect');
-  expect(cluster.members).toHaveLength(2);
-  for (const { container } of cluster.members)
-    expect(await docker('exec', container, 'cat', '/proc/1/cmdline')).toContain('-Djute.maxbuffer=20000');
-  expect(await up(name)).toMatchObject({ changed: false });
-});
+itInSoak(
+  'a Java property that had no effect in v1 restarts nothing, but applies to all members when one joins',
+  async () => {
+    const { name } = await recreate('v1/changed-ensemble.json', 'oldone', [28121], { snapCount: 'jute.maxbuffer' });
+    expect(await up(name)).toMatchObject({ changed: false });
+    const { cluster, plan } = await up(name, '--observers', '1', '--yes');
+    expect(plan.join('\n')).toContain('-Djute.maxbuffer=20000 takes effect');
+    expect(cluster.members).toHaveLength(2);
+    for (const { container } of cluster.members)
+      expect(await docker('exec', container, 'cat', '/proc/1/cmdline')).toContain('-Djute.maxbuffer=20000');
+    expect(await up(name)).toMatchObject({ changed: false });
+  },
+);
 
-it('an ensemble of v4 keeps its alias in the next change', async () => {
-  const { name } = await recreate('v4/alias-ensemble.json', 'oldaliased', [28191]);
+it.each(inSoakSince('v4'))('an ensemble of %s keeps its alias in the next change', async (release) => {
+  const { name } = await recreate(`${release}/alias-ensemble.json`, 'oldaliased', [28191]);
   expect(await up(name)).toMatchObject({ changed: false });
   const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
   expect(await readFrom(member, '/kept')).toBe('behind an alias');
-  const query = 'exec 3<>/dev/tcp/zookeeper/2181; echo ruok >&3; cat <&3';
-  expect(await docker('exec', member.container, 'bash', '-c', query)).toBe('imok');
-  await ensembles.removeAll();
+  expect(await queryAlias(member.container)).toBe('imok');
 });
 
 /** Only the progress record of the samples has this zxid. */
 const LOST_WRITES = { exitCode: 12, details: { committedZxid: '0xc' } };
 
-it('the progress record of v4 reveals a transaction log that was deleted later', async () => {
-  const { name } = await recreate('v4/alias-ensemble.json', 'oldaliased', [28191], {
+it.each(inSoakSince('v4'))('the progress record of %s reveals a log that was deleted later', async (release) => {
+  const { name } = await recreate(`${release}/alias-ensemble.json`, 'oldaliased', [28191], {
     // The server loads the same files as before, except for its last log.
     '/datalog/version-2/log.a': '/datalog/deleted',
   });
   await zkd(['cluster', 'wait', name]);
   expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
-  await ensembles.removeAll();
 });
 
-it('a loss that v4 has recorded blocks up until the user accepts it', async () => {
-  const { name } = await recreate('v4/lost-writes.json', 'oldaliased', [28191]);
+it.each(since('v4'))('a loss that %s has recorded blocks up until the user accepts it', async (release) => {
+  const { name } = await recreate(`${release}/lost-writes.json`, 'oldaliased', [28191]);
   expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject(LOST_WRITES);
+  // The test of the killed recovery is the short form of the rest.
+  if (!isSoak) return;
+
   const { cluster } = await up(name, '--accept-data-loss', '--yes');
   expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('behind an alias');
+  expect(await queryAlias(`zkd-${name}-1`)).toBe('imok');
   expect(await status(name)).toMatchObject({ healthy: true });
-  await ensembles.removeAll();
 });
 
 /** Each entry has the folder of a release, and a sample of its secure ensemble with the users alice and bob. */
 const SECURE_SAMPLES: readonly (readonly [Release, string])[] = [
-  ['v3', 'secure-ensemble.json'],
-  ['v4', 'rotated-ensemble.json'],
-  ...(isSoak ? [['v4', 'secure-ensemble.json'] as const] : []),
+  ...inSoakSince('v3').map((release) => [release, 'secure-ensemble.json'] as const),
+  ...since('v4').map((release) => [release, 'rotated-ensemble.json'] as const),
 ];
 
 it.each(SECURE_SAMPLES)('%s/%s is adopted, and its users connect until they are removed', async (release, file) => {
@@ -227,20 +249,18 @@ it.each(SECURE_SAMPLES)('%s/%s is adopted, and its users connect until they are 
   await expectNothingLeft(name);
 });
 
-itInSoak('a secure ensemble of v4 that has an alias and no users stays secure in the next change', async () => {
-  const { name } = await recreate('v4/secure-alias-ensemble.json', 'oldsecure', [28151]);
+it.each(inSoakSince('v4'))('a secure ensemble of %s with an alias and no users stays secure', async (release) => {
+  const { name } = await recreate(`${release}/secure-alias-ensemble.json`, 'oldsecure', [28151]);
   expect(await up(name)).toMatchObject({ changed: false });
   expect(await up(name, '--heap', '72m', '--yes')).toMatchObject({ changed: true, cluster: { security: 'secure' } });
-  await ensembles.removeAll();
 });
 
-itInSoak('the keys that v4 has rotated are rotated again', async () => {
-  const { name } = await recreate('v4/rotated-ensemble.json', 'oldsecure', [28151]);
+it.each(inSoakSince('v4'))('the keys that %s has rotated are rotated again', async (release) => {
+  const { name } = await recreate(`${release}/rotated-ensemble.json`, 'oldsecure', [28151]);
   await up(name);
   await up(name, '--rotate-keys', '--yes');
   expect(await credentialIn(`zkd-${name}-1`)).not.toBe(SUPER);
   expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
-  await ensembles.removeAll();
 });
 
 itInSoak('the files of a user of v3 keep working when the keys are rotated', async () => {
@@ -250,19 +270,15 @@ itInSoak('the files of a user of v3 keep working when the keys are rotated', asy
   expect((await zkd(['cluster', 'up', name, '--rotate-keys', '--dry-run'])).stderr).toContain("Go's TLS library");
   await up(name, '--rotate-keys', '--yes');
   expect(await readAs('alice', '/closed')).toMatchObject({ exitCode: 0, stdout: 'for alice' });
-  await ensembles.removeAll();
 });
 
-const SINCE_V3: readonly Release[] = isSoak ? RELEASES.slice(2) : ['v3'];
-
-it.each(SINCE_V3)('a secure backup of %s is restored as a secure ensemble without users', async (release) => {
+it.each(since('v3'))('a secure backup of %s is restored as a secure ensemble without users', async (release) => {
   const name = ensembles.name();
   const backup = samplePath(`${release}/secure-backup.tar.gz`);
   await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
   expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' } });
   expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
   expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toEqual({ users: [], removals: [] });
-  await ensembles.removeAll();
 });
 
 // The short form is in test/commands/released-leftovers.test.ts.
@@ -304,3 +320,63 @@ itInSoak('a drill takes over the claim of a killed drill of v3', async () => {
   await succeed(['cluster', 'drill', name, '--scenario', 'pause-follower', '--hold', '1s', '--yes']);
   expect(await listResources(name)).toEqual(ensembleResources(name, 3));
 });
+
+/** Checks the data, the log level and the AdminServer of the ensemble in `admin-ensemble.json`. */
+async function expectAdminEnsemble({ members }: Cluster, adminPort: number | undefined): Promise<void> {
+  const member = at(members, 0);
+  expect(await readFrom(member, '/kept')).toBe('with an AdminServer');
+  expect(await credentialIn(member.container)).toBe(SUPER);
+  const response = await fetch(`http://127.0.0.1:${adminPort}/commands/monitor`);
+  expect(await response.json()).toMatchObject({ server_state: 'standalone' });
+  const log = await docker('logs', member.container);
+  expect(log).toContain(' - WARN ');
+  expect(log).not.toContain('Server environment:java');
+}
+
+// The short form is the next test, whose volumes are those of this ensemble.
+it.each(inSoakSince('v5'))('an ensemble of %s keeps its log level and AdminServer in a change', async (release) => {
+  const { name, ports } = await recreate(`${release}/admin-ensemble.json`, 'oldadmin', [28201, 28202]);
+  expect(await up(name)).toMatchObject({ changed: false });
+  const { changed, cluster } = await up(name, '--heap', '72m', '--yes');
+  expect(changed).toBe(true);
+  await expectAdminEnsemble(cluster, ports[1]);
+});
+
+it.each(since('v5'))('a killed adoption of %s blocks up, and is finished with all settings', async (release) => {
+  const { name, ports, words } = await chooseNames('oldadmin', [28201, 28202]);
+  await recreateVolumes(ensembles.engine, readSample(`${release}/unfinished-adoption.json`, words));
+  const failure = failureOf(await run(['cluster', 'up', name]));
+  expect(failure).toMatchObject({ exitCode: 12, details: { reason: 'unfinished-adoption' } });
+  const { cluster } = await up(name, '--adopt-volumes');
+  await expectAdminEnsemble(cluster, ports[1]);
+  expect(await listResources(name)).toEqual(ensembleResources(name, 1));
+});
+
+it.each(since('v5'))('a killed recovery of %s blocks up, and is finished from its named source', async (release) => {
+  const owner = await ownerReplacements(ensembles.engine);
+  const { name } = await recreate(`${release}/unfinished-recovery.json`, 'oldrecovered', [28221, 28222, 28223], owner);
+  const lock = `zkd-${name}.recovery`;
+  expect((await listResources(name)).volumes).toContain(lock);
+  const message = expect.stringContaining('is not finished') as string;
+  expect(failureOf(await run(['cluster', 'up', name]))).toMatchObject({ exitCode: 12, message });
+
+  const { exitCode, stderr } = await zkd(['cluster', 'up', name, '--accept-data-loss', '--yes', '--timeout', '120s']);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('continues with the data of member 2');
+  const { healthy, cluster } = await status(name);
+  expect(healthy).toBe(true);
+  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('through a recovery');
+  expect((await listResources(name)).volumes).not.toContain(lock);
+});
+
+// The short form is in test/commands/released-leftovers.test.ts.
+it.each(inSoakSince('v5'))(
+  'a backup that %s made of an external server is restored with its settings',
+  async (release) => {
+    const name = ensembles.name();
+    const backup = at(listSampleFiles(`${release}/external-backup`), 0);
+    await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
+    expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by an external server' });
+    expect(await docker('exec', `zkd-${name}-1`, 'cat', '/proc/1/cmdline')).toContain('-Djute.maxbuffer=4194304');
+  },
+);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openEngine } from '../../../src/engine/index.js';
+import { releasesSince } from '../../released/releases.js';
 import { imageReplacements, readSample, recreateEnsemble, recreateFolder } from '../../released/samples.js';
 import { recreateOnSwarm } from '../../released/swarm-sample.js';
 import { useSwarmHosts } from '../../support/machines/swarm-hosts.js';
@@ -35,17 +36,9 @@ async function adoptOnSwarm(sample: string): Promise<void> {
 
 it('an ensemble of v2 on a swarm is adopted, changed with its data, and removed', () => adoptOnSwarm('v2/swarm.json'));
 
-itInSoak('an ensemble of v3 on a swarm is adopted, changed and removed', () => adoptOnSwarm('v3/swarm.json'));
-
-itInSoak('a secure ensemble of v3 on a swarm is adopted, changed and removed', () =>
-  adoptOnSwarm('v3/secure-swarm.json'),
-);
-
-itInSoak('an ensemble of v4 on a swarm is adopted, changed and removed', () => adoptOnSwarm('v4/swarm.json'));
-
-itInSoak('a secure ensemble of v4 on a swarm is adopted, changed and removed', () =>
-  adoptOnSwarm('v4/secure-swarm.json'),
-);
+for (const release of releasesSince('v3'))
+  for (const sample of [`${release}/swarm.json`, `${release}/secure-swarm.json`])
+    itInSoak(`the ensemble in ${sample} is adopted, changed and removed`, () => adoptOnSwarm(sample));
 
 // Certificates contain the name of the ensemble, which can only be kept on an engine that no other test uses.
 itInSoak('a secure ensemble of v3 gets a new member, and a user keeps the key in the folder of v3', async () => {

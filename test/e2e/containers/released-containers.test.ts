@@ -6,7 +6,7 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Registration } from '../../../src/services/registry/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import type { Release } from '../../released/releases.js';
+import { releasesSince } from '../../released/releases.js';
 import {
   readSample,
   recreateContainer,
@@ -32,10 +32,7 @@ function withAbsolutePaths(exports: string): string[] {
   return lines;
 }
 
-/** The formats of v4 are those of v3, except for the previous settings of a rollout. */
-const TESTED: readonly Release[] = isSoak ? ['v3', 'v4'] : ['v3'];
-
-describe.each(TESTED)('what %s has left:', (release) => {
+describe.each(isSoak ? releasesSince('v3') : ['v3'])('what %s has left:', (release) => {
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let options: { env: Record<string, string> };
@@ -140,14 +137,14 @@ function encryptHistory(file: string, content: string, key: Buffer): string {
   return JSON.stringify({ ...(JSON.parse(file) as object), nonce: nonce.toString('base64'), tag, data });
 }
 
-describe('a rollout of v4', () => {
+describe.each(isSoak ? releasesSince('v4') : ['v5'])('a rollout of %s', (release) => {
   const ensembles = useEnsembles();
 
-  it('is undone', async () => {
+  it('is undone, and the new container gets the delivered files', async () => {
     const { cluster } = await ensembles.share();
     const { engine } = ensembles;
     const service = `${cluster.name}-rolled`;
-    const sample = JSON.parse(readSample('v4/rollout.json')) as RolloutSample;
+    const sample = JSON.parse(readSample(`${release}/rollout.json`)) as RolloutSample;
     const [network] = await engine.listNetworks({ name: `zkd-${cluster.name}` });
     const image = await engine.findImage(PROXY);
     const adapt = (text: string): string =>
@@ -165,5 +162,10 @@ describe('a rollout of v4', () => {
     await followZkd(['containers', 'agent', '--explicit'], options).waitForOutput(service);
     await succeed(['containers', 'rollout', service, '--undo', '--stop-timeout', '100ms'], options);
     expect(await docker('exec', `${service}-1`, 'printenv', 'MODE')).toBe('before');
+
+    // Since v5, a container lists its delivered files. This ensemble has no other record of them.
+    expect(sample.container.files).toHaveLength(release === 'v4' ? 0 : 2);
+    for (const { path, text } of sample.container.files)
+      expect((await engine.readFile(`${service}-1`, path))?.toString(), path).toBe(text);
   });
 });

@@ -14,7 +14,7 @@ import type { ElectionState, LockState } from '../../../src/services/recipes/ind
 import type { Registration } from '../../../src/services/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { RELEASES } from '../../released/releases.js';
+import { RELEASES, releasesSince, type Release } from '../../released/releases.js';
 import {
   ALICE,
   readSample,
@@ -25,13 +25,14 @@ import {
   type RecreatedTree,
 } from '../../released/samples.js';
 import { freePort } from '../../support/free-port.js';
-import { itInSoak } from '../../support/run/long-forms.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
-describe.each(RELEASES)('what %s has stored:', (release) => {
-  // The balancers of v3 and v4 have the format of v2, so only the soak run starts them.
-  const itWithBalancer = release === 'v1' || release === 'v2' ? it : itInSoak;
+/** v4 is the first release that has every kind of data in this file. */
+const TESTED: readonly Release[] = isSoak ? RELEASES : ['v4'];
+
+describe.each(TESTED)('what %s has stored:', (release) => {
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let connectOptions: Required<Pick<ZkdOptions, 'env'>>;
@@ -130,7 +131,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
   });
 
-  itWithBalancer('a balancer is listed with its held servers, synchronized, changed and removed', async () => {
+  it('a balancer is listed with its held servers, synchronized, changed and removed', async () => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
     ensembles.defer(() => docker('rm', '--force', '--volumes', name));
@@ -306,7 +307,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect(failure).toMatchObject({ exitCode: 7, details: { reason: 'held', until } });
   });
 
-  itWithBalancer('a balancer keeps its certificate when its container is replaced', async () => {
+  itInSoak('a balancer keeps its certificate when its container is replaced', async () => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
     const other = await freePort();
@@ -326,8 +327,7 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     socket.destroy();
   });
 
-  // Only v4 has the following.
-  if (release !== 'v4') return;
+  if (!releasesSince('v4').includes(release)) return;
 
   it('a move that was killed blocks another move to its target, and is finished', async () => {
     await session.create('/moving/other', Buffer.alloc(0));
