@@ -1,79 +1,109 @@
-// Finds the tests that a change can affect, by following the imports of the sources.
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+// Finds the tests that a change can affect, by following the imports of the sources in subjects.js.
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { COMMON_SOURCES, OPTIONAL_SOURCES, SUBJECTS } from './subjects.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const FAST = ['test/unit/', 'test/commands/'];
+const FAST_TESTS = ['test/unit/', 'test/commands/'];
 /** The files that can affect every test. */
-const ALL =
-  /^(\.config\/|package(-lock)?\.json$|tsconfig\.json$|test\/support\/|src\/main\.ts$|src\/hooks\/|bin\/(run|lib\/(compiled|engine\/endpoint|setup\/machine))|test\/released\/)/;
+const GLOBAL_FILES = [
+  '.config/',
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'test/support/',
+  'test/released/',
+  'src/main.ts',
+  'src/hooks/',
+  'bin/run.js',
+  'bin/images/',
+  'bin/lib/bundle.js',
+  'bin/lib/compiled.cjs',
+  'bin/lib/engine/endpoint.js',
+  'bin/lib/setup/machine.js',
+];
+/** The tests that read other files than their subject's sources. */
+const READERS = [
+  { files: /^(src|test\/fakes)\//, tests: FAST_TESTS },
+  { files: /\.md$/, tests: ['test/commands/manual'] },
+  { files: /^docs\/(ci\.md|examples\/ci\/)/, tests: ['test/commands/ci-examples'] },
+  { files: /^(README|docs\/getting-started)\.md$/, tests: ['test/e2e/readme'] },
+];
 /** Matches imports, and the URLs by which zkd refers to the helper programs that it starts. */
-const IMPORT = /(?:from|import\(|URL\() ?'(\.[^']+)'/g;
+const IMPORT = /(?:from|import\(?|URL\() ?'(\.[^']+)'/g;
 
-const filesIn = (path) =>
-  path.endsWith('.ts')
-    ? [path]
-    : readdirSync(join(root, path), { recursive: true })
-        .map((name) => join(path, name))
-        .filter((file) => file.endsWith('.ts'));
+/** @type {(file: string, paths: readonly string[]) => boolean} */
+const isIn = (file, paths) => paths.some((path) => file.startsWith(path));
 
-/** Returns all source files that these files load, directly or indirectly. */
-function closureOf(files) {
-  const seen = new Set(files);
+/** @type {(folder: string, recursive?: boolean) => string[]} */
+const listFiles = (folder, recursive = true) =>
+  readdirSync(join(root, folder), { recursive })
+    .map((name) => join(folder, name))
+    .filter((file) => statSync(join(root, file), { throwIfNoEntry: false })?.isFile());
+
+const files = [...listFiles('.', false), ...['.config', 'bin', 'src', 'test'].flatMap((folder) => listFiles(folder))];
+const testFiles = files.filter((file) => file.endsWith('.test.ts') && !file.startsWith('test/soak/'));
+
+function readImports(file) {
+  const matches = [...readFileSync(join(root, file), 'utf8').matchAll(IMPORT)];
+  return matches.map(([, path]) => join(dirname(file), path).replace(/\.js$/, '.ts'));
+}
+
+const imports = new Map(files.filter((file) => file.startsWith('src/')).map((file) => [file, readImports(file)]));
+
+const isOptional = (file) => isIn(file, OPTIONAL_SOURCES) && !COMMON_SOURCES.includes(file);
+
+/** Returns the files in these paths, and all that they import, directly or indirectly, except for optional code. */
+function closureOf(paths) {
+  const seen = new Set(files.filter((file) => isIn(file, paths)));
   for (const file of seen) {
-    for (const [, path] of readFileSync(join(root, file), 'utf8').matchAll(IMPORT)) {
-      const imported = relative(root, join(root, dirname(file), path)).replace(/\.js$/, '.ts');
-      if (existsSync(join(root, imported))) seen.add(imported);
-    }
+    for (const imported of imports.get(file) ?? []) if (!isOptional(imported)) seen.add(imported);
   }
   return seen;
 }
 
-/** The tests on a real engine, each with the entry points of the sources that they cover. */
-const SUBJECTS = [
-  {
-    tests: ['test/e2e/cluster/', 'test/e2e/examples', 'test/e2e/terminal'],
-    sources: ['src/commands/cluster', 'src/commands/help.ts', 'src/cli/help'],
-  },
-  {
-    tests: ['test/e2e/completion'],
-    sources: ['src/commands/completion.ts', 'src/commands/completion', 'src/cli/completion'],
-  },
-  {
-    tests: ['test/e2e/lock/', 'test/integration/watchdog'],
-    sources: ['src/commands/lock', 'src/commands/leader', 'src/commands/session'],
-  },
-  ...['config', 'containers', 'lb', 'leader', 'znode'].map((name) => ({
-    tests: [`test/e2e/${name}/`],
-    sources: [`src/commands/${name}`],
-  })),
-  ...['configuration', 'engine', 'recipes', 'znodes', 'zookeeper'].map((name) => ({
-    tests: [`test/integration/${name}/`],
-    sources: [`src/${name}`],
-  })),
-];
+const closures = SUBJECTS.map(({ tests, sources }) => ({ tests, loaded: closureOf(sources) }));
 
-/** Returns the paths of the affected tests, which may be none, or undefined if all tests have to run. */
+/** Returns the paths of the tests that one file can affect, or undefined if it can affect all. */
+function findTestsOf(file) {
+  if (isIn(file, GLOBAL_FILES)) return undefined;
+  if (file.endsWith('.test.ts')) return testFiles.includes(file) ? [file] : [];
+  // Utilities and expected results are next to the tests that use them.
+  if (/^test\/(unit|commands)\//.test(file)) return FAST_TESTS;
+  if (/^test\/(e2e|integration)\//.test(file)) return ['test/e2e/', 'test/integration/'];
+  const subjects = closures.filter(({ loaded }) => loaded.has(file));
+  // A source that no subject imports was deleted or is loaded by name, so any test may need it.
+  if (subjects.length === 0 && isIn(file, ['src/', 'bin/'])) return undefined;
+  const readers = READERS.filter((reader) => reader.files.test(file));
+  return [...readers, ...subjects].flatMap(({ tests }) => tests);
+}
+
+/**
+ * Returns the paths of the affected tests, which may be none, or undefined if all tests have to run.
+ *
+ * @param {readonly string[]} changed
+ * @returns {string[] | undefined}
+ */
 export function affectedBy(changed) {
-  if (changed.some((file) => ALL.test(file))) return undefined;
-  const tests = changed.filter((file) => /^test\/.*\.test\.ts$/.test(file) && existsSync(join(root, file)));
-  const sources = changed.filter((file) => file.startsWith('src/'));
-  const isFast = changed.some((file) => /^(src|test\/(unit|commands|fakes))\//.test(file));
-  const subjects =
-    sources.length === 0
-      ? []
-      : SUBJECTS.map(({ tests, sources }) => ({ tests, loaded: closureOf(sources.flatMap(filesIn)) }));
-  // A file that nothing imports is loaded by name, so any test may need it.
-  if (sources.some((file) => !subjects.some(({ loaded }) => loaded.has(file)))) return undefined;
-  const affected = subjects.filter(({ loaded }) => sources.some((file) => loaded.has(file)));
-  const setup = changed.some((file) => /^bin\//.test(file))
-    ? ['test/e2e/setup', 'test/e2e/installed', 'test/e2e/completion', 'test/e2e/dev']
-    : [];
-  const manual = changed.some((file) => file.endsWith('.md')) ? ['test/commands/manual'] : [];
-  const ciExamples = changed.some((file) => /^docs\/(ci\.md|examples\/ci\/)/.test(file))
-    ? ['test/commands/ci-examples']
-    : [];
-  const ofSubjects = affected.flatMap((subject) => subject.tests);
-  return [...new Set([...(isFast ? FAST : []), ...ofSubjects, ...setup, ...manual, ...ciExamples, ...tests])];
+  const paths = changed.flatMap(findTestsOf);
+  return paths.includes(undefined) ? undefined : [...new Set(paths)];
+}
+
+/** Returns the test files that no change of a source selects, unless it selects all tests. */
+export function findUnselectedTests(subjects = SUBJECTS) {
+  const canSelect = ({ sources }) => files.some((file) => isIn(file, sources) && !isIn(file, GLOBAL_FILES));
+  const selected = [...FAST_TESTS, ...subjects.filter(canSelect).flatMap(({ tests }) => tests)];
+  return testFiles.filter((file) => !isIn(file, selected));
+}
+
+/** Returns the paths in the tables that match no file. */
+export function findStalePaths(subjects = SUBJECTS) {
+  const tests = [...subjects, ...READERS].flatMap((entry) => entry.tests);
+  const sources = subjects.flatMap((subject) => subject.sources);
+  const missingFrom = (existing, paths) => paths.filter((path) => !existing.some((file) => file.startsWith(path)));
+  return [
+    ...missingFrom(testFiles, tests),
+    ...missingFrom(files, [...sources, ...GLOBAL_FILES, ...OPTIONAL_SOURCES, ...COMMON_SOURCES]),
+  ];
 }
