@@ -84,6 +84,23 @@ describe.each(Object.entries(FAULTS))('replicas that are %s', (_, breakContainer
   });
 });
 
+describe('an unhealthy replica with --health ignore', () => {
+  beforeEach(async () => {
+    onStart = ({ id }) => world.engine.setHealth(id, 'unhealthy');
+    expect(await run('--health ignore --env A=old')).toMatchObject({ exitCode: 0 });
+  });
+
+  it('is left alone by a rollout that has nothing to change', async () => {
+    expect(await rollout('')).toMatchObject({ exitCode: 0, document: { changed: false } });
+    await expectServing('old');
+  });
+
+  it('can be replaced by one that is unhealthy too', async () => {
+    expect(await rollout('--env A=new')).toMatchObject({ exitCode: 0, document: { changed: true } });
+    await expectServing('new');
+  });
+});
+
 describe('a broken replica', () => {
   beforeEach(async () => {
     await run('--replicas 2 --env A=old');

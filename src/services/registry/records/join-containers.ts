@@ -6,6 +6,7 @@ import type { ContainerHealth, ContainerSummary, EngineIdentity } from '../../..
 import { addressHolders } from './address-holders.js';
 import type { Instance } from './read-registry.js';
 import type { RecordFormat, ServiceRecord } from './records.js';
+import { SERVICE_LABEL } from './labels.js';
 
 export interface RegisteredContainer {
   readonly id: string;
@@ -37,7 +38,8 @@ export interface Registration {
   readonly weight: number;
   /**
    * Whether a balancer may send requests to the instance. That requires a valid record that is in service and has a
-   * weight above 0. Its container must not be known to be stopped or unhealthy, or to have lost its address.
+   * weight above 0. Its container must not be known to be stopped or unhealthy, or to have lost its address. The
+   * health does not count if the container has the label `zkd.health=ignore`.
    */
   readonly usable: boolean;
   /** Whether `containers drain` or a rollout has taken the instance out of service. */
@@ -56,6 +58,10 @@ export interface EngineView {
   readonly containers: readonly ContainerSummary[];
 }
 
+function failsRequiredCheck({ health, labels }: ContainerSummary): boolean {
+  return labels[SERVICE_LABEL.health] !== 'ignore' && (health === 'unhealthy' || health === 'starting');
+}
+
 /** Combines each instance with the state of its container. `view` is undefined if no engine could be queried. */
 export function joinContainers(instances: readonly Instance[], view: EngineView | undefined): Registration[] {
   const find = view && containerFinder(view);
@@ -71,7 +77,7 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
     // would reach the local container.
     const isAddressTaken =
       container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
-    const isUnhealthy = isStale || container?.health === 'unhealthy' || container?.health === 'starting';
+    const isUnhealthy = isStale || (found !== undefined && failsRequiredCheck(found));
     return {
       service,
       id,
