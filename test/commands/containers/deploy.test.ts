@@ -1,5 +1,6 @@
 /** Tests drains, the settings of a replacement, and the delivery of configuration to changing instances. */
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
+import type { Engine } from '../../../src/engine/index.js';
 import { RegistrationGate } from '../../../src/services/configuration/delivery/registration-gate.js';
 import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/services/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
@@ -7,6 +8,10 @@ import { runCommand } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
+import { interceptEngine } from '../../fakes/intercepted-engine.js';
+import { useQuickTime } from '../../support/run/quick-time.js';
+
+useQuickTime();
 
 let world: RegistryWorld;
 beforeEach(async () => {
@@ -29,13 +34,14 @@ async function registered(): Promise<string> {
   return (await world.run('ls', ['-o', 'name'])).stdout;
 }
 
-const config = (verb: string, ...argv: string[]) =>
+const configOn = (engine: Engine, verb: string, ...argv: string[]) =>
   runCommand(
     `config:${verb}`,
     argv,
-    { ...createWorld(), engine: world.engine, znodes: world.znodes },
+    { ...createWorld(), engine, znodes: world.znodes },
     { env: { ZKD_CONNECT: CONNECT } },
   );
+const config = (verb: string, ...argv: string[]) => configOn(world.engine, verb, ...argv);
 const run = (...argv: string[]) => world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', ...argv]);
 
 it('a drain survives the removal of the record, and ends with undrain', async () => {
@@ -130,11 +136,15 @@ it('an instance that is stopped during its delivery stays stopped, and the next 
   const second = await start('second');
   world.engine.setHealth(first, 'healthy');
   await registered();
-  const syncing = config('sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');
-  const countInspections = () => world.engine.calls.filter(({ method }) => method === 'findContainer').length;
-  const before = countInspections();
-  await expect.poll(countInspections, { timeout: 10_000 }).toBeGreaterThan(before + 3);
-  await world.engine.stopContainer(first);
+  const engine = interceptEngine(world.engine, async ({ method }) => {
+    // The delivery reads the clock when it starts to wait for a health check. It is held there until the stop.
+    const { files, state } = world.engine.container(first);
+    if (method !== 'readClock' || !files.get('/app.env') || state !== 'running') return;
+    // zkd ignores the events at the very start of that wait, because its own restart may have caused them.
+    vi.advanceTimersByTime(10);
+    await world.engine.stopContainer(first);
+  });
+  const syncing = configOn(engine, 'sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');
   expect(await syncing).toMatchObject({ exitCode: 0 });
   expect(await world.engine.findContainer(first)).toMatchObject({ state: 'exited' });
   expect(String(await world.engine.readFile(second, '/app.env'))).toBe('COLOR=blue\n');
