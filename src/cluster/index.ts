@@ -6,7 +6,15 @@ export {
   type BackupSources,
   type UnacceptedLoss,
 } from './actions/files/backup-sources.js';
-export { describeCurrentProcess, isCertainlyDead, isCertainlyRunning } from './observe/process-owner.js';
+export {
+  createTemporaryContainer,
+  IDLE_COMMAND,
+  removeAbandonedContainers,
+  removeTemporaryContainer,
+  TEMPORARY_LIFETIME_SECONDS,
+  withoutRandomSuffix,
+  withRandomSuffix,
+} from './observe/temporary-containers.js';
 export { takeDown } from './actions/removal/down.js';
 export type { RemovalResult } from './actions/removal/removal-result.js';
 export { removeContainers } from './actions/removal/remove-containers.js';
@@ -31,7 +39,6 @@ export {
   InvalidClusterNameError,
   networkName,
   parseContainerName,
-  TEMPORARY_LABEL,
   type NamedMember,
   parseClusterName,
   LOG_FOLDER,

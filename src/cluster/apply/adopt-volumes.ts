@@ -7,12 +7,12 @@ import type { ActionContext } from '../../action-context.js';
 import type { Engine, VolumeMount } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { rollBack, runThenCleanUp } from '../../runtime/rollback.js';
+import { rollBack } from '../../runtime/rollback.js';
 import { step } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ZOOKEEPER_UID } from '../member/files.js';
 import { adoptionLabels, adoptionVolumeName, isUnlabelled } from '../model/adoption.js';
-import { filesContainerName, TEMPORARY_LABEL } from '../model/names.js';
+import { filesContainerName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import {
   mountAdoptionVolume,
@@ -25,9 +25,8 @@ import { adoptedLabels } from '../plan/plan-adoption.js';
 import FILL_VOLUMES from './fill-volumes.sh';
 import { concurrentChangeError } from './name-reservation.js';
 import SAVE_VOLUMES from './save-volumes.sh';
+import { IDLE_COMMAND, withTemporaryContainer } from '../observe/temporary-containers.js';
 
-/** The time after which the container exits by itself, in case zkd is killed. */
-const CONTAINER_LIFETIME_SECONDS = 3600;
 /** The exit code of the scripts if the adoption volume is not in the state that they expect. */
 const UNEXPECTED_STATE = 3;
 
@@ -98,30 +97,21 @@ interface ScriptRun {
 async function runScript(run: ScriptRun, { engine, signal }: ActionContext): Promise<void> {
   const { cluster, image } = run.record;
   signal.throwIfAborted();
-  const creation = engine.createContainer({
+  const spec = {
+    cluster,
     name: filesContainerName(cluster),
     image: image.id,
-    command: ['sleep', String(CONTAINER_LIFETIME_SECONDS)],
-    network: 'none',
+    command: IDLE_COMMAND,
     noNewPrivileges: true,
-    labels: { [TEMPORARY_LABEL]: cluster },
     mounts: [...run.mounts, mountAdoptionVolume(cluster)],
-  });
-  const container = await creation.catch((error: unknown) => {
-    throw hasReason(error, 'name-taken') ? concurrentChangeError(cluster, error) : error;
-  });
-  const execute = async (): Promise<void> => {
+  };
+  await withTemporaryContainer(engine, spec, async (container) => {
     if (!(await run.isAsPlanned())) throw concurrentChangeError(cluster);
     await engine.startContainer(container);
     const execution = engine.exec(container, { command: ['sh', '-c', ...run.script], user: '0' });
     const { exitCode, stderr } = await unlessAborted(execution, signal);
     if (exitCode === UNEXPECTED_STATE) throw concurrentChangeError(cluster);
     if (exitCode !== 0) throw copyFailedError(cluster, stderr.toString().split('\n')[0] || `exit code ${exitCode}`);
-  };
-  await runThenCleanUp(execute, {
-    description: `remove container ${filesContainerName(cluster)}`,
-    run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
-    suggestions: [cmd`docker rm --force --volumes ${filesContainerName(cluster)}`],
   });
 }
 

@@ -27,6 +27,7 @@ import { startMember } from './start-member.js';
 import { stopImmediately } from './stop-container.js';
 import { withdrawUsers, withOwnSettings } from './withdraw-users.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 
 type OperationOf<Kind extends Operation['kind']> = Extract<Operation, { kind: Kind }>;
 
@@ -87,7 +88,7 @@ async function createMember(
   shared: SharedState,
 ): Promise<void> {
   const { engine, plan, observed, placement, data } = context;
-  for (const volume of discards) await engine.removeVolume(volume);
+  for (const volume of discards) await removeVolumeAfterAccess(engine, observed.name, volume);
   const createsNetwork = plan.operations.some(({ kind }) => kind === 'create-network');
   const prerequisites = await placement.prerequisites();
   // In this case the name of the network reserves the ensemble, instead of the name of the first container.

@@ -5,8 +5,9 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { retryWhile } from '../../runtime/async/retry-until.js';
-import { imageReaderName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import { volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { withRandomSuffix, withTemporaryContainer } from '../observe/temporary-containers.js';
 
 /** The contents of files, by absolute path. */
 export type ConfContents = ReadonlyMap<string, Buffer>;
@@ -39,7 +40,7 @@ export async function readImageConf(engine: Engine, record: ImageOfEnsemble): Pr
 }
 
 async function readUnlessGone(engine: Engine, record: ImageOfEnsemble): Promise<ConfContents | undefined> {
-  // Another zkd may have used the same container and removed it.
+  // A prune may remove the container, because it is not running.
   const isRemoved = (error: unknown): boolean => hasReason(error, 'no-such-container');
   try {
     return await retryWhile(isRemoved, () => readThroughContainer(engine, record), { timeoutMs: 5000, intervalMs: 50 });
@@ -49,24 +50,13 @@ async function readUnlessGone(engine: Engine, record: ImageOfEnsemble): Promise<
   }
 }
 
-async function readThroughContainer(engine: Engine, { cluster, image }: ImageOfEnsemble): Promise<ConfContents> {
-  const name = imageReaderName(cluster, image.id);
-  try {
-    await engine.createContainer({
-      name,
-      image: image.id,
-      network: 'none',
-      labels: { [TEMPORARY_LABEL]: cluster },
-      // Without a tmpfs, the engine would create an anonymous volume for each of these folders.
-      tmpfs: { '/data': '', '/datalog': '', '/logs': '' },
-    });
-  } catch (error) {
-    // The existing container belongs to another zkd process, or was left by one that was killed. It works just as well.
-    if (!hasReason(error, 'name-taken')) throw error;
-  }
-  try {
-    return await engine.readFiles(name, volumeTarget('conf'));
-  } finally {
-    await engine.removeContainer(name, { force: true, anonymousVolumes: true });
-  }
+function readThroughContainer(engine: Engine, { cluster, image }: ImageOfEnsemble): Promise<ConfContents> {
+  const spec = {
+    cluster,
+    name: withRandomSuffix(`zkd-${cluster}.image-`),
+    image: image.id,
+    // Without a tmpfs, the engine would create an anonymous volume for each of these folders.
+    tmpfs: { '/data': '', '/datalog': '', '/logs': '' },
+  };
+  return withTemporaryContainer(engine, spec, (container) => engine.readFiles(container, volumeTarget('conf')));
 }

@@ -64,6 +64,8 @@ export const LABEL = {
  * label's value is the ensemble's name.
  */
 export const TEMPORARY_LABEL = 'zkd.backup-check';
+/** The zkd process that uses a temporary container, as JSON. */
+export const OWNER_LABEL = 'zkd.used-by';
 /**
  * The label of a volume that was removed just before a temporary container mounted it, so that the engine created it
  * again. The label's value is the name of that container.
@@ -142,11 +144,11 @@ export const INITIALIZE_FILE = '/datalog/initialize';
 export const LOGBACK_FILE = '/conf/zkd-log.xml';
 export const LOG4J_FILE = '/conf/zkd-log4j.cfg';
 export const DATA_KINDS = ['data', 'datalog'] as const satisfies readonly VolumeKind[];
-/** Returns the name of the temporary container through which zkd reads or copies the files of members. */
+/**
+ * Returns the name of the temporary container through which zkd changes or copies the files of members. There is one
+ * such name for each ensemble, so it serves as a lock.
+ */
 export const filesContainerName = (cluster: string): string => `zkd-${cluster}-files`;
-/** Returns the name of the temporary container through which zkd reads the files of an image. */
-export const imageReaderName = (cluster: string, imageId: string): string =>
-  `zkd-${cluster}.image-${imageId.replaceAll(/^sha256:|\W/g, '').slice(0, 12)}`;
 /**
  * The label of a volume that keeps the files that a member had before it was rebuilt. The label's value is the
  * ensemble's name.

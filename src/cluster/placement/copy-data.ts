@@ -1,16 +1,13 @@
 /** Copies the files of a stopped member on one engine. */
 import type { Engine, VolumeMount } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
+import { filesContainerName, OLD_FILES_LABEL } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { removeFilesContainer } from '../observe/files/volume-access.js';
+import { removeAbandonedFilesContainer } from '../observe/files/volume-access.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
-
-/** The time after which the container exits by itself, in case zkd is killed. */
-const CONTAINER_LIFETIME_SECONDS = 3600;
+import { IDLE_COMMAND, withTemporaryContainer } from '../observe/temporary-containers.js';
 
 /** The snapshots get their place last, because a server starts with any logs that follow a snapshot. */
 const COPY_DATA_FOLDERS = `rm -rf /to/data/version-2 /to/data/zkd.part /to/datalog/version-2 &&
@@ -63,17 +60,16 @@ export function copyBetweenMembers(
 }
 
 async function runCopy(engine: Engine, { name, image, id, mounts, script }: CopyJob): Promise<void> {
-  await removeFilesContainer(engine, name);
-  const container = await engine.createContainer({
+  await removeAbandonedFilesContainer(engine, name);
+  const spec = {
+    cluster: name,
     name: filesContainerName(name),
     image,
-    command: ['sleep', String(CONTAINER_LIFETIME_SECONDS)],
-    network: 'none',
+    command: IDLE_COMMAND,
     noNewPrivileges: true,
-    labels: { [TEMPORARY_LABEL]: name },
     mounts,
-  });
-  const copy = async (): Promise<void> => {
+  };
+  await withTemporaryContainer(engine, spec, async (container) => {
     await engine.startContainer(container);
     const { exitCode, stderr } = await engine.exec(container, {
       command: ['sh', '-c', script],
@@ -85,10 +81,5 @@ async function runCopy(engine: Engine, { name, image, id, mounts, script }: Copy
       suggestions: [cmd`docker system df`],
       details: { cluster: name, member: id },
     });
-  };
-  await runThenCleanUp(copy, {
-    description: `remove container ${filesContainerName(name)}`,
-    run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
-    suggestions: [cmd`docker rm --force --volumes ${filesContainerName(name)}`],
   });
 }

@@ -1,14 +1,10 @@
 /** Runs a temporary container on this engine, through which zkd accesses the data of a stopped member. */
 import type { Engine, VolumeMount } from '../../engine/index.js';
-import { runThenCleanUp } from '../../runtime/rollback.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 import { ZOOKEEPER_UID } from '../member/files.js';
-import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import { DATA_KINDS, filesContainerName, volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { removeFilesContainer } from '../observe/files/volume-access.js';
-
-/** The time after which the container exits by itself, in case zkd is killed. */
-const LIFETIME_SECONDS = 3600;
+import { removeAbandonedFilesContainer } from '../observe/files/volume-access.js';
+import { IDLE_COMMAND, withTemporaryContainer } from '../observe/temporary-containers.js';
 
 export interface MemberMounts {
   readonly record: EnsembleRecord;
@@ -22,28 +18,22 @@ export async function withFilesContainer<T>(
   { record, id, mounts }: MemberMounts,
   work: (containerId: string) => Promise<T>,
 ): Promise<T> {
-  const name = filesContainerName(record.cluster);
-  await removeFilesContainer(engine, record.cluster);
-  const containerId = await engine.createContainer({
-    name,
+  const { cluster } = record;
+  const spec = {
+    cluster,
+    name: filesContainerName(cluster),
     image: record.image.id,
-    command: ['sleep', String(LIFETIME_SECONDS)],
+    command: IDLE_COMMAND,
     user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
     // The image's entrypoint writes this id into /data if it is missing there.
     env: { ZOO_MY_ID: String(id) },
-    network: 'none',
     dropAllCapabilities: true,
     noNewPrivileges: true,
-    labels: { [TEMPORARY_LABEL]: record.cluster },
     mounts: mounts.filter(({ target }) => DATA_KINDS.map(volumeTarget).includes(target)),
-  });
-  const run = async (): Promise<T> => {
+  };
+  await removeAbandonedFilesContainer(engine, cluster);
+  return withTemporaryContainer(engine, spec, async (containerId) => {
     await engine.startContainer(containerId);
     return work(containerId);
-  };
-  return runThenCleanUp(run, {
-    description: `remove container ${name}`,
-    run: () => engine.removeContainer(containerId, { force: true, anonymousVolumes: true }),
-    suggestions: [cmd`docker rm --force --volumes ${name}`],
   });
 }

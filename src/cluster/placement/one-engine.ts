@@ -29,6 +29,7 @@ import { copyData } from './copy-data.js';
 import { readFileCredentials } from './credentials.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ExplicitSettings } from '../model/settings.js';
+import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 
 /** Returns whether zkd may choose the ports again: the user has not specified any, and no member has used them yet. */
 export const mayChoosePortsAgain = (observed: ObservedEnsemble): boolean =>
@@ -62,10 +63,10 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   },
   copyRecordToMembers: (record) => writeRecordFiles(engine, record),
   preserveData: (data, observed) => copyData(engine, data, observed),
-  async releaseVolumes({ mounts }) {
+  async releaseVolumes({ mounts }, cluster) {
     // The snapshot volume must be removed before the log volume. After an interruption, `up` can then clean up, because
     // it removes a log volume that has no snapshots.
-    for (const { volume } of mounts) await engine.removeVolume(volume);
+    for (const { volume } of mounts) await removeVolumeAfterAccess(engine, cluster, volume);
   },
 
   readCredentials: (_record, containers) => readFileCredentials(engine, containers),

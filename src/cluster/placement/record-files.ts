@@ -4,8 +4,9 @@ import { recordFile } from '../member/files.js';
 import { LABEL } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { volumesOf } from '../observe/files/stored-record.js';
-import { removeAccessContainers, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
+import { withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { removeAbandonedContainers } from '../observe/temporary-containers.js';
 
 /**
  * Writes the record into all data volumes, and returns whether that succeeded for each. Former members are included,
@@ -17,7 +18,7 @@ export async function writeRecordFiles(engine: Engine, record: EnsembleRecord): 
   const [containers, volumes] = await Promise.all([
     engine.listContainers({ ...labels, [LABEL.member]: true }),
     engine.listVolumes({ labels }),
-    removeAccessContainers(engine, record.cluster),
+    removeAbandonedContainers(engine, { cluster: record.cluster }),
   ]);
   const write = (members: readonly MemberFolders[]): Promise<boolean> => writeToMembers(engine, record, members);
   const used = new Set(containers.flatMap((container) => Object.values(container.volumes)));

@@ -1,5 +1,6 @@
 /** Backs up an ensemble: copies the files of one of its members, and has a temporary server load them. */
 import {
+  removeAbandonedContainers,
   findBackupCandidates,
   findBackupMembers,
   checkBackupSources,
@@ -29,7 +30,6 @@ import { findMissingSettings } from './required-settings.js';
 import type { DataSource } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
 import { openMemberFiles } from './sources/member-files.js';
-import { removeAbandonedContainers } from './sources/temporary-containers.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';

@@ -1,6 +1,7 @@
 /** Reads and checks everything that a restore needs, before anything is changed. */
 import { createHash } from 'node:crypto';
 import {
+  removeAbandonedContainers,
   DEFAULT_SETTINGS,
   imageVersion,
   planRestoredMembers,
@@ -27,7 +28,7 @@ import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
 import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
-import { chooseTemporaryImage, removeAbandonedContainers } from './sources/temporary-containers.js';
+import { chooseTemporaryImage } from './sources/temporary-image.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
 import { DEFAULT_IMAGE } from '../../engine/images/index.js';

@@ -1,6 +1,6 @@
 /** Backs up an ensemble before a restore replaces its data. */
 import { join } from 'node:path';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
 import { backUp, backUpMember, type BackupRequest } from './backup.js';
 import type { BackupWriter } from './copy-server.js';
@@ -120,7 +120,7 @@ function throwUnlessLossAccepted(
   context: ActionContext,
 ): void {
   const code = error instanceof ZkdError ? error.code : 'failure';
-  if (context.signal.aborted || code === 'engine-unavailable') throw error;
+  if (context.signal.aborted || code === 'engine-unavailable' || hasReason(error, 'claimed')) throw error;
   const hasNoQuorum = code === 'zookeeper-unavailable';
   if (isUnfinished && hasNoQuorum) return;
   const message = `The current data of ensemble "${name}" cannot be backed up before it is replaced: ${messageOf(error)}`;

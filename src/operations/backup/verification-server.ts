@@ -2,10 +2,13 @@
  * Verifies data by loading it in a temporary ZooKeeper server. The server has no network and is removed afterwards. If
  * zkd is killed, the server exits by itself, and the next backup removes its container.
  */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import {
+  createTemporaryContainer,
+  removeTemporaryContainer,
+  TEMPORARY_LIFETIME_SECONDS,
+  withRandomSuffix,
   CHARSET_PROPERTY,
   temporaryServerOptions,
   valueOfSetting,
@@ -19,7 +22,6 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
 import { ContainerAccess, requireAvailable } from '../../servers/access/index.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../../zookeeper/index.js';
-import { MAX_LIFETIME_MS, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../../runtime/bytes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -84,14 +86,13 @@ export class VerificationServer {
   static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
     const { cluster, image, settings } = spec;
     const heapMib = Math.floor(settings.heapBytes / MIB);
-    const id = await engine.createContainer({
-      name: `zkd-${cluster}-backup-${randomBytes(4).toString('hex')}`,
+    const id = await createTemporaryContainer(engine, {
+      cluster,
+      name: withRandomSuffix(`zkd-${cluster}-backup-`),
       image,
       user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
-      command: ['timeout', String(MAX_LIFETIME_MS / 1000), 'zkServer.sh', 'start-foreground'],
+      command: ['timeout', String(TEMPORARY_LIFETIME_SECONDS), 'zkServer.sh', 'start-foreground'],
       env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: temporaryServerOptions(settings), JMXDISABLE: 'true' },
-      labels: await temporaryLabels(engine, cluster),
-      network: 'none',
       tmpfs: { '/logs': 'mode=1777,size=64m' },
       memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,
       dropAllCapabilities: true,
@@ -141,7 +142,7 @@ export class VerificationServer {
 
   /** Waits until the server serves requests, and compares what it has loaded with the expected data. */
   async #inspectData({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
-    const options = { timeoutMs: MAX_LIFETIME_MS, intervalMs: 200, signal: this.#signal };
+    const options = { timeoutMs: TEMPORARY_LIFETIME_SECONDS * 1000, intervalMs: 200, signal: this.#signal };
     const status = (await retryUntil(() => this.#probe('srvr'), options)) ?? '';
     const metrics = parseMonitor((await this.#probe('mntr')) ?? '');
     const log = await this.#readLog();
@@ -165,7 +166,7 @@ export class VerificationServer {
   async remove(): Promise<void> {
     this.#archive.destroy();
     await this.#upload.catch(ignoreError('The upload is no longer needed'));
-    await this.#engine.removeContainer(this.#id, { force: true, anonymousVolumes: true });
+    await removeTemporaryContainer(this.#engine, this.#id);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { UpContext } from '../../../src/cluster/index.js';
 import { interceptEngine, isReadOnlyCall } from '../../fakes/intercepted-engine.js';
 import { isSoak } from '../run/long-forms.js';
 import type { World } from './ensemble-world.js';
+import { abandonTemporaryContainers } from './process-owners.js';
 
 export const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
   engine,
@@ -38,6 +39,7 @@ export async function killAtEachStep(
       expect(change).toBeGreaterThan(2 * stride);
       return;
     }
+    await abandonTemporaryContainers(world.engine);
     await check(world, `killed before change ${change}`);
   }
 }

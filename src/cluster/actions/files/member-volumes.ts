@@ -15,9 +15,8 @@ import {
 } from '../../observe/observe.js';
 import { placementOf } from '../../placement/placement-of.js';
 import { topologyOf } from '../../topology/topology-of.js';
+import { TEMPORARY_LIFETIME_SECONDS } from '../../observe/temporary-containers.js';
 
-/** The time after which a temporary container exits by itself, in case zkd is killed. */
-const LIFETIME_SECONDS = 3600;
 /** A server that the engine has restarted more recently may be in a crash loop. */
 const STABLE_AFTER_MS = 60_000;
 
@@ -69,7 +68,7 @@ async function openVolumes<T>(
   const process = {
     // The image's entrypoint would write into the volumes, which fails on a full disk.
     entrypoint: ['sleep'],
-    command: [String(LIFETIME_SECONDS)],
+    command: [String(TEMPORARY_LIFETIME_SECONDS)],
     user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
     dropAllCapabilities: true,
     noNewPrivileges: true,

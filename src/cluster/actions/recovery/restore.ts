@@ -12,7 +12,7 @@ import { ensureRecordSaved, saveRecord } from '../../apply/save-record.js';
 import { firstPort } from '../../model/members.js';
 import type { EnsembleRecord, RestoreMark } from '../../model/record.js';
 import type { ExplicitSettings, Settings } from '../../model/settings.js';
-import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { evictFromVolumes } from '../../observe/files/volume-access.js';
 import { containersOf, observe, type ObservedEnsemble, type ObservedRestore } from '../../observe/observe.js';
 import { placementOf } from '../../placement/placement-of.js';
 import { checkForShrinkage } from '../../placement/seed-record.js';
@@ -254,7 +254,8 @@ async function removeData(
         await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
       }),
     );
-    await removeFilesContainer(engine, name);
+    const volumeNames = Array.from(volumes.values(), (volume) => volume.name);
+    await evictFromVolumes(engine, name, volumeNames);
     await saveSeedRecord();
     const obsolete = [...volumes].filter(([key]) => !isKeptVolume(key, seeded !== undefined));
     await Promise.all(obsolete.map(([, volume]) => engine.removeVolume(volume.name)));

@@ -1,8 +1,6 @@
 /** `down`: removes an ensemble's containers, its network and, only if requested, its data volumes. */
-import type { Engine } from '../../../engine/index.js';
 import { endPartitions } from '../../apply/partition.js';
 import { chooseVolumes, removeVolumes } from '../../apply/remove-volumes.js';
-import { TEMPORARY_LABEL } from '../../model/names.js';
 import { containersOf, observe, type ObservedEnsemble } from '../../observe/observe.js';
 import {
   findExternalContainers,
@@ -24,6 +22,7 @@ import {
   type RemovalResult,
 } from './removal-result.js';
 import { checkRemoval, removeMembers, type RemovalContext } from './remove-members.js';
+import { evictTemporaryContainers } from '../../observe/temporary-containers.js';
 
 export interface DownRequest {
   readonly name: string;
@@ -88,13 +87,8 @@ async function removeAll(
   const [members, networks] = await Promise.all([removal.members, networkRemoval]);
   context.signal.throwIfAborted();
   const failures = members.filter(({ error }) => error !== null);
-  if (request.volumes) await removeBackupContainers(engine, request.name);
+  // Temporary containers mount the volumes, or hold a copy of the data.
+  if (request.volumes) await evictTemporaryContainers(engine, request.name);
   const volumes = failures.length > 0 ? NO_VOLUMES : await removeVolumes(scope, undefined, engine);
   return { observed, members, volumes, networks };
-}
-
-/** Removes the containers that killed backups have left behind, because they also hold the data. */
-async function removeBackupContainers(engine: Engine, name: string): Promise<void> {
-  const containers = await engine.listContainers({ [TEMPORARY_LABEL]: name });
-  await Promise.all(containers.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
 }

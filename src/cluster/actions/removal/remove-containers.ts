@@ -4,7 +4,7 @@ import { ZkdError } from '../../../errors.js';
 import { endPartitions } from '../../apply/partition.js';
 import { chooseVolumes, removeVolumes } from '../../apply/remove-volumes.js';
 import { chooseMembers } from '../../observe/choose-members.js';
-import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { evictFromVolumes } from '../../observe/files/volume-access.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../../observe/observe.js';
 import { findQuorumLoss } from '../../plan/quorum-guard.js';
 import { findExternalContainers, NO_NETWORKS, removeNetworks } from '../../apply/remove-networks.js';
@@ -61,7 +61,7 @@ export async function removeContainers(
     const members = await removeMembers(chosen, [], context).members;
     const hasFailed = members.some(({ error }) => error !== null);
     const networks = isNetworkUnused && !hasFailed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
-    if (request.volumes) await removeFilesContainer(engine, request.name);
+    if (request.volumes) await evictFromVolumes(engine, request.name, chooseVolumes(observed, ids).volumeNames);
     const volumes = request.volumes && !hasFailed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
     return buildRemovalResult({ observed, members, volumes, networks, startedAt });
   };

@@ -18,7 +18,7 @@ import {
   type AdoptionVolumes,
   type CopiedFiles,
 } from '../../observe/files/copied-volumes.js';
-import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { removeAbandonedFilesContainer } from '../../observe/files/volume-access.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { refuseImmutableChanges } from '../../plan/change.js';
 import {
@@ -65,7 +65,7 @@ async function adopt(request: UpRequest, context: ActionContext): Promise<readon
   const found = await listAdoptionVolumes(engine, name);
   if (found.unlabelled.length === 0 && !found.hasAdoptionVolume) return [];
   // The script of a killed zkd process may still be copying.
-  if (!dryRun) await removeFilesContainer(engine, name);
+  if (!dryRun) await removeAbandonedFilesContainer(engine, name);
   const observed = await observe(engine, name, { isAdopting: true });
   const files = await readFiles(found, request, context);
   if (!files) return formatAdoption(found, { volumes: found.unlabelled, isSaved: false });

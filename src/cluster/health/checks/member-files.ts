@@ -2,16 +2,17 @@
 import type { Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { quorumOf, isVoter } from '../../../servers/health/index.js';
-import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
+import { DATA_KINDS, VOLUME_KINDS, volumeName } from '../../model/names.js';
 import { checkProgress } from './check-progress.js';
 import { examineVoters, NONE_EMPTIED, type EmptiedMembers, type VoterFiles } from './emptied.js';
 import type { MemberView } from '../member-view.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble } from '../../observe/observe.js';
 import { StoredFiles } from '../../observe/files/stored-files.js';
 import type { EnsembleView } from '../view.js';
-import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { newAccessName, rootOfMember } from '../../observe/files/volume-access.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
+import { withTemporaryContainer, type TemporarySpec } from '../../observe/temporary-containers.js';
 
 const votersOf = ({ members }: EnsembleView): MemberView[] =>
   members.filter((member) => isVoter(member) && !member.change);
@@ -48,19 +49,16 @@ export async function findEmptiedMembers(
     .filter((id) => mayCreate && !observed.members.has(id) && hasVolumes(observed, id));
   try {
     if (withoutContainer.length === 0) return await examineVoters(withContainer, record);
-    const container = await createReaderContainer(engine, observed, withoutContainer);
-    const throughReader = withoutContainer.map((id) => ({
-      id,
-      files: new StoredFiles(engine, container, `/member-${id}`),
-    }));
-    try {
-      return await examineVoters([...withContainer, ...throughReader], record);
-    } finally {
-      await engine.removeContainer(container, { anonymousVolumes: true });
-    }
+    return await withTemporaryContainer(engine, describeReader(observed, withoutContainer), (container) => {
+      const throughReader = withoutContainer.map((id) => ({
+        id,
+        files: new StoredFiles(engine, container, rootOfMember(id)),
+      }));
+      return examineVoters([...withContainer, ...throughReader], record);
+    });
   } catch (error) {
     // Another zkd process is changing the ensemble, or the image has to be pulled first.
-    if (!hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) throw error;
+    if (!hasReason(error, 'no-such-container', 'no-such-image')) throw error;
     logIgnoredError('Servers without data do not vote, even if zkd cannot check their files', error);
     return NONE_EMPTIED;
   }
@@ -69,22 +67,16 @@ export async function findEmptiedMembers(
 export const hasVolumes = ({ volumes }: ObservedEnsemble, id: number): boolean =>
   DATA_KINDS.every((kind) => volumes.has(volumeKey(id, kind)));
 
-async function createReaderContainer(
-  engine: Engine,
-  { name, record, volumes }: ObservedEnsemble,
-  ids: readonly number[],
-): Promise<string> {
-  await removeFilesContainer(engine, name);
-  return engine.createContainer({
-    name: filesContainerName(name),
+function describeReader({ name, record, volumes }: ObservedEnsemble, ids: readonly number[]): TemporarySpec {
+  return {
+    cluster: name,
+    name: newAccessName(name),
     image: record?.image.id ?? '',
-    network: 'none',
-    labels: { [TEMPORARY_LABEL]: name },
     mounts: ids.flatMap((id) =>
       VOLUME_KINDS.filter((kind) => volumes.has(volumeKey(id, kind))).map((kind) => ({
         volume: volumeName(name, id, kind),
-        target: `/member-${id}/${kind}`,
+        target: `${rootOfMember(id)}/${kind}`,
       })),
     ),
-  });
+  };
 }

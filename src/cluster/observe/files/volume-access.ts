@@ -1,13 +1,17 @@
 /** Accesses the files in volumes that no member's container uses, through a temporary container. */
-import { randomBytes } from 'node:crypto';
 import type { ContainerSpec, ContainerSummary, Engine, VolumeMount, VolumeSummary } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { runThenCleanUp } from '../../../runtime/rollback.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
 import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesContainerName } from '../../model/names.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { waitUntil } from '../../../runtime/async/retry-until.js';
+import {
+  evictTemporaryContainers,
+  removeAbandonedContainers,
+  withRandomSuffix,
+  withTemporaryContainer,
+} from '../temporary-containers.js';
 
 /** A member's folders, such as /data, are below `root` in the container. */
 export interface MemberFolders {
@@ -18,6 +22,9 @@ export interface MemberFolders {
 const ACCESS_WAIT_OPTIONS = { timeoutMs: 10_000, intervalMs: 50 };
 
 const namePrefix = (cluster: string): string => `zkd-${cluster}.volumes-`;
+export const newAccessName = (cluster: string): string => withRandomSuffix(namePrefix(cluster));
+const isAccessContainer = (cluster: string, { name }: ContainerSummary): boolean =>
+  name.startsWith(namePrefix(cluster));
 export const rootOfMember = (id: number): string => `/member-${id}`;
 const rootOf = ({ labels }: VolumeSummary): string => rootOfMember(Number(labels[LABEL.member]));
 
@@ -63,29 +70,21 @@ export async function withAccessContainer<T>(
   { cluster, image, mounts, process }: AccessRequest,
   work: (container: string) => Promise<T>,
 ): Promise<T> {
-  const name = `${namePrefix(cluster)}${randomBytes(4).toString('hex')}`;
-  const container = await engine.createContainer({
-    name,
-    image,
-    command: ['true'],
-    ...process,
-    network: 'none',
-    labels: { [TEMPORARY_LABEL]: cluster },
-    mounts: mounts(name),
+  const name = newAccessName(cluster);
+  const spec = { cluster, name, image, command: ['true'], ...process, mounts: mounts(name) };
+  return runThenCleanUp(() => withTemporaryContainer(engine, spec, work), {
+    description: `remove the volumes that container ${name} has created`,
+    run: () => removeRecreatedVolumes(engine, cluster, name),
   });
-  return runThenCleanUp(() => work(container), {
-    description: `remove container ${name}`,
-    run: async () => {
-      await engine.removeContainer(name, { force: true, anonymousVolumes: true });
-      const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
-      // The removal fails if a member has started to use the volume in the meantime.
-      const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, cluster, volume.name));
-      await Promise.all(
-        removals.map((removal) => removal.catch(ignoreError('The volume is kept, because a member may be using it'))),
-      );
-    },
-    suggestions: [cmd`docker rm --force --volumes ${name}`],
-  });
+}
+
+async function removeRecreatedVolumes(engine: Engine, cluster: string, container: string): Promise<void> {
+  const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: container } });
+  // The removal fails if a member has started to use the volume in the meantime.
+  const removals = recreated.map((volume) => removeVolumeAfterAccess(engine, cluster, volume.name));
+  await Promise.all(
+    removals.map((removal) => removal.catch(ignoreError('The volume is kept, because a member may be using it'))),
+  );
 }
 
 /** Rejects if another zkd process or a prune has removed the temporary container, which makes files appear missing. */
@@ -101,12 +100,6 @@ export async function requireAccessContainer(engine: Engine, cluster: string, co
   );
 }
 
-/** Removes the access containers that a killed zkd process left behind, which would block the removal of volumes. */
-export async function removeAccessContainers(engine: Engine, cluster: string): Promise<void> {
-  const leftover = await listAccessContainers(engine, cluster);
-  await Promise.all(leftover.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
-}
-
 /**
  * Removes a volume. If another zkd process, such as `status --watch`, is reading the volume, waits until that process
  * has finished reading.
@@ -116,22 +109,37 @@ export async function removeVolumeAfterAccess(engine: Engine, cluster: string, v
     await engine.removeVolume(volume);
   } catch (error) {
     if (!hasReason(error, 'volume-in-use')) throw error;
-    await waitUntil(async () => (await listAccessContainers(engine, cluster)).length === 0, ACCESS_WAIT_OPTIONS);
+    await waitForReaders(engine, cluster, volume);
     await engine.removeVolume(volume);
   }
 }
 
-async function listAccessContainers(engine: Engine, cluster: string): Promise<ContainerSummary[]> {
-  const temporary = await engine.listContainers({ [TEMPORARY_LABEL]: cluster });
-  return temporary.filter(({ name }) => name.startsWith(namePrefix(cluster)));
+async function waitForReaders(engine: Engine, cluster: string, volume: string): Promise<void> {
+  const isReader = (container: ContainerSummary): boolean =>
+    isAccessContainer(cluster, container) && mountsAny(container, [volume]);
+  const hasNoReaders = async (): Promise<boolean> => {
+    const containers = await engine.listContainers({ [TEMPORARY_LABEL]: cluster });
+    return !containers.some(isReader);
+  };
+  await removeAbandonedContainers(engine, { cluster });
+  if (await waitUntil(hasNoReaders, ACCESS_WAIT_OPTIONS)) return;
+  await removeAbandonedContainers(engine, { cluster, isBlocking: isReader });
 }
 
-/** Removes all temporary containers for file access that a killed zkd process left behind. */
-export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
-  const [leftover] = await Promise.all([
-    engine.findContainer(filesContainerName(name)),
-    removeAccessContainers(engine, name),
-  ]);
-  if (leftover?.labels[TEMPORARY_LABEL] === name)
-    await engine.removeContainer(leftover.id, { force: true, anonymousVolumes: true });
+const mountsAny = (container: ContainerSummary, volumes: readonly string[]): boolean =>
+  Object.values(container.volumes).some((volume) => volumes.includes(volume));
+
+/**
+ * Removes the temporary containers that would block the deletion of these volumes. A container that reads the source of
+ * a restore stays, so that the source cannot be deleted.
+ */
+export function evictFromVolumes(engine: Engine, cluster: string, volumes: readonly string[]): Promise<void> {
+  return evictTemporaryContainers(engine, cluster, (container) => {
+    const isForMembers = container.name === filesContainerName(cluster) || isAccessContainer(cluster, container);
+    return isForMembers && mountsAny(container, volumes);
+  });
 }
+
+/** Frees the name of the files container, unless the process that holds it is certainly running. */
+export const removeAbandonedFilesContainer = (engine: Engine, cluster: string): Promise<void> =>
+  removeAbandonedContainers(engine, { cluster, isBlocking: ({ name }) => name === filesContainerName(cluster) });

@@ -9,13 +9,13 @@ import type { BackupSource, OpenedSource, SourceFacts } from '../copy-server.js'
 import type { SkippedCheck } from '../formats/manifest.js';
 import { findMissingSettings } from '../required-settings.js';
 import { findServerProcess } from '../sources/member-files.js';
-import { removeAbandonedContainers } from '../sources/temporary-containers.js';
 import { unloadableError, VerificationServer, type LoadedData } from '../verification-server.js';
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
 import { toEnsembleSettings } from './server-settings.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
 import { verifierFor, type Verifier } from './verifier.js';
+import { removeAbandonedContainers } from '../../../cluster/index.js';
 
 /** What an empty server counts: the root twice, and /zookeeper with its two children. */
 const BUILT_IN_ZNODES = 5;

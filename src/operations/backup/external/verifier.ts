@@ -6,7 +6,7 @@ import { DEFAULT_IMAGE } from '../../../engine/images/index.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { SkippedCheck } from '../formats/manifest.js';
 import type { ReadContext } from '../sources/data-source.js';
-import { chooseTemporaryImage } from '../sources/temporary-containers.js';
+import { chooseTemporaryImage } from '../sources/temporary-image.js';
 
 export interface Verifier {
   readonly engine: Engine;

@@ -1,6 +1,5 @@
 /** Reads files from the volumes and containers of an engine, without changing them. */
-import { randomBytes } from 'node:crypto';
-import type { Engine } from '../../../engine/index.js';
+import type { ContainerSummary, Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { PullPolicy } from '../../../engine/images/index.js';
 import type { Defer } from '../../../runtime/async/clean-up.js';
@@ -12,9 +11,17 @@ import {
   type DataLocation,
 } from '../../../servers/access/index.js';
 import type { ReadContext } from './data-source.js';
-import { MAX_LIFETIME_MS, chooseTemporaryImage, temporaryLabels } from './temporary-containers.js';
+import { chooseTemporaryImage } from './temporary-image.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { step } from '../../../runtime/step-observer.js';
+import {
+  createTemporaryContainer,
+  IDLE_COMMAND,
+  removeAbandonedContainers,
+  removeTemporaryContainer,
+  withoutRandomSuffix,
+  withRandomSuffix,
+} from '../../../cluster/index.js';
 
 export interface SourceContext extends ReadContext {
   /** Connects to the engine. It is not called for local files. */
@@ -34,22 +41,28 @@ export async function openVolume(volume: string, root: string, context: SourceCo
   const volumes = await engine.listVolumes({ names: [volume] });
   if (!volumes.some(({ name }) => name === volume))
     throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: [cmd`docker volume ls`] });
-  const container = await engine.createContainer({
-    name: `${readerPrefix(reader?.name)}${randomBytes(4).toString('hex')}`,
+  const container = await createTemporaryContainer(engine, {
+    cluster: reader?.name ?? '',
+    name: withRandomSuffix(readerPrefix(reader?.name)),
     image: await chooseTemporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
     user: '0:0',
-    command: ['sleep', String(MAX_LIFETIME_MS / 1000)],
-    labels: await temporaryLabels(engine, reader?.name ?? ''),
-    network: 'none',
+    command: IDLE_COMMAND,
     mounts: [{ volume, target: VOLUME_ROOT, readOnly: true }],
   });
-  defer(() => engine.removeContainer(container, { force: true, anonymousVolumes: true }));
+  defer(() => removeTemporaryContainer(engine, container));
   await engine.startContainer(container);
   return requireAvailable(await new ContainerAccess(engine, container).openFiles([root], context));
 }
 
-export const readerPrefix = (cluster?: string): string =>
-  cluster === undefined ? 'zkd-source-' : `zkd-${cluster}-source-`;
+/** Removes leftover containers, which would block the removal of the volumes that they were reading. */
+export async function removeAbandonedReaders({ openEngine, reader }: SourceContext): Promise<void> {
+  // No other restore of this ensemble can be using such a container.
+  const isBlocking = ({ name }: ContainerSummary): boolean =>
+    reader !== undefined && withoutRandomSuffix(name) === readerPrefix(reader.name);
+  await removeAbandonedContainers(await openEngine(), { isBlocking });
+}
+
+const readerPrefix = (cluster?: string): string => (cluster === undefined ? 'zkd-source-' : `zkd-${cluster}-source-`);
 
 /** Opens a container by copying its data files out, because it may be stopped or have no shell. */
 export async function openContainer(name: string, root: string, context: SourceContext): Promise<DataLocation> {

@@ -4,11 +4,16 @@ import { ZkdError } from '../../../errors.js';
 import type { DataLocation } from '../../../servers/access/index.js';
 import { FOLDERS, isDataFile, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
 import { sourceOf, type DataSource, type LocatedFolder, type ReadContext } from './data-source.js';
-import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
+import {
+  removeAbandonedReaders,
+  openContainer,
+  VOLUME_ROOT,
+  openVolume,
+  type SourceContext,
+} from './engine-locations.js';
 import { groupLocations, isSingleServer, type LocationContent } from './group-locations.js';
 import { openFolder } from './local-files.js';
 import { chooseServer, listServers, startsWithFirstTransaction, compareCopies, type Server } from './take-stock.js';
-import { removeAbandonedContainers } from './temporary-containers.js';
 
 export interface NamedLocation {
   readonly kind: 'dir' | 'volume' | 'container';
@@ -67,10 +72,7 @@ async function openLocations(
   namedLocations: readonly NamedLocation[],
   context: SourceContext,
 ): Promise<SearchedLocation[]> {
-  // A leftover container that was reading a volume would block the removal of that volume. No other restore of this
-  // ensemble can be using such a container.
-  if (namedLocations.some(({ kind }) => kind === 'volume'))
-    await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
+  if (namedLocations.some(({ kind }) => kind === 'volume')) await removeAbandonedReaders(context);
   const locations: SearchedLocation[] = [];
   for (const named of namedLocations) {
     if (locations.some((other) => isSameLocation(named, other))) continue;

@@ -10,13 +10,13 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { backUp, readBackup, writeBackupFile } from '../../../../src/operations/backup/index.js';
 import { backupSource } from '../../../../src/operations/backup/sources/read-backup.js';
 import { createPartSuffix } from '../../../../src/operations/backup/part-files.js';
-import { temporaryLabels } from '../../../../src/operations/backup/sources/temporary-containers.js';
 import { unpackArchive } from '../../../../src/engine/docker/archive.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine } from '../../../fakes/intercepted-engine.js';
 import { snapshotOf } from '../../../support/data-files.js';
 import { createBackupWorld, useFolder, ZXID, type BackupWorld } from '../../../support/worlds/backup-world.js';
 import { failureOf } from '../../../support/failure-of.js';
+import { describeOwners } from '../../../support/worlds/process-owners.js';
 
 const unpack = (bytes: Buffer) => unpackArchive(Readable.from([bytes]));
 
@@ -221,15 +221,12 @@ describe('what a killed backup has left', () => {
 
   it('is removed by the next backup, unless its process is running: a temporary server', async () => {
     const { engine } = world;
-    const labels = await temporaryLabels(engine, 'zk');
-    const self = JSON.parse(labels['zkd.used-by'] ?? '') as object;
-    const killed = { ...self, pid: findUnusedPid() };
-    const owners = { running: self, killed, elsewhere: { ...killed, host: 'other', isEngineHost: false } };
+    const owners = await describeOwners(engine);
     for (const [name, owner] of Object.entries(owners))
       await engine.createContainer({
         name,
         image: 'zookeeper:3.9',
-        labels: { ...labels, 'zkd.used-by': JSON.stringify(owner) },
+        labels: { 'zkd.backup-check': 'zk', 'zkd.used-by': owner },
       });
     await world.backUp(inFolder('next.tar.gz'), { verify: false });
     const left = await engine.listContainers({ 'zkd.backup-check': true });

@@ -9,6 +9,7 @@ import { logOf } from '../../../support/data-files.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createBackupWorld, useFolder, type BackupWorld } from '../../../support/worlds/backup-world.js';
+import { abandonTemporaryContainers } from '../../../support/worlds/process-owners.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -114,6 +115,7 @@ describe('a restore that replaces data', () => {
           calls.push(method);
         });
         await failureOf(replace(world));
+        await abandonTemporaryContainers(world.engine);
         isArmed = false;
         const { saved } = await replace(world);
         expect((await readBackup(saved ?? '')).zxid, `killed before change ${point}`).toBe(LAST_ZXID);

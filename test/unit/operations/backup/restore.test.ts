@@ -18,6 +18,7 @@ import {
 } from '../../../support/worlds/backup-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
+import { describeOwners, abandonTemporaryContainers } from '../../../support/worlds/process-owners.js';
 
 const taken = useFakeHostPorts();
 useQuickTime();
@@ -579,6 +580,16 @@ describe('the data of external servers', () => {
   });
 });
 
+it('a restore does not skip the last writes because another process is working on the files', async () => {
+  const world = await createBackupWorld();
+  const { running } = await describeOwners(world.engine);
+  const labels = { 'zkd.backup-check': 'zk', 'zkd.used-by': running };
+  await world.engine.createContainer({ name: 'zkd-zk-files', image: 'zookeeper:3.9', labels });
+  const before = await world.inventory();
+  expect(await failureOf(world.restore({ file, replace: true }))).toMatchObject({ code: 'conflict' });
+  expect(await world.inventory()).toEqual(before);
+});
+
 describe('a restore that was killed', () => {
   /** Lets a restore make this many calls that change something, and fails all later ones. */
   async function killedAfter(changes: number, replace: boolean): Promise<{ world: BackupWorld; isKilled: boolean }> {
@@ -599,6 +610,7 @@ describe('a restore that was killed', () => {
         if (!isKilled) throw error;
       });
     left = Infinity;
+    await abandonTemporaryContainers(world.engine);
     return { world, isKilled: result === undefined };
   }
 

@@ -17,6 +17,7 @@ import { failureOf } from '../../../../support/failure-of.js';
 import { loseData, makeUnloadable, setLastWrite } from '../../../../support/scenarios/lost-members.js';
 import { sampleSteps } from '../../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
+import { abandonTemporaryContainers } from '../../../../support/worlds/process-owners.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -239,6 +240,7 @@ describe('a rescue', () => {
         return new Promise<void>(() => undefined);
       });
       await Promise.race([dead, killed.catch(() => undefined)]);
+      await abandonTemporaryContainers(world.engine);
       const label = `killed before change ${point}\n${world.progressLines.join('\n')}`;
       expect(idsOf(await rescueIn(world)), label).toEqual([4, 6, 7, 8, 9]);
       expect(await world.up(TIMEOUT), label).toMatchObject({ changed: false });

@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { rescueEnsemble } from '../../../../../src/cluster/actions/recovery/rescue.js';
 import { findLoggingProblem } from '../../../../../src/cluster/member/logging.js';
-import { imageReaderName } from '../../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { loseData } from '../../../../support/scenarios/lost-members.js';
 import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
+import { describeOwners } from '../../../../support/worlds/process-owners.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -78,12 +78,13 @@ describe("the files in an image's /conf", () => {
     expect(await read(world, '/conf/jaas.conf')).toBe('one');
   });
 
-  it('are read through the container that a killed zkd has left, which is then removed', async () => {
+  it('are read although a killed zkd has left its container, which is then removed', async () => {
     const world = createWorld();
     const image = 'own:1';
     world.engine.addImage(image, { env: { ZOO_CONF_DIR: '/conf' }, files: { '/conf/jaas.conf': 'one' } });
-    const name = imageReaderName('zk', (await world.engine.findImage(image))?.id ?? '');
-    await world.engine.createContainer({ name, image });
+    const name = 'zkd-zk.image-0123abcd';
+    const { killed } = await describeOwners(world.engine);
+    await world.engine.createContainer({ name, image, labels: { 'zkd.backup-check': 'zk', 'zkd.used-by': killed } });
     await world.up({ explicitSettings: { image } });
     expect(await read(world, '/conf/jaas.conf')).toBe('one');
     expect(await world.engine.findContainer(name)).toBeUndefined();

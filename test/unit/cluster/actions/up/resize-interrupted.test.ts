@@ -13,6 +13,7 @@ import { sampleSteps } from '../../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { ZkdError } from '../../../../../src/errors.js';
 import { bringUp, type UpResult } from '../../../../../src/cluster/actions/up/up.js';
+import { abandonTemporaryContainers } from '../../../../support/worlds/process-owners.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -66,6 +67,7 @@ async function killBefore(change: number, world: World, size: number): Promise<v
     return new Promise<void>(() => undefined);
   });
   await Promise.race([dead, killed.catch(() => undefined)]);
+  await abandonTemporaryContainers(world.engine);
 }
 
 const containersOf = async (world: World): Promise<string[]> =>
