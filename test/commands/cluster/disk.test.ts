@@ -11,6 +11,7 @@ import { flipped, logOf, snapshotOf } from '../../support/data-files.js';
 import { runCommand, type RunOptions } from '../../support/run-command.js';
 import { createBackupWorld, type BackupWorld } from '../../support/worlds/backup-world.js';
 import { ExternalServers } from '../../support/worlds/external-servers-world.js';
+import { describeOwners } from '../../support/worlds/process-owners.js';
 
 useFakeHostPorts();
 
@@ -142,6 +143,19 @@ describe('cluster purge', () => {
     world.put('zkd-zk-1', PROGRESS_FILE, formatProgress(progress));
     expect(await run('purge', ['--yes'])).toMatchObject({ exitCode: 12 });
     expect(listFiles(1)).toHaveLength(10);
+  });
+
+  it.each(['before the purge', 'during the prompt'])('removes nothing if a recovery starts %s', async (when) => {
+    const { running } = await describeOwners(world.engine);
+    const startRecovery = () =>
+      world.engine.createVolume('zkd-zk.recovery', { 'zkd.cluster': 'zk', 'zkd.recovery': running });
+    if (when === 'before the purge') await startRecovery();
+    const answer = async (): Promise<boolean> => {
+      if (when === 'during the prompt') await startRecovery();
+      return true;
+    };
+    expect(await run('purge', [], { tty: true, answer })).toMatchObject({ exitCode: 4 });
+    expect([1, 2, 3].map((id) => listFiles(id).length)).toEqual([10, 10, 10]);
   });
 
   it('rejects fewer than two snapshots', async () => {
