@@ -43,6 +43,8 @@ const shared = {
   // Files of a skipped group are excluded, because they may need its programs as soon as they are loaded.
   exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   pool: 'forks' as const,
+  // A larger young generation saves most garbage collections, and helper threads gain nothing while all CPUs are busy.
+  execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'],
   disableConsoleIntercept: true,
   env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...userFolders },
 };
@@ -56,7 +58,7 @@ const setupFiles = (...names: string[]): string[] =>
  */
 const inMemory = {
   sequence: { groupOrder: 0 },
-  maxWorkers: 4,
+  maxWorkers: 3,
   testTimeout: 30_000,
   // The first hook of a file loads the sources.
   hookTimeout: 30_000,
@@ -81,7 +83,7 @@ const onEngine = {
  * because the first such file prepares a disk for all the others.
  */
 const SLOW_FILES =
-  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure)|e2e\/examples)\.test\.ts$/;
+  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure)|e2e\/(examples|readme)|production)\.test\.ts$/;
 
 class SlowFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

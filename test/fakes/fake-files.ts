@@ -17,6 +17,11 @@ export interface FakeFile {
 /** The entries of a tree, by their path below its root, `/`. */
 export type FakeTree = Map<string, FakeFile>;
 
+interface Location {
+  readonly tree: FakeTree;
+  readonly key: string;
+}
+
 const ROOT_DIRECTORY: FakeFile = { mode: 0o755, uid: 0, gid: 0 };
 
 /** Returns a tree that contains only its root. */
@@ -32,6 +37,8 @@ export class FakeFileSystem {
   readonly #own: FakeTree;
   /** Target -> tree. */
   readonly #mounted: ReadonlyMap<string, FakeTree>;
+  /** Fake servers read the same few paths for each request. */
+  readonly #locations = new Map<string, Location>();
 
   constructor(own: FakeTree, mounted: ReadonlyMap<string, FakeTree>) {
     this.#own = own;
@@ -83,7 +90,13 @@ export class FakeFileSystem {
     return found;
   }
 
-  #locate(path: string): { tree: FakeTree; key: string } {
+  #locate(path: string): Location {
+    const location = this.#locations.get(path) ?? this.#resolve(path);
+    this.#locations.set(path, location);
+    return location;
+  }
+
+  #resolve(path: string): Location {
     const absolute = posix.resolve('/', path);
     const target = [...this.#mounted.keys()]
       .filter((mount) => absolute === mount || absolute.startsWith(`${mount}/`))

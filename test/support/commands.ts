@@ -19,6 +19,7 @@ export interface CommandClass {
   readonly args: Readonly<Record<string, unknown>>;
   readonly flags: Readonly<Record<string, FlagDefinition>>;
   readonly baseFlags: Readonly<Record<string, FlagDefinition>>;
+  new (argv: string[], config: Config): { _run(): Promise<unknown> };
   run(argv: string[], config: Config): Promise<unknown>;
 }
 

@@ -4,6 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 import { Readable } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Config } from '@oclif/core/config';
 import { hasJsonFlag } from '../../src/cli/flags/common/output.js';
@@ -95,7 +96,21 @@ export function loadConfig(): Promise<Config> {
 }
 
 let running = 0;
-let originalEnv: NodeJS.ProcessEnv = {};
+let originalNames = new Set<string>();
+const originalValues = new Map<string, string | undefined>();
+
+/** Lists only the names, because a copy of `process.env` takes longer than many commands. */
+const listVariables = (): string[] => Object.getOwnPropertyNames(process.env);
+
+function setVariable(name: string, value: string | undefined): void {
+  if (value === undefined) Reflect.deleteProperty(process.env, name);
+  else process.env[name] = value;
+}
+
+function replaceVariable(name: string, value: string | undefined): void {
+  if (!originalValues.has(name)) originalValues.set(name, process.env[name]);
+  setVariable(name, value);
+}
 
 /**
  * Replaces the variables that zkd reads in `process.env`, because oclif reads it directly. Returns a function that
@@ -103,15 +118,17 @@ let originalEnv: NodeJS.ProcessEnv = {};
  * variables of another.
  */
 function useEnvironment(env: Readonly<Record<string, string>>): () => void {
-  if (running === 0) originalEnv = { ...process.env };
+  const names = listVariables();
+  if (running === 0) originalNames = new Set(names);
   running += 1;
-  for (const key of Object.keys(process.env)) if (ZKD_VARIABLES.test(key)) Reflect.deleteProperty(process.env, key);
-  Object.assign(process.env, { CI: 'true', ...env });
+  for (const name of names) if (ZKD_VARIABLES.test(name)) replaceVariable(name, undefined);
+  for (const [name, value] of Object.entries({ CI: 'true', ...env })) replaceVariable(name, value);
   return () => {
     running -= 1;
     if (running > 0) return;
-    for (const key of Object.keys(process.env)) if (!(key in originalEnv)) Reflect.deleteProperty(process.env, key);
-    Object.assign(process.env, originalEnv);
+    for (const [name, value] of originalValues) setVariable(name, value);
+    originalValues.clear();
+    for (const name of listVariables()) if (!originalNames.has(name)) setVariable(name, undefined);
   };
 }
 
@@ -223,7 +240,11 @@ export async function runCommand(
   const restore = useEnvironment(options.env ?? {});
   const { ports, openings, sessions, sessionStates, stdout, bytes, stderr } = fakePorts(world, options);
   try {
-    await command.run([...argv], replaceContext(config, ports));
+    // oclif's static `run` would load the configuration again for each command.
+    const ownConfig = Object.create(config, { options: { value: { ...config.options } } }) as Config;
+    // A test that repeats a command must not keep timers and I/O from running.
+    await nextTurn();
+    await new command([...argv], replaceContext(ownConfig, ports))._run();
     if (hasJsonFlag(argv)) expectReleasedFields(id, stdout());
     return {
       stdout: stdout(),

@@ -116,7 +116,8 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
         await expectRotated(world, old, 2, where);
         expect(await warningsOf(world), where).toEqual([]);
       },
-      LONG_STRIDE,
+      // The ephemeral variant repeats the same steps, so a smaller sample is enough outside the soak run.
+      settings.ephemeral ? 2 * LONG_STRIDE + 1 : LONG_STRIDE,
     );
   });
 
