@@ -1,4 +1,4 @@
-import { cp, mkdtemp, readFile, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,6 +13,11 @@ beforeAll(async () => {
   // The copy has no `dist` and no manifest, so the tests cannot run an earlier build by mistake.
   for (const part of ['bin', 'src', 'package.json', 'package-lock.json', 'tsconfig.json', '.config'])
     await cp(join(root, part), join(folder, part), { recursive: true });
+  // The tests build several times, so the copy has only the command that they change.
+  const command = await readFile(ls());
+  await rm(join(folder, 'src/commands'), { recursive: true });
+  await mkdir(join(folder, 'src/commands/cluster'), { recursive: true });
+  await writeFile(ls(), command);
   await symlink(join(root, 'node_modules'), join(folder, 'node_modules'));
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));

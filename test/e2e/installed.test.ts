@@ -1,6 +1,6 @@
 /**
- * Packs zkd, and installs it with the oldest and the newest release of Node. test/soak/installed.test.ts covers every
- * installation method of the manual with all releases.
+ * Packs zkd, installs it with the oldest release of Node, and also starts it with the newest one.
+ * test/soak/installed.test.ts covers every installation method of the manual with all releases.
  */
 // @module-tag node-releases
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
@@ -20,6 +20,7 @@ import {
   pack,
   type Packed,
 } from '../support/machines/installation.js';
+import { isSoak, itInSoak } from '../support/run/long-forms.js';
 import { useEnsembles } from '../support/scenario.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -89,7 +90,7 @@ describe('the archive', () => {
   });
 });
 
-it.each([NODE_RELEASES[0], NODE_RELEASES.at(-1) ?? 0])(
+it.each(isSoak ? NODE_RELEASES : [NODE_RELEASES[0]])(
   'installed on Node %s, it needs no compiler, no install scripts and no other packages',
   async (release) => {
     const home = await installedOn(release);
@@ -185,7 +186,8 @@ describe('the compile cache of an installed zkd', () => {
   });
 });
 
-it('npx runs zkd from the archive', async () => {
+// The short form is the next test.
+itInSoak('npx runs zkd from the archive', async () => {
   await expectVersion(await homeWith(24), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
 });
 

@@ -11,15 +11,24 @@ import { queryServer } from '../../src/zookeeper/index.js';
 import { clearTree } from './clear-tree.js';
 import { removeTestEnsemble, sharedEnsembleName, testEnsembleName } from './ensembles.js';
 import { IMAGE } from './images.js';
+import { isSoak } from './run/long-forms.js';
 import { isZkdElsewhere, zkd, type ZkdOptions, type ZkdResult } from './zkd.js';
 
 export { IMAGE };
 /** Lets servers acknowledge writes without fsync, because the disk is busy and this machine does not lose power. */
 export const WITHOUT_SYNC = ['--set', 'forceSync=no'] as const;
+/**
+ * Lets transaction logs grow in steps of 1 MB instead of 64 MB, because the engine copies the padding whenever zkd
+ * reads a log. The soak run and test/e2e/cluster/conflicts.test.ts keep the default.
+ */
+export const SMALL_LOGS = isSoak ? [] : ['--set', 'preAllocSize=1024'];
+
+/** With one thread and no garbage collection, a call of the docker CLI takes a third less CPU time. */
+const SHORT_GO_PROGRAM = { GOMAXPROCS: '1', GOGC: 'off' };
 
 /** Runs the docker CLI and returns its stdout. Rejects if the command fails. */
 export async function docker(...args: string[]): Promise<string> {
-  return (await execa('docker', args)).stdout;
+  return (await execa('docker', args, { env: SHORT_GO_PROGRAM })).stdout;
 }
 
 /** Matches the lag of an idle member of three, which may not have applied zkd's writes through the other two yet. */
@@ -310,7 +319,7 @@ export function useEnsembles(): Ensembles {
       const name = sharedEnsembleName(size);
       shared.push(name);
       // The heap is not reduced, because servers keep the last 500 transactions in memory, and some are large.
-      const settings = [...WITHOUT_SYNC, ...(size === 1 ? [] : ['--tick-time', '500ms'])];
+      const settings = [...WITHOUT_SYNC, ...SMALL_LOGS, ...(size === 1 ? [] : ['--tick-time', '500ms'])];
       const { cluster } = await up(
         name,
         '--image',

@@ -3,16 +3,17 @@ import { afterEach, expect, it } from 'vitest';
 import { damage, expectSuggestedFix } from '../../support/damage.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
+  IMAGE,
+  SMALL_LOGS,
+  WITHOUT_SYNC,
+  createZnode,
   docker,
   expectFailure,
-  IMAGE,
-  createZnode,
   fetchStatus,
   succeed,
+  type Cluster,
   up,
   useEnsembles,
-  WITHOUT_SYNC,
-  type Cluster,
 } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -32,7 +33,7 @@ const expectRejected = (verb: string, ...messageParts: string[]): Promise<unknow
 
 async function start(...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
-  const defaults = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC];
+  const defaults = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC, ...SMALL_LOGS];
   const { cluster: created } = await up(name, ...defaults, ...settings);
   await createZnode(created, '/first', 'precious');
   return created;
@@ -71,7 +72,7 @@ async function awaitSkippedCheck(): Promise<void> {
     const filters = ['event=exec_start', `container=zkd-${name}-1`].flatMap((filter) => ['--filter', filter]);
     return docker('events', '--since', since, '--until', now(), ...filters);
   };
-  await expect.poll(listProcesses, { timeout: 30_000 }).not.toContain('zkd-progress');
+  await expect.poll(listProcesses, { timeout: 30_000, interval: 500 }).not.toContain('zkd-progress');
 }
 
 async function expectZnodes(...names: string[]): Promise<void> {

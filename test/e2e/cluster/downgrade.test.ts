@@ -7,7 +7,16 @@ import { readBackup } from '../../../src/operations/backup/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';
-import { createZnode, expectFailure, IMAGE, readFrom, status, up, useEnsembles } from '../../support/scenario.js';
+import {
+  IMAGE,
+  SMALL_LOGS,
+  createZnode,
+  expectFailure,
+  readFrom,
+  status,
+  up,
+  useEnsembles,
+} from '../../support/scenario.js';
 import { resultOf, startZkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -41,7 +50,17 @@ it('an ensemble goes from 3.9 to 3.8 only with --allow-downgrade, after a backup
   const name = ensembles.name();
   const cwd = await mkdtemp(join(tmpdir(), 'zkd-downgrade-'));
   ensembles.defer(() => rm(cwd, { recursive: true }));
-  const settings = ['--size', isSoak ? '3' : '1', '--client-port', 'auto', '--heap', '64m', '--set', 'snapCount=100'];
+  const settings = [
+    '--size',
+    isSoak ? '3' : '1',
+    '--client-port',
+    'auto',
+    '--heap',
+    '64m',
+    '--set',
+    'snapCount=100',
+    ...SMALL_LOGS,
+  ];
   const { cluster } = await up(name, '--image', IMAGE, ...settings);
   await createZnode(cluster, '/app', 'of 3.9');
   const args = ['cluster', 'up', name, '--image', imageOf('3.8'), '--yes', '--timeout', '120s'];

@@ -2,6 +2,7 @@
 // @module-tag root
 import { afterEach, describe, expect, it } from 'vitest';
 import { expectUpFailsOnFullDisk, usePrivateEngine } from '../../support/machines/private-engine.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { expectJsonFailure, expectNothingLeft, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -18,7 +19,8 @@ describe('up on a full disk', () => {
     await expectUpFailsOnFullDisk(ensembles.name());
   });
 
-  it('exits with 7 and the cause if only the server has no space, and leaves nothing behind', async () => {
+  // The short form is in test/unit/cluster/health/await-ready.test.ts.
+  itInSoak('exits with 7 and the cause if only the server has no space, and leaves nothing behind', async () => {
     const name = ensembles.name();
     await engine.fillDisk('others');
     // A growable member starts in the same way as the members of larger ensembles.

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
   expectJsonFailure,
@@ -111,7 +112,8 @@ describe('outside the network of the ensemble', () => {
     expect((await job.zkd('cluster', 'env', sharedName)).stdout).toContain(`export ZKD_CONNECT='zkd-${sharedName}-1:`);
   });
 
-  it('reaches ports that are published on all addresses through its gateway', async () => {
+  // The short form is in test/unit/cluster/observe/reachability.test.ts.
+  itInSoak('reaches ports that are published on all addresses through its gateway', async () => {
     const name = ensembles.name();
     const { cluster } = await parseOutput<UpDocument>(
       job.zkd('cluster', 'up', name, '--size', '1', '--bind', '0.0.0.0', ...UP, '--json'),

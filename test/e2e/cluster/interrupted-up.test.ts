@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
-import { itInSoak } from '../../support/run/long-forms.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import {
   listResources,
   docker,
@@ -58,7 +58,7 @@ describe('up that is interrupted', () => {
 
   it('by SIGTERM while it waits for the quorum: exit 143, nothing is left, one JSON document', async () => {
     const name = ensembles.name();
-    const child = startZkd(['cluster', 'up', name, ...ARGS, '--json']);
+    const child = startZkd(['cluster', 'up', name, ...ARGS, '--size', isSoak ? '3' : '1', '--json']);
     child.stderr.on('data', (chunk: Buffer) => {
       if (chunk.toString().includes('Waiting until the ensemble is ready ...')) child.kill('SIGTERM');
     });

@@ -4,21 +4,22 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { BUILT_IMAGE } from '../../support/images.js';
 import { ZKD } from '../../support/machines/machine.js';
 import {
-  listResources,
+  SMALL_LOGS,
+  createZnode,
   docker,
+  ensembleResources,
   expectFailure,
   expectNothingLeft,
   idleLag,
-  createZnode,
+  listResources,
   readFrom,
   status,
   succeed,
-  up,
-  useEnsembles,
-  ensembleResources,
   type Cluster,
   type Member,
   type RemovalDocument,
+  up,
+  useEnsembles,
 } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -67,6 +68,7 @@ describe('an ensemble of three', () => {
       'auto',
       '--pull',
       'never',
+      ...SMALL_LOGS,
       '--timeout',
       '120s',
     ]);

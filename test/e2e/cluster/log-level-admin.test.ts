@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.js';
 import { listeningPorts } from '../../support/listening-ports.js';
-import { docker, IMAGE, up, useEnsembles } from '../../support/scenario.js';
+import { IMAGE, SMALL_LOGS, docker, up, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
-const SINGLE = ['--size', '1', '--image', IMAGE, '--client-port', 'auto'];
+const SINGLE = ['--size', '1', '--image', IMAGE, '--client-port', 'auto', ...SMALL_LOGS];
 
 it('--log-level warn hides routine lines but not warnings and elections, and debug adds lines', async () => {
   const name = ensembles.name();

@@ -11,20 +11,21 @@ import { itInSoak } from '../../support/run/long-forms.js';
 import { killUp, nth } from '../../support/scenarios/killed-up.js';
 import { until, useWriters } from '../../support/clients/curator-writer.js';
 import {
-  listResources,
+  IMAGE,
+  SMALL_LOGS,
   docker,
+  ensembleResources,
   expectFailure,
   expectHumanFailure,
   expectJsonFailure,
-  IMAGE,
-  run,
   fetchStatus,
+  listResources,
+  run,
   succeed,
-  up,
-  useEnsembles,
-  ensembleResources,
   type Cluster,
   type UpDocument,
+  up,
+  useEnsembles,
 } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -69,7 +70,7 @@ async function expectIntact(revision: number): Promise<void> {
 
 it('upgrades from 3.8 to 3.9 with a new heap and setting, and loses no acknowledged write although zkd is killed', async () => {
   const digest = ['--set', 'DigestAuthenticationProvider.digestAlg=SHA-256'];
-  const small = ['--heap', '64m', '--tick-time', '500ms', ...digest];
+  const small = ['--heap', '64m', '--tick-time', '500ms', ...digest, ...SMALL_LOGS];
   ({ cluster } = await up(name, '--client-port', 'auto', '--image', IMAGE_3_8, ...small));
   const writer = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/roll' });
   await until('it writes', () => writer.acknowledged() >= 20);

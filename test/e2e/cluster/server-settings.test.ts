@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { listeningPorts } from '../../support/listening-ports.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, fetchStatus, up, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -32,7 +33,8 @@ it('a Java property, Java options and a four-letter word reach the server; an un
   expect(large, large.stderr).toMatchObject({ exitCode: 0 });
 });
 
-it('a member with a large heap listens only on its client port', async () => {
+// The short form is in test/unit/cluster/member/container-spec.test.ts.
+itInSoak('a member with a large heap listens only on its client port', async () => {
   const { cluster } = await up(
     ensembles.name(),
     '--size',

@@ -5,6 +5,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   listResources,
   docker,
@@ -85,45 +86,58 @@ it('stop shuts the servers down gracefully and keeps containers, identity and da
   expect(await start()).toMatchObject({ changed: false });
 });
 
-it('a paused member is resumed by start and stopped by stop', async () => {
+// The short form is in test/unit/cluster/actions/lifecycle/start.test.ts and stop.test.ts.
+itInSoak('a paused member is resumed by start and stopped by stop', async () => {
   await docker('pause', container(2));
   expect(actionsOf(await start())).toEqual(['unchanged', 'started', 'unchanged']);
   await docker('pause', container(2));
   expect(actionsOf(await stop('--member', '2'))).toEqual(['stopped']);
 });
 
-it('one of three members can be stopped; stopping a second exits with code 12 unless --force is used', async () => {
-  const failure = await expectFailure(['cluster', 'stop', name, '--member', '1'], {
-    exitCode: 12,
-    code: 'refused',
-    messageParts: [
-      'would break the quorum',
-      '2 of 3 voting members are serving, 1 would be left in sync, and a quorum needs 2',
-    ],
-  });
-  expect(failure.details).toMatchObject({ members: [1], serving: [1, 3], override: '--force' });
-  await expectFailure(['cluster', 'rm', name, '--member', '3'], {
-    exitCode: 12,
-    code: 'refused',
-    messageParts: ['would break the quorum'],
-  });
-  expect(await states()).toEqual(['running', 'exited', 'running']);
+// The short form is in test/unit/cluster/actions/lifecycle/stop.test.ts.
+itInSoak(
+  'one of three members can be stopped; stopping a second exits with code 12 unless --force is used',
+  async () => {
+    const failure = await expectFailure(['cluster', 'stop', name, '--member', '1'], {
+      exitCode: 12,
+      code: 'refused',
+      messageParts: [
+        'would break the quorum',
+        '2 of 3 voting members are serving, 1 would be left in sync, and a quorum needs 2',
+      ],
+    });
+    expect(failure.details).toMatchObject({ members: [1], serving: [1, 3], override: '--force' });
+    await expectFailure(['cluster', 'rm', name, '--member', '3'], {
+      exitCode: 12,
+      code: 'refused',
+      messageParts: ['would break the quorum'],
+    });
+    expect(await states()).toEqual(['running', 'exited', 'running']);
 
-  await stop('--member', '1', '--force');
-  expect(await states()).toEqual(['exited', 'exited', 'running']);
-  // There is no quorum to lose any more.
-  await stop('--member', '3');
-});
+    await stop('--member', '1', '--force');
+    expect(await states()).toEqual(['exited', 'exited', 'running']);
+    // There is no quorum to lose any more.
+    await stop('--member', '3');
+  },
+);
 
-it('members start one by one: start does not wait for the first, and waits until the second is in sync', async () => {
-  const first = await zkd(['cluster', 'start', name, '--member', '3']);
-  expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('does not wait for a quorum') as string });
-  const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
-  expect(second, second.stderr).toMatchObject({ exitCode: 0, stdout: `${name}: started ${container(1)}` });
-  expect((await fetchStatus(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
-});
+// The short form is in test/unit/cluster/actions/lifecycle/start.test.ts.
+itInSoak(
+  'members start one by one: start does not wait for the first, and waits until the second is in sync',
+  async () => {
+    const first = await zkd(['cluster', 'start', name, '--member', '3']);
+    expect(first).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('does not wait for a quorum') as string,
+    });
+    const second = await zkd(['cluster', 'start', name, '--member', '1', '--timeout', '120s']);
+    expect(second, second.stderr).toMatchObject({ exitCode: 0, stdout: `${name}: started ${container(1)}` });
+    expect((await fetchStatus(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
+  },
+);
 
-it('members that restart with each other’s addresses are reached there immediately', async () => {
+// The short form is in test/unit/cluster/member/zoo-cfg.test.ts.
+itInSoak('members that restart with each other’s addresses are reached there immediately', async () => {
   await start();
   const addresses = (): Promise<string[]> => inspect('{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}');
   const [first, second = '', third = ''] = await addresses();

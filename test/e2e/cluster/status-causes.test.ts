@@ -101,7 +101,8 @@ describe('status reports', () => {
     }
   });
 
-  it('a lost quorum with its numbers, and the exit code of a stopped member', async () => {
+  // The short form is in test/unit/cluster/health/status.test.ts.
+  itInSoak('a lost quorum with its numbers, and the exit code of a stopped member', async () => {
     const [other = 0, last = 0] = [1, 2, 3].filter((id) => id !== victim);
     await docker('stop', container(victim), container(other));
     const seen = await expectCauses({
@@ -119,6 +120,7 @@ describe('status reports', () => {
       docker('update', '--restart', restart, '--memory', memory, '--memory-swap', memory, container(victim));
     // The next file gets the same ensemble, and `cluster up` does not notice a changed limit.
     const before = await docker('inspect', '--format', '{{.HostConfig.Memory}}', container(victim));
+    await docker('stop', container(victim));
     await limit('no', '24m');
     await docker('start', container(victim));
     await expectCauses({ [victim]: /^out of memory: it was killed because it reached its memory limit$/ });
@@ -150,7 +152,8 @@ describe('status reports', () => {
     await expectCauses({ [victim]: /wrong myid: .*\b9\b/ });
   });
 
-  it('that a member has the myid of another, which up does not start', async () => {
+  // The short form is in test/unit/cluster/health/readiness.test.ts.
+  itInSoak('that a member has the myid of another, which up does not start', async () => {
     const other = (victim % 3) + 1;
     await startWith('/data/myid', () => `${other}\n`);
     await expectCauses({ [victim]: new RegExp(`wrong myid: .*\\b${other}\\b`) });

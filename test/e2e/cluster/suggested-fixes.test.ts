@@ -7,17 +7,18 @@ import { damage, DAMAGE, expectSuggestedFix } from '../../support/damage.js';
 import { IMAGE_3_9_3 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
+  IMAGE,
+  SMALL_LOGS,
+  WITHOUT_SYNC,
+  createZnode,
   docker,
   expectFailure,
-  IMAGE,
-  createZnode,
   fetchStatus,
   readFrom,
   succeed,
+  type Cluster,
   up,
   useEnsembles,
-  WITHOUT_SYNC,
-  type Cluster,
 } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
@@ -32,7 +33,7 @@ const start = (...settings: string[]): Promise<Cluster> => startWithImage(IMAGE,
 
 async function startWithImage(image: string, ...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
-  const defaults = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
+  const defaults = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC, ...SMALL_LOGS];
   const { cluster } = await up(name, ...defaults, ...settings);
   await createZnode(cluster, '/first', 'precious');
   return cluster;

@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openCountingEngine, type CountingEngine } from '../../support/machines/counting-engine.js';
 import { ZKD } from '../../support/machines/machine.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
   expectHumanFailure,
@@ -100,7 +101,8 @@ describe('wait', () => {
     expect(stdout).toMatch(new RegExp(`^${name}: ready after `));
   });
 
-  it('detects that an ensemble stops and starts again', async () => {
+  // The short form is in test/unit/cluster/actions/lifecycle/wait.test.ts.
+  itInSoak('detects that an ensemble stops and starts again', async () => {
     const waited = { cluster: name, tookMs: expect.any(Number) as number };
     expect(await waitWhile('stopped', () => zkd(['cluster', 'stop', name]))).toEqual({ ...waited, for: 'stopped' });
     expect(await waitWhile('ready', () => zkd(['cluster', 'start', name, '--no-wait']))).toEqual({
@@ -194,7 +196,8 @@ describe('status --watch', () => {
     expect(text).not.toContain('Error');
   });
 
-  it('continues through an engine outage, and reports its start and end once', async () => {
+  // The short form is in test/commands/cluster/watch.test.ts.
+  itInSoak('continues through an engine outage, and reports its start and end once', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-watch.'));
     ensembles.defer(() => rm(folder, { recursive: true, force: true }));
     const socket = join(folder, 'docker.sock');
@@ -221,7 +224,8 @@ describe('status --watch', () => {
     await second.close();
   });
 
-  it('exits with 3 when the ensemble is removed, which wait detects too', async () => {
+  // The short form is in test/commands/cluster/watch.test.ts.
+  itInSoak('exits with 3 when the ensemble is removed, which wait detects too', async () => {
     const brief = ensembles.name();
     await up(brief, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--no-wait');
     const watched = startZkd(['cluster', 'status', brief, '--watch', '--interval', '200ms', '--json']);

@@ -80,9 +80,9 @@ const apply = (file: string) =>
   startZkd(['config', 'apply', file, '--yes', '--json', '--session-timeout', `${SESSION_MS}ms`], connectOptions);
 
 describe('an apply', () => {
-  it(
+  // The short form is in test/unit/services/configuration/change.test.ts.
+  itInSoak(
     'that is killed around its decision is applied completely or not at all, and the next one finishes it',
-    { tags: ['kazoo'] },
     async () => {
       const acl = `digest:${digestId('alice:pass')}:cdrwa`;
       expect(

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { templateSource } from '../../../src/services/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
-import { isSoak } from '../../support/run/long-forms.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { at, useBalancedServices } from '../../support/scenarios/balanced-services.js';
 import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../../support/scenarios/deliveries.js';
 import { freePort } from '../../support/free-port.js';
@@ -119,7 +119,8 @@ it('reports why a file cannot be written, and leaves the container unchanged', a
   ]);
 });
 
-it('delivers to a container that is replaced during the delivery, and finishes a killed delivery', async () => {
+// The short form is in test/unit/services/configuration/into-container.test.ts.
+itInSoak('delivers to a container that is replaced during the delivery, and finishes a killed delivery', async () => {
   const name = await startShell();
   const target = `${name}:/tmp/app.env`;
   const has = () => fileIn(name, '/tmp/app.env');

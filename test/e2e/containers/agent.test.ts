@@ -160,72 +160,74 @@ describe('an agent', () => {
   });
 });
 
-describe('an agent survives', () => {
-  itInSoak('the expiry of its session', async () => {
-    const { serve, agent, list, waitForRegistered } = scenario('expiry');
-    const name = await serve('a', ...label('web'));
-    const runningAgent = await agent('--session-timeout', '4s');
-    await waitForRegistered(name);
-    const [before] = await list();
-    runningAgent.signal('SIGSTOP');
-    await waitForRegistered();
-    const next = await serve('b', ...label('web'));
-    await docker('kill', name);
-    runningAgent.signal('SIGCONT');
-    await waitForRegistered(next);
-    expect((await list())[0]?.session).not.toBe(before?.session);
-    expect(runningAgent.lines.map(({ event }) => event)).toContain('session');
-    runningAgent.signal('SIGTERM');
-    await runningAgent.end();
-  });
+itInSoak('an agent survives the expiry of its session', async () => {
+  const { serve, agent, list, waitForRegistered } = scenario('expiry');
+  const name = await serve('a', ...label('web'));
+  const runningAgent = await agent('--session-timeout', '4s');
+  await waitForRegistered(name);
+  const [before] = await list();
+  runningAgent.signal('SIGSTOP');
+  await waitForRegistered();
+  const next = await serve('b', ...label('web'));
+  await docker('kill', name);
+  runningAgent.signal('SIGCONT');
+  await waitForRegistered(next);
+  expect((await list())[0]?.session).not.toBe(before?.session);
+  expect(runningAgent.lines.map(({ event }) => event)).toContain('session');
+  runningAgent.signal('SIGTERM');
+  await runningAgent.end();
+});
 
-  itInSoak('an ensemble that is stopped while containers come and go', async () => {
-    const { serve, agent, waitForRegistered } = scenario('outage');
-    const kept = await serve('a', ...label('web'));
-    const removed = await serve('b', ...label('web'));
-    const runningAgent = await agent('--session-timeout', '4s');
-    await waitForRegistered(kept, removed);
-    const member = cluster.members[0]?.container ?? '';
-    // The record has to be removed just when ZooKeeper becomes unavailable.
-    await Promise.all([docker('stop', member), docker('rm', '--force', '--volumes', removed)]);
-    const added = await serve('c', ...label('web'));
-    // Wait for longer than the session timeout.
-    await sleep(5000);
-    expect(runningAgent.lines.filter(({ event }) => event === 'connection')).toHaveLength(1);
-    await docker('start', member);
-    await succeed(['cluster', 'wait', cluster.name]);
-    await waitForRegistered(kept, added);
-    runningAgent.signal('SIGTERM');
-    await runningAgent.end();
-  });
+itInSoak('an agent survives an ensemble that is stopped while containers come and go', async () => {
+  const { serve, agent, waitForRegistered } = scenario('outage');
+  const kept = await serve('a', ...label('web'));
+  const removed = await serve('b', ...label('web'));
+  const runningAgent = await agent('--session-timeout', '4s');
+  await waitForRegistered(kept, removed);
+  const member = cluster.members[0]?.container ?? '';
+  // The record has to be removed just when ZooKeeper becomes unavailable.
+  await Promise.all([docker('stop', member), docker('rm', '--force', '--volumes', removed)]);
+  const added = await serve('c', ...label('web'));
+  // Wait for longer than the session timeout.
+  await sleep(5000);
+  expect(runningAgent.lines.filter(({ event }) => event === 'connection')).toHaveLength(1);
+  await docker('start', member);
+  await succeed(['cluster', 'wait', cluster.name]);
+  await waitForRegistered(kept, added);
+  runningAgent.signal('SIGTERM');
+  await runningAgent.end();
+});
 
-  it('a temporary outage of the engine', async () => {
-    const { serve, agent, list, waitForRegistered } = scenario('engine');
-    let isUnavailable = false;
-    const door = await openTcpListener((socket) => (isUnavailable ? socket.destroy() : forwardToEngine(socket)));
-    ensembles.defer(async () => door.close());
-    const kept = await serve('a', ...label('web'));
-    const removed = await serve('b', ...label('web'));
-    const runningAgent = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);
-    await waitForRegistered(kept, removed);
-    isUnavailable = true;
-    for (const socket of door.sockets) socket.destroy();
-    await runningAgent.waitForEvent('engine');
-    await docker('rm', '--force', '--volumes', removed);
-    const added = await serve('c', ...label('web'));
-    await sleep(1500);
-    expect((await list()).map(({ container }) => container?.name)).toContain(kept);
-    isUnavailable = false;
-    await waitForRegistered(kept, added);
-    // The recovery is logged after the full listing, but the records may be correct before that.
-    const engineLogLevels = (): string[] =>
-      runningAgent.lines.filter(({ event }) => event === 'engine').map(({ level }) => level);
-    await expect.poll(engineLogLevels).toEqual(['warning', 'info']);
-    runningAgent.signal('SIGTERM');
-    await runningAgent.end();
-  });
+// The short form is in test/unit/services/registry/agent.test.ts.
+itInSoak('an agent survives a temporary outage of the engine', async () => {
+  const { serve, agent, list, waitForRegistered } = scenario('engine');
+  let isUnavailable = false;
+  const door = await openTcpListener((socket) => (isUnavailable ? socket.destroy() : forwardToEngine(socket)));
+  ensembles.defer(async () => door.close());
+  const kept = await serve('a', ...label('web'));
+  const removed = await serve('b', ...label('web'));
+  const runningAgent = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);
+  await waitForRegistered(kept, removed);
+  isUnavailable = true;
+  for (const socket of door.sockets) socket.destroy();
+  await runningAgent.waitForEvent('engine');
+  await docker('rm', '--force', '--volumes', removed);
+  const added = await serve('c', ...label('web'));
+  await sleep(1500);
+  expect((await list()).map(({ container }) => container?.name)).toContain(kept);
+  isUnavailable = false;
+  await waitForRegistered(kept, added);
+  // The recovery is logged after the full listing, but the records may be correct before that.
+  const engineLogLevels = (): string[] =>
+    runningAgent.lines.filter(({ event }) => event === 'engine').map(({ level }) => level);
+  await expect.poll(engineLogLevels).toEqual(['warning', 'info']);
+  runningAgent.signal('SIGTERM');
+  await runningAgent.end();
+});
 
-  itInSoak('its own replacement: the next agent takes over kept records without a gap or a duplicate', async () => {
+itInSoak(
+  'an agent survives its own replacement: the next agent takes over kept records without a gap or a duplicate',
+  async () => {
     const { serve, agent, waitForRegistered } = scenario('lead');
     const name = await serve('a', ...label('web'));
     const first = await agent('--on-exit', 'keep', '--session-timeout', '8s');
@@ -248,5 +250,5 @@ describe('an agent survives', () => {
     await waitForRegistered(name);
     third.signal('SIGTERM');
     await third.end();
-  });
-});
+  },
+);

@@ -109,7 +109,8 @@ describe('a balancer', () => {
     await succeed(['lb', 'rm', balanced, '--force'], here.only);
   });
 
-  it('is replaced for a new published address, and is kept if that address is in use', async () => {
+  // The short form is in test/commands/lb/up.test.ts.
+  itInSoak('is replaced for a new published address, and is kept if that address is in use', async () => {
     const before = port;
     port = await freePort();
     expect(await here.up('life', name, '--publish', String(port))).toMatchObject({
@@ -149,7 +150,8 @@ describe('a balancer', () => {
     expect(left).toEqual([name]);
   });
 
-  it('is started again if it was stopped, and is removed only with --force while it is running', async () => {
+  // The short form is in test/commands/lb/up.test.ts and ls-rm-sync.test.ts.
+  itInSoak('is started again if it was stopped, and is removed only with --force while it is running', async () => {
     await docker('stop', '--time', '1', name);
     expect(await list(name)).toMatchObject({
       state: 'exited',

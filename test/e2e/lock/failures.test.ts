@@ -8,6 +8,7 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { openServerProxy } from '../../integration/zookeeper/proxy.js';
 import { addressOf, cutOff } from '../../support/machines/network-cut.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
   expectHumanFailure,
@@ -162,7 +163,8 @@ describe('when the member that the holder is connected to', () => {
     await docker('start', member.container);
   });
 
-  it('loses the quorum, the command gets the suspend signal and then SIGTERM', async () => {
+  // The short form is in test/commands/lock/run.test.ts.
+  itInSoak('loses the quorum, the command gets the suspend signal and then SIGTERM', async () => {
     await succeed(['cluster', 'wait', cluster.name, '--for', 'ready', '--timeout', '60s']);
     const line = `trap 'echo warned' USR1; trap 'echo told; exit 9' TERM; echo on; while :; do sleep 0.1; done`;
     const args = ['--session-timeout', '6s', '--grace', '2s', '--on-suspend', 'USR1', '--', 'sh', '-c', line];

@@ -2,7 +2,16 @@
 import { expect, it } from 'vitest';
 import { until, useWriters } from '../clients/curator-writer.js';
 import { killUp, nth } from './killed-up.js';
-import { docker, expectFailure, fetchStatus, succeed, up, useEnsembles, type UpDocument } from '../scenario.js';
+import {
+  SMALL_LOGS,
+  docker,
+  expectFailure,
+  fetchStatus,
+  succeed,
+  type UpDocument,
+  up,
+  useEnsembles,
+} from '../scenario.js';
 
 /** Returns the ids of the servers in a member's dynamic configuration. */
 async function serversOf(container: string): Promise<number[]> {
@@ -20,7 +29,7 @@ export function testResizing(image: string, largest: 3 | 5): void {
 
   const way = largest === 5 ? 'to three, to five' : 'to three';
   it(`goes from one member ${way} and back to one, and loses no acknowledged write`, async () => {
-    const small = ['--heap', '64m', '--tick-time', '500ms'];
+    const small = ['--heap', '64m', '--tick-time', '500ms', ...SMALL_LOGS];
     const { cluster } = await up(name, '--size', '1', '--client-port', 'auto', '--image', image, ...small);
     const writer = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/resize' });
     const writes = async (): Promise<void> => {

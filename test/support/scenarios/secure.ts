@@ -16,7 +16,7 @@ import { until, useWriters, type Writer } from '../clients/curator-writer.js';
 import { KAZOO, openKazoo, ZK_CLI } from '../clients/external-clients.js';
 import { failureOf } from '../failure-of.js';
 import { IMAGE_3_8 } from '../images.js';
-import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../scenario.js';
+import { SMALL_LOGS, WITHOUT_SYNC, docker, run, status, succeed, type Cluster, up, useEnsembles } from '../scenario.js';
 import { zkd } from '../zkd.js';
 import { startSidecar } from './sidecar-recipe.js';
 
@@ -54,7 +54,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
     folder = await mkdtemp(join(tmpdir(), 'zkd-secure-'));
     ensembles.defer(() => rm(folder, { recursive: true }));
     const shape = size === 1 ? ['--size', '1', '--growable'] : [];
-    const settings = ['--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC];
+    const settings = ['--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC, ...SMALL_LOGS];
     ({ cluster } = await up(name, ...shape, ...settings));
   });
 

@@ -190,6 +190,11 @@ describe('the files of a member', async () => {
     ]);
   });
 
+  it('keep Java from caching addresses, because members may restart with those of each other', () => {
+    const security = files.find(({ path }) => path === '/conf/java.security');
+    expect(security?.content).toBe('networkaddress.cache.ttl=0\nnetworkaddress.cache.negative.ttl=1\n');
+  });
+
   it("belong to ZooKeeper's user, who alone can read the secret ones", () => {
     expect(files.every(({ uid, gid }) => uid === 1000 && gid === 1000)).toBe(true);
     const secret = files.filter(
