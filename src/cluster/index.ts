@@ -31,7 +31,6 @@ export { findExecTarget, findServingTarget, type ExecTarget } from './actions/ex
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
 export { listClusterNames, listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
 export { listMembers } from './health/status/list-members.js';
-export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, memberIds } from './model/members.js';
 export {
@@ -119,9 +118,6 @@ export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.j
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { generateRunName, withEnsemble } from './actions/lifecycle/run.js';
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
-export type { ServerLogs, ServerLogsRequest } from './logs/server-logs.js';
-/** Loads the reader for the logs of servers that zkd does not manage. */
-export const loadServerLogs = () => import('./logs/server-logs.js');
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
 export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/files/member-volumes.js';

@@ -1,5 +1,5 @@
 /** The base class of the commands that read the members' logs. They also work on servers that zkd does not manage. */
-import { loadServerLogs, type ServerLogs, type ServerLogsRequest } from '../../cluster/index.js';
+import { loadServerLogs, type ServerLogs, type LogSelection } from '../../servers/log-streams/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
@@ -11,7 +11,7 @@ export abstract class LogsCommand<Result extends object> extends ClusterCommand<
   /** Calls `work` with the logs of external servers. If one of them cannot be read, the exit code becomes `partial`. */
   protected async withServerLogs(
     target: Target,
-    request: ServerLogsRequest,
+    request: LogSelection,
     flags: EngineFlagValues,
     work: (logs: ServerLogs) => Promise<void>,
   ): Promise<void> {

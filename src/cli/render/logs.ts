@@ -1,5 +1,5 @@
 /** Formats log lines as text and as JSON documents. */
-import type { MemberLine } from '../../cluster/index.js';
+import type { MemberLine } from '../../servers/log-streams/index.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import type { Style } from '../terminal/style.js';
 

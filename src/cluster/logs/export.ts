@@ -9,7 +9,7 @@ import { CREDENTIAL_FILE } from '../member/secrets.js';
 import { readEngineTime, readEngineLines } from './engine-lines.js';
 import { ExportFolder } from './export-folder.js';
 import { checkMembers } from '../observe/find-member.js';
-import { inBatches } from './log-merge.js';
+import { inBatches } from '../../servers/log-streams/index.js';
 import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
 import { Redactor } from '../../runtime/text/redact.js';

@@ -1,28 +1,21 @@
-/**
- * `logs`: prints the logs of the members' containers, sorted by time, and optionally follows them. Memory use is
- * limited even with a slow reader: one line per member for existing logs, and a bounded queue for new lines.
- */
+/** `logs`: prints the logs of the members' containers, sorted by time, and optionally follows them. */
 import { hasReason } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
 import { checkMembers } from '../observe/find-member.js';
-import { LogFollower } from './follow-logs.js';
+import { ContainerLogs } from './container-logs.js';
 import { LogPosition } from '../../runtime/text/log-position.js';
-import { inBatches, mergeByTime, type MemberLine } from './log-merge.js';
-import { LogQueue } from './log-queue.js';
+import {
+  followLogs,
+  readExistingLogs,
+  type LogSelection,
+  type MemberLine,
+  type MemberLog,
+} from '../../servers/log-streams/index.js';
 import { observe, type ObservedMember } from '../observe/observe.js';
-import { MIB } from '../../runtime/bytes.js';
-import { markHandled } from '../../runtime/ignore-error.js';
 import type { ActionContext } from '../../action-context.js';
 
-export interface LogsRequest {
+export interface LogsRequest extends LogSelection {
   readonly name: string;
-  /** The members whose logs are read. An empty list means all members. */
-  readonly members: readonly number[];
-  readonly follow: boolean;
-  /** The number of lines to read from the end of each log. The default is all lines. */
-  readonly tail?: number;
-  /** The time of the earliest lines to read, in ISO 8601 format and UTC. */
-  readonly since?: string;
 }
 
 /** If `signal` aborts, reading stops and the generator rejects with the signal's reason. */
@@ -34,15 +27,9 @@ export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly clock?: Clock;
 }
 
-/** The approximate number of characters in a batch. */
-export const BATCH_CHARS = 64 * 1024;
-export const QUEUE_CAPACITY = MIB;
-/** Lines that arrive within this time are sorted. */
-export const MERGE_WINDOW_MS = 100;
-
 /**
  * Yields batches of lines. Without `follow` it ends after all existing lines, sorted by time. With `follow`, later
- * lines are sorted within {@link MERGE_WINDOW_MS}. Following continues while containers restart or are replaced and
+ * lines are sorted within a short time window. Following continues while containers restart or are replaced and
  * while the engine is unavailable, and ends when the ensemble has had no container for some seconds. Rejects with
  * `not-found` if the ensemble or a member does not exist.
  */
@@ -51,7 +38,7 @@ export async function* readLogs(
   context: LogsContext,
 ): AsyncGenerator<readonly MemberLine[], void, undefined> {
   const { engine, signal, clock = systemClock } = context;
-  const { name, members: ids, follow } = request;
+  const { name, members: ids, follow, since } = request;
   const observed = await observe(engine, name);
   checkMembers(observed, ids);
   const isSelected = (id: number): boolean => ids.length === 0 || ids.includes(id);
@@ -59,55 +46,28 @@ export async function* readLogs(
   if (members.length === 0) context.onNoContainers?.();
   const positions = new Map(members.map(({ container }) => [container.id, new LogPosition()]));
 
-  const existingLogs = members.map((member) =>
-    readExistingLog(member, positions.get(member.container.id), request, context),
-  );
-  yield* inBatches(mergeByTime(existingLogs), BATCH_CHARS);
-  signal.throwIfAborted();
+  const openLogs = (tail: number | undefined): MemberLog[] =>
+    members.map((member) => readExistingLog(member, positions.get(member.container.id), { tail, since }, context));
+  if (request.tail === 0 && !follow) return;
+  yield* readExistingLogs(openLogs, { tail: request.tail, signal });
   if (!follow) return;
 
-  const queue = new LogQueue({ clock, windowMs: MERGE_WINDOW_MS, capacity: QUEUE_CAPACITY });
-  const { onEngineAvailability = () => undefined } = context;
-  const follower = new LogFollower({
-    engine,
-    name,
-    isSelected,
-    since: request.since,
-    positions,
-    queue,
-    clock,
-    onEngineAvailability,
-  });
-  const following = follower.run(signal);
-  void markHandled(following);
-  try {
-    yield* queue.windows();
-  } finally {
-    await follower.stop();
-  }
-  await following;
-  signal.throwIfAborted();
+  const options = { ...context, name, isSelected, since, positions, clock };
+  yield* followLogs((stop) => new ContainerLogs({ ...options, signal: stop }).find(), { clock, signal });
 }
 
 /** Reads the existing log of one member. */
 async function* readExistingLog(
   { id, container }: ObservedMember,
   position: LogPosition | undefined,
-  { tail, since, follow }: LogsRequest,
+  range: Pick<LogSelection, 'tail' | 'since'>,
   { engine, signal }: LogsContext,
-): AsyncGenerator<MemberLine, void, undefined> {
-  if (tail === 0 && !follow) return;
-  // With `tail` 0, the last line is read but not shown, because following continues from its time.
-  const options = {
-    signal,
-    since,
-    ...(tail !== undefined && { tail: Math.max(1, tail) }),
-  };
+): MemberLog {
   try {
-    for await (const line of engine.logs(container.id, options)) {
+    for await (const line of engine.logs(container.id, { ...range, signal })) {
       position?.isNew(line);
       // The fields are copied one by one, because a spread is much slower on a large log.
-      if (tail !== 0) yield { time: line.time, stream: line.stream, line: line.line, member: id };
+      yield { time: line.time, stream: line.stream, line: line.line, member: id };
     }
   } catch (error) {
     // The container was removed while other logs were being read.

@@ -3,7 +3,7 @@ import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import type { EngineLine } from './engine-lines.js';
-import type { MemberLine } from './log-merge.js';
+import type { MemberLine } from '../../servers/log-streams/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 export const EVENTS_FILE = 'events.txt';

@@ -1,10 +1,9 @@
 /** `trace`: builds one timeline of elections and Zab phases from the members' logs and the engine's events. */
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { readEngineTime, readEngineLines } from './engine-lines.js';
-import type { MemberLine } from './log-merge.js';
 import { readLogs, type LogsContext } from './logs.js';
 import { readExportedEvents, readExportedLogs } from './read-export.js';
-import type { ServerLogs } from './server-logs.js';
+import type { MemberLine, ServerLogs } from '../../servers/log-streams/index.js';
 import { Timeline, type TraceOutput } from '../../servers/server-log/index.js';
 
 export async function traceFolder(folder: string, since: string | undefined, output: TraceOutput): Promise<void> {

@@ -14,13 +14,13 @@ import {
   type ExportRequest,
   type ExportResult,
   type LogsRequest,
-  type MemberLine,
 } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { parsePointInTime, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import type { MemberLine } from '../../servers/log-streams/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 
 export default class ClusterLogs extends LogsCommand<ExportResult | Streamed> {

@@ -1,7 +1,7 @@
 /** Reading and following logs on a fake engine, with a clock that makes long waits short. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readLogs, type LogsRequest } from '../../../../src/cluster/logs/logs.js';
-import type { MemberLine } from '../../../../src/cluster/logs/log-merge.js';
+import type { MemberLine } from '../../../../src/servers/log-streams/log-merge.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { systemClock, type Clock } from '../../../../src/runtime/async/retry-until.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -47,14 +47,14 @@ async function read(overrides: Partial<LogsRequest> = {}): Promise<string[]> {
 }
 
 /** Follows the logs in the background, and lets a test wait for a line. */
-function follow(overrides: Partial<LogsRequest> = {}, signal = over.signal) {
+function follow(overrides: Partial<LogsRequest> = {}, signal = over.signal, clock = quick) {
   const lines: MemberLine[] = [];
   const engine: boolean[] = [];
   const end = (async () => {
     const context = {
       engine: world.engine,
       signal,
-      clock: quick,
+      clock,
       onEngineAvailability: (isAvailable: boolean) => void engine.push(isAvailable),
     };
     for await (const batch of readLogs(request({ follow: true, ...overrides }), context)) lines.push(...batch);
@@ -155,6 +155,21 @@ describe('following the logs', () => {
     writeLog(2, 'new');
     await sees('2 new');
     expect(lines()).toEqual(['2 old', '2 new']);
+  });
+
+  it("notices a start by the engine's event, without waiting for the next poll", async () => {
+    let polls = 0;
+    const sleep: Clock['sleep'] = (ms, signal) => {
+      if (ms <= 1000) return quick.sleep(ms, signal);
+      polls += 1;
+      return systemClock.sleep(3_600_000, signal);
+    };
+    await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
+    const { sees } = follow({}, over.signal, { ...quick, sleep });
+    await expect.poll(() => polls, { interval: 5 }).toBeGreaterThan(0);
+    await world.engine.startContainer('zkd-zk-1');
+    writeLog(1, 'after');
+    await sees('1 after');
   });
 
   it('continues through an engine outage, and reports its start and end once', async () => {

@@ -1,10 +1,9 @@
-/** Reads and merges the logs of servers that zkd does not manage, wherever they run. */
+/** Finds and opens the logs of servers that zkd does not manage, wherever they run. */
 import type { ActionContext } from '../../action-context.js';
-import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { numberServers } from '../../servers/health/index.js';
+import { numberServers } from '../health/index.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
-import { markHandled } from '../../runtime/ignore-error.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import {
   createLogCursor,
@@ -13,14 +12,11 @@ import {
   type LogCursor,
   type LogStreamOptions,
   type ServerAccess,
-} from '../../servers/access/index.js';
-import { parseLineFields } from '../../servers/server-log/index.js';
+} from '../access/index.js';
+import { parseLineFields } from '../server-log/index.js';
 import type { Address } from '../../zookeeper/index.js';
-import { inBatches, mergeByTime, type MemberLine } from './log-merge.js';
-import { LogQueue } from './log-queue.js';
-import { BATCH_CHARS, MERGE_WINDOW_MS, QUEUE_CAPACITY, type LogsRequest } from './logs.js';
-
-export type ServerLogsRequest = Omit<LogsRequest, 'name'>;
+import type { MemberLine } from './log-merge.js';
+import { followLogs, readExistingLogs, type LogSelection, type MemberLog } from './read-logs.js';
 
 export interface ServerLogsContext
   extends Pick<ActionContext, 'probe' | 'signal'>, Omit<InspectorOptions, 'adminUrls'> {
@@ -47,7 +43,7 @@ const ID_SEARCH_LINES = 1000;
 const REOPEN_INTERVAL_MS = 2000;
 
 /** Finds the selected servers. Rejects with `not-found` if a member does not exist. */
-export async function openServerLogs(request: ServerLogsRequest, context: ServerLogsContext): Promise<ServerLogs> {
+export async function openServerLogs(request: LogSelection, context: ServerLogsContext): Promise<ServerLogs> {
   const { connection, probe, signal } = context;
   const { ServerInspector } = await loadServerInspector();
   const findAccess = (address: Address): Promise<ServerAccess> =>
@@ -84,7 +80,7 @@ export class ServerLogs {
 
   constructor(
     readonly sources: readonly LogSource[],
-    private readonly request: ServerLogsRequest,
+    private readonly request: LogSelection,
     private readonly context: Pick<ServerLogsContext, 'signal' | 'warn'> & { readonly clock?: Clock },
   ) {
     this.#readers = sources.map((source) => ({ ...source, cursor: createLogCursor(), failure: undefined }));
@@ -103,13 +99,11 @@ export class ServerLogs {
 
   /** Yields the existing lines in batches, sorted by time. Rejects if no log can be read, unless waiting can help. */
   async *readExisting(): AsyncGenerator<readonly MemberLine[], void, undefined> {
-    const { tail, since, follow } = this.request;
+    const { since, follow } = this.request;
     const { signal } = this.context;
-    // With `tail` 0, the last line is read but not shown, because following continues from there.
-    const options = { tail: tail === 0 ? 1 : tail, since, signal };
-    const logs = this.#readers.map((reader) => readLines(reader, options));
-    for await (const lines of inBatches(mergeByTime(logs), BATCH_CHARS)) if (tail !== 0) yield lines;
-    signal.throwIfAborted();
+    const openLogs = (tail: number | undefined): MemberLog[] =>
+      this.#readers.map((reader) => readLines(reader, { tail, since, signal }));
+    yield* readExistingLogs(openLogs, { tail: this.request.tail, signal });
     const isHopeless = ({ failure }: Reader): boolean =>
       failure !== undefined && (!follow || failure.fix !== undefined);
     if (this.#readers.every(isHopeless)) throw unreadableError(this.#readers);
@@ -117,30 +111,17 @@ export class ServerLogs {
   }
 
   /** Yields new lines until the signal aborts. A server that is down or unreachable is read again when it is back. */
-  async *follow(): AsyncGenerator<readonly MemberLine[], void, undefined> {
+  follow(): AsyncGenerator<readonly MemberLine[], void, undefined> {
     const { clock = systemClock } = this.context;
-    const queue = new LogQueue({ clock, windowMs: MERGE_WINDOW_MS, capacity: QUEUE_CAPACITY });
-    const finished = new AbortController();
-    const signal = AbortSignal.any([this.context.signal, finished.signal]);
-    const followers = this.#readers.map((reader) => this.#followServer(reader, queue, clock, signal));
-    const following = Promise.all(followers).finally(() => queue.close());
-    void markHandled(following);
-    try {
-      yield* queue.windows();
-    } finally {
-      finished.abort();
-      queue.close();
-      await Promise.allSettled(followers);
-    }
-    this.context.signal.throwIfAborted();
-    await following;
+    const openLogs = (signal: AbortSignal): MemberLog[] =>
+      this.#readers.map((reader) => this.#followServer(reader, clock, signal));
+    return followLogs(openLogs, { clock, signal: this.context.signal });
   }
 
-  async #followServer(reader: Reader, queue: LogQueue, clock: Clock, signal: AbortSignal): Promise<void> {
+  async *#followServer(reader: Reader, clock: Clock, signal: AbortSignal): MemberLog {
     for (;;) {
       const reported = reader.failure?.reason;
-      for await (const line of readLines(reader, { since: this.request.since, follow: true, signal }))
-        await queue.put(line);
+      yield* readLines(reader, { since: this.request.since, follow: true, signal });
       signal.throwIfAborted();
       if (reader.failure?.reason !== reported) this.#reportFailure(reader);
       await clock.sleep(REOPEN_INTERVAL_MS, signal);
@@ -154,7 +135,7 @@ export class ServerLogs {
   }
 }
 
-async function* readLines(reader: Reader, options: LogStreamOptions): AsyncGenerator<MemberLine, void, undefined> {
+async function* readLines(reader: Reader, options: LogStreamOptions): MemberLog {
   const access = await reader.findAccess();
   reader.failure = undefined;
   for await (const item of access.streamLog(reader.cursor, options)) {

@@ -1,27 +1,26 @@
 /**
- * Follows the logs of all containers of an ensemble. Each running container has one reader. A reader that ends while
- * its container is still running is reopened, and a container that replaces another gets a new reader. Engine events
- * only make zkd notice changes sooner: the containers are also listed every few seconds, so a missed event does no
- * harm.
+ * Finds the logs to follow while the containers of an ensemble change. A log that ends while its container is still
+ * running is reopened, and so is that of a container that starts again. Engine events only make zkd notice changes
+ * sooner: the containers are also listed every few seconds, so a missed event does no harm.
  */
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasCode, hasReason } from '../../errors.js';
 import type { Clock } from '../../runtime/async/retry-until.js';
 import { LogPosition } from '../../runtime/text/log-position.js';
-import type { LogQueue } from './log-queue.js';
+import type { MemberLog } from '../../servers/log-streams/index.js';
 import { LABEL } from '../model/names.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
-export interface FollowOptions {
+interface ContainerLogsOptions {
   readonly engine: Engine;
   readonly name: string;
   readonly isSelected: (member: number) => boolean;
   readonly since: string | undefined;
   /** How far each log was read, by container id. New containers are read from the beginning. */
   readonly positions: Map<string, LogPosition>;
-  readonly queue: LogQueue;
+  readonly signal: AbortSignal;
   readonly clock: Clock;
-  readonly onEngineAvailability: (isAvailable: boolean) => void;
+  readonly onEngineAvailability?: (isAvailable: boolean) => void;
 }
 
 /** The minimum time between two polls, so that a container that exits immediately is not read in a tight loop. */
@@ -43,66 +42,43 @@ const LIFECYCLE_ACTIONS = /^(?:create|start|die|destroy|rename)$/;
 /** A pause rejects when it is ended early on purpose, which is not an error to log. */
 const ignoreWakeUp = (): void => undefined;
 
-export class LogFollower {
-  readonly #options: FollowOptions;
-  readonly #stop = new AbortController();
-  readonly #readers = new Map<string, Promise<void>>();
+export class ContainerLogs {
+  readonly #options: ContainerLogsOptions;
+  /** Containers whose log is being read. */
+  readonly #open = new Set<string>();
   /** Containers that may have log lines no reader has seen. */
   readonly #unread = new Set<string>();
   readonly #failures = new Map<string, number>();
-  #failure: Error | undefined;
   #interruptWait: () => void = () => undefined;
   #isWoken = false;
   #isEngineAvailable = true;
-  #running: Promise<void> | undefined;
 
-  constructor(options: FollowOptions) {
+  constructor(options: ContainerLogsOptions) {
     this.#options = options;
   }
 
-  /**
-   * Follows the logs until the ensemble is removed, `signal` aborts or {@link stop} is called; then closes the queue.
-   */
-  run(signal: AbortSignal): Promise<void> {
-    const stop = (): void => void this.stop();
-    signal.addEventListener('abort', stop, { once: true });
-    if (signal.aborted) stop();
-    this.#running = this.#run().finally(() => signal.removeEventListener('abort', stop));
-    return this.#running;
-  }
-
-  /** Stops all readers. */
-  async stop(): Promise<void> {
-    this.#stop.abort();
-    this.#options.queue.close();
-    this.#wake();
-    // The caller of `run` handles its error.
-    await Promise.allSettled([this.#running]);
-  }
-
-  async #run(): Promise<void> {
-    const { queue, clock, positions } = this.#options;
+  /** Yields each log that has to be read, until the ensemble is removed or the signal aborts. */
+  async *find(): AsyncGenerator<MemberLog, void, undefined> {
+    const { clock, positions, signal } = this.#options;
     for (const id of positions.keys()) this.#unread.add(id);
-    const watching = this.#watchEvents();
+    signal.addEventListener('abort', () => this.#wake(), { once: true });
+    const finished = new AbortController();
+    const watching = this.#watchEvents(finished.signal);
     let goneAt: number | undefined;
     try {
-      while (!this.#stop.signal.aborted) {
+      while (!signal.aborted) {
         const containers = await this.#listContainers();
         if (containers) this.#forgetRemoved(containers);
-        for (const container of containers ?? []) this.#openReader(container);
-        if (this.#failure !== undefined) throw this.#failure;
+        for (const container of containers ?? []) if (this.#needsReading(container)) yield this.#read(container);
         goneAt = containers?.length === 0 ? (goneAt ?? clock.now()) : undefined;
         const goneForMs = goneAt === undefined ? 0 : clock.now() - goneAt;
         if (goneForMs >= REMOVED_AFTER_MS) break;
         const intervalMs = containers ? MAX_POLL_INTERVAL_MS : RECONNECT_INTERVAL_MS;
         await this.#waitForChange(goneAt === undefined ? intervalMs : REMOVED_AFTER_MS - goneForMs);
       }
-      // The ensemble was removed. Let the readers finish first.
-      await Promise.all(this.#readers.values());
     } finally {
-      this.#stop.abort();
-      queue.close();
-      await Promise.all([watching, ...this.#readers.values()]);
+      finished.abort();
+      await watching;
     }
   }
 
@@ -115,7 +91,7 @@ export class LogFollower {
       return containers.filter(({ labels }) => labels[LABEL.member] !== undefined);
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (!this.#stop.signal.aborted) this.#setEngineAvailable(false);
+      if (!this.#options.signal.aborted) this.#setEngineAvailable(false);
       return undefined;
     }
   }
@@ -123,47 +99,44 @@ export class LogFollower {
   #setEngineAvailable(isAvailable: boolean): void {
     if (isAvailable === this.#isEngineAvailable) return;
     this.#isEngineAvailable = isAvailable;
-    this.#options.onEngineAvailability(isAvailable);
+    this.#options.onEngineAvailability?.(isAvailable);
   }
 
   /** Drops the state of removed containers. They never come back, because a new container has a new id. */
   #forgetRemoved(containers: readonly ContainerSummary[]): void {
     const existing = new Set(containers.map(({ id }) => id));
-    const isGone = (id: string): boolean => !existing.has(id) && !this.#readers.has(id);
+    const isGone = (id: string): boolean => !existing.has(id) && !this.#open.has(id);
     for (const id of [...this.#options.positions.keys()].filter(isGone)) this.#options.positions.delete(id);
     for (const id of [...this.#unread].filter(isGone)) this.#unread.delete(id);
   }
 
-  #openReader({ id, labels, state }: ContainerSummary): void {
-    const member = Number(labels[LABEL.member]);
-    const isUnread = this.#unread.has(id) || !this.#options.positions.has(id);
-    if (!this.#options.isSelected(member) || this.#readers.has(id) || !(isUnread || state === 'running')) return;
-    this.#unread.delete(id);
-    const reader = this.#read(id, member)
-      .then(() => void this.#failures.delete(id))
-      .catch((error: unknown) => this.#handleReadError(id, error))
-      .finally(() => {
-        this.#readers.delete(id);
-        this.#wake();
-      });
-    this.#readers.set(id, reader);
+  #needsReading({ id, labels, state }: ContainerSummary): boolean {
+    const { isSelected, positions } = this.#options;
+    if (!isSelected(Number(labels[LABEL.member])) || this.#open.has(id)) return false;
+    return state === 'running' || this.#unread.has(id) || !positions.has(id);
   }
 
   /** Follows the log until the container stops, then reads once more to get lines that were missed at the end. */
-  async #read(id: string, member: number): Promise<void> {
-    const { engine, positions, queue, since: start } = this.#options;
+  async *#read({ id, labels }: ContainerSummary): MemberLog {
+    const { engine, positions, signal } = this.#options;
+    const member = Number(labels[LABEL.member]);
     const position = positions.get(id) ?? new LogPosition();
     positions.set(id, position);
-    for (const follow of [true, false]) {
-      const since = position.since ?? start;
-      position.reopen();
-      for await (const line of engine.logs(id, {
-        follow,
-        signal: this.#stop.signal,
-        since,
-      })) {
-        if (position.isNew(line)) await queue.put({ ...line, member });
+    this.#unread.delete(id);
+    this.#open.add(id);
+    try {
+      for (const follow of [true, false]) {
+        const since = position.since ?? this.#options.since;
+        position.reopen();
+        for await (const line of engine.logs(id, { follow, signal, since }))
+          if (position.isNew(line)) yield { ...line, member };
       }
+      this.#failures.delete(id);
+    } catch (error) {
+      this.#handleReadError(id, error);
+    } finally {
+      this.#open.delete(id);
+      this.#wake();
     }
   }
 
@@ -173,12 +146,11 @@ export class LogFollower {
     if (hasCode(error, 'engine-unavailable')) return;
     const failures = (this.#failures.get(id) ?? 0) + 1;
     this.#failures.set(id, failures);
-    if (failures >= MAX_FAILURES) this.#failure = error instanceof Error ? error : new Error(String(error));
+    if (failures >= MAX_FAILURES) throw error;
   }
 
-  async #watchEvents(): Promise<void> {
+  async #watchEvents(signal: AbortSignal): Promise<void> {
     const { engine, name, clock, positions } = this.#options;
-    const { signal } = this.#stop;
     while (!signal.aborted) {
       try {
         for await (const { type, action, id } of engine.events({ labels: { [LABEL.cluster]: name }, signal })) {
@@ -201,8 +173,7 @@ export class LogFollower {
 
   /** Waits until something has changed, for at least `MIN_POLL_INTERVAL_MS` and at most `maxMs`. */
   async #waitForChange(maxMs: number): Promise<void> {
-    const { clock } = this.#options;
-    const { signal } = this.#stop;
+    const { clock, signal } = this.#options;
     await clock.sleep(Math.min(MIN_POLL_INTERVAL_MS, maxMs), signal).catch(ignoreWakeUp);
     if (!this.#isWoken && !signal.aborted) {
       const woken = new AbortController();

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { byTime, inBatches, mergeByTime } from '../../../../src/cluster/logs/log-merge.js';
+import { byTime, inBatches, mergeByTime } from '../../../../src/servers/log-streams/log-merge.js';
 import { LogPosition } from '../../../../src/runtime/text/log-position.js';
 import type { LogLine } from '../../../../src/engine/index.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { LogQueue } from '../../../../src/cluster/logs/log-queue.js';
-import type { MemberLine } from '../../../../src/cluster/logs/log-merge.js';
+import { LogQueue } from '../../../../src/servers/log-streams/log-queue.js';
+import type { MemberLine } from '../../../../src/servers/log-streams/log-merge.js';
 import { systemClock } from '../../../../src/runtime/async/retry-until.js';
 
 const line = (member: number, second: number, text = ''): MemberLine => ({
