@@ -1,4 +1,5 @@
 /** Interprets the state of a container. */
+import type { RestartHistory } from '../runtime/crash-loop.js';
 import type { ContainerDetails, ContainerSummary } from './engine.js';
 
 /**
@@ -16,3 +17,12 @@ export function describeState(state: string): string {
 /** Returns the aliases of a container on a network, without the short id that the engine adds. */
 export const explicitAliases = ({ id, networkAliases }: ContainerDetails, network: string): string[] =>
   (networkAliases[network] ?? []).filter((alias) => alias !== id.slice(0, 12));
+
+export const uptimeMsOf = ({ startedAt }: ContainerDetails): number =>
+  startedAt === null ? 0 : Date.now() - Date.parse(startedAt);
+
+export const restartHistoryOf = (container: ContainerDetails): RestartHistory => ({
+  restarts: container.restarts,
+  isRestarting: container.state === 'restarting',
+  uptimeMs: uptimeMsOf(container),
+});

@@ -1,6 +1,7 @@
 /** Decides whether a container is in service. A rollout protects the containers that are, and replaces the others. */
-import { describeState, type ContainerDetails } from '../../engine/index.js';
+import { describeState, restartHistoryOf, type ContainerDetails } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../runtime/crash-loop.js';
 import {
   agentLeasePath,
   describeLostNetwork,
@@ -16,16 +17,10 @@ export type Condition =
   /** A `pending` container runs, and may still get into service. */
   | { readonly kind: 'failed' | 'pending'; readonly cause: string };
 
-/** A crash loop has moments in which the program runs. So a restart counts as a failure for this long. */
-const CRASH_LOOP_PERIOD_MS = 60_000;
-
 export const RESTARTED = 'it has exited, and the engine has restarted it';
 
 export const isOutOfOrder = (condition: Condition): condition is Extract<Condition, { cause: string }> =>
   'cause' in condition;
-
-export const uptimeMsOf = ({ startedAt }: ContainerDetails): number =>
-  startedAt === null ? 0 : Date.now() - Date.parse(startedAt);
 
 /** Returns why the engine's state of a container rules out that it serves requests, or undefined if it does not. */
 export function findEngineFailure(container: ContainerDetails): string | undefined {
@@ -55,7 +50,7 @@ export async function readCondition(
   if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
   const failure = findEngineFailure(container);
   if (failure !== undefined) return { kind: 'failed', cause: failure };
-  if (container.restarts > 0 && uptimeMsOf(container) < CRASH_LOOP_PERIOD_MS)
+  if (isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))
     return { kind: 'failed', cause: RESTARTED };
   if (isDrained(marks, container.id)) return { kind: 'drained' };
   try {

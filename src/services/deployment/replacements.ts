@@ -1,18 +1,17 @@
 /** Plans the replacements of one rollout, and checks that its new containers keep working. */
-import { isUp, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../../engine/index.js';
+import {
+  isUp,
+  uptimeMsOf,
+  type ContainerDetails,
+  type ContainerSpec,
+  type ContainerSummary,
+} from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
 import { readLogTail, readMarks } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { describeLosses } from './carry-over.js';
-import {
-  findBalancerFailure,
-  findEngineFailure,
-  isOutOfOrder,
-  RESTARTED,
-  uptimeMsOf,
-  type Condition,
-} from './condition.js';
+import { findBalancerFailure, findEngineFailure, isOutOfOrder, RESTARTED, type Condition } from './condition.js';
 import { planUndrain } from './drain.js';
 import { findInstance, type DeploymentContext, type Instance } from './instance.js';
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';

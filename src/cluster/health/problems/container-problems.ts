@@ -1,4 +1,5 @@
 /** Finds a member's problems from the state, the log and the files of its container. Pure. */
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { isLoading } from '../../../servers/server-log/index.js';
 import { describeLoggedReason, findFatal, findLogProblem } from './log-problems.js';
 import type { MemberView } from '../member-view.js';
@@ -8,18 +9,14 @@ import type { ObservedMember } from '../../observe/observe.js';
 /** The exit code of a member on a swarm whose host does not have its data. */
 export const DATA_ELSEWHERE_EXIT_CODE = 79;
 const KILLED_EXIT_CODE = 137;
-const MIN_CRASH_LOOP_RESTARTS = 2;
-const CRASH_LOOP_UPTIME_MS = 30_000;
 
-/**
- * Returns whether the engine keeps restarting the container, so that waiting longer will not help. Engines count
- * restarts since the last explicit start, so the count alone is not enough: the server may be healthy by now.
- */
-export function isCrashLoop({ observed, health }: Pick<MemberView, 'observed' | 'health'>, now = Date.now()): boolean {
-  const { restarts = 0, startedAt = null } = observed?.details ?? {};
-  if (restarts < MIN_CRASH_LOOP_RESTARTS || health.status?.mode) return false;
-  const hasJustStarted = startedAt !== null && now - Date.parse(startedAt) < CRASH_LOOP_UPTIME_MS;
-  return observed?.container.state === 'restarting' || hasJustStarted;
+/** Returns whether the engine keeps restarting a member that does not serve, so that waiting longer will not help. */
+export function isCrashLoop(member: MemberView): boolean {
+  const { observed, health } = member;
+  if (health.status?.mode) return false;
+  const restarts = observed?.details?.restarts ?? 0;
+  const isRestarting = observed?.container.state === 'restarting';
+  return isInCrashLoop({ restarts, isRestarting, uptimeMs: uptimeMs(member) }, CRASH_LOOP_RULES.giveUp);
 }
 
 /**
@@ -49,8 +46,8 @@ export function findCrashProblem(member: MemberView): Problem | undefined {
     cause: `it keeps crashing (restarts: ${restarts})${describeLoggedReason(lastCrash)}`,
     remedy: knownProblem?.remedy ?? READ_LOGS,
   };
-  const isRepeated = restarts >= MIN_CRASH_LOOP_RESTARTS;
-  const hasJustStarted = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
+  const isRepeated = restarts >= CRASH_LOOP_RULES.giveUp.minRestarts;
+  const hasJustStarted = uptimeMs(member) < CRASH_LOOP_RULES.giveUp.stableAfterMs;
   if (!knownProblem) return isRepeated && hasJustStarted ? crashProblem : undefined;
   if (knownProblem.remedy.action === 'free-space') return member.evidence?.hasFreeSpace ? undefined : crashProblem;
   // Any cause other than a full heap would keep the server from starting. The server is running, so such a cause must

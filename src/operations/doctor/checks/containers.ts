@@ -1,4 +1,5 @@
 /** Checks what the engine knows about the containers of the servers. Pure. */
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { ContainerRun, ServerRuntime } from '../../../servers/access/index.js';
 import { quoteLog, RECENT_LOG_MS } from '../../../servers/server-log/index.js';
@@ -16,7 +17,7 @@ import {
 import type { ServerFacts } from '../server-facts.js';
 import { formatAgo } from './age.js';
 import { explainOutage } from './log.js';
-import { CRASH_LOOP_RESTARTS, SEE_MEMORY } from './pods.js';
+import { SEE_MEMORY } from './pods.js';
 
 const CHECK_HEALTH_CHECK =
   'The server works, so check that the health check uses an installed program, the right port and an allowed four-letter word';
@@ -31,7 +32,9 @@ function checkContainer(server: ServerFacts, facts: Facts): Finding {
   // The log has the clock of the engine.
   const runningMs = (log?.nowMs ?? facts.nowMs) - (container.startedAtMs ?? NaN);
   const wasRestarted = restarts > 0 && runningMs < RECENT_LOG_MS;
-  const isLooping = container.isRestarting || (wasRestarted && restarts >= CRASH_LOOP_RESTARTS && !hasCommitted);
+  const history = { restarts, isRestarting: container.isRestarting, uptimeMs: runningMs };
+  const hasRecovered = hasCommitted && !container.isRestarting;
+  const isLooping = !hasRecovered && isInCrashLoop(history, CRASH_LOOP_RULES.diagnose);
   if (state === 'stopped' && !container.isRestarting)
     return explain(warn(`its container ${describeExit(runtime)}`), server, runtime, facts);
   if (isLooping) {

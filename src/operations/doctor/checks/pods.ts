@@ -1,4 +1,5 @@
 /** Checks what Kubernetes knows about the pods of the servers. Pure. */
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import {
@@ -48,8 +49,6 @@ const OBSTACLES: Readonly<Record<PodObstacle['kind'], ObstacleText>> = {
 };
 /** The obstacles that every restart of a pod has for a short time. */
 const PASSING_OBSTACLES: readonly PodObstacle['kind'][] = ['terminating', 'starting'];
-/** With this many restarts, a container that is not ready again counts as a crash loop even while it runs. */
-export const CRASH_LOOP_RESTARTS = 2;
 /** A busy node makes a probe fail now and then. On a ready pod, only a series of failures is reported. */
 const MIN_PROBE_FAILURES = 3;
 const MAX_PROBE_FAILURE_GAP_MS = 60_000;
@@ -120,8 +119,11 @@ export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation
     return { cause: `${cause}${formatDetail(obstacle.detail)}`, fixes: [...(fix ? [fix] : []), describeCommand] };
   }
   const exit = findRecentExit(server, facts);
-  const isLooping = runtime.restarts >= CRASH_LOOP_RESTARTS && readySinceMs === undefined && !server.hasCommitted;
-  if (!exit || (runtime.state === 'running' && !isLooping)) return undefined;
+  if (!exit) return undefined;
+  const isRestarting = runtime.state !== 'running';
+  const history = { restarts: runtime.restarts, isRestarting, uptimeMs: facts.nowMs - exit.atMs };
+  const hasRecovered = !isRestarting && (readySinceMs !== undefined || server.hasCommitted);
+  if (hasRecovered || !isInCrashLoop(history, CRASH_LOOP_RULES.diagnose)) return undefined;
   const loop = runtime.restarts > 0 ? `is in a crash loop (${formatCount(runtime.restarts, 'restart')}): it ` : '';
   const crash = `its container ${loop}${describeExit(exit)}`;
   const logged = exit.isOutOfMemory ? undefined : explainOutage(server, facts);

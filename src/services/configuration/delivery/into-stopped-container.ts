@@ -2,8 +2,9 @@
  * Delivers a file to a container that has exited or is in a crash loop, possibly because of its old file. The program
  * needs no notification, because it reads the file when it starts.
  */
-import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { restartHistoryOf, type ContainerDetails, type Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { versionOf } from './delivery-source.js';
 import {
@@ -18,8 +19,10 @@ import {
 const UNCHECKED = 'it was not running, so zkd has not checked that it works with the new file';
 
 /** Whether the engine keeps restarting the container. It runs for a moment between two crashes. */
-const isCrashLooping = ({ state, restarts }: ContainerDetails): boolean =>
-  state === 'restarting' || (state === 'running' && restarts > 0);
+function isCrashLooping(container: ContainerDetails): boolean {
+  if (container.state !== 'running' && container.state !== 'restarting') return false;
+  return isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.afterExit);
+}
 
 /**
  * Writes the files, and never starts a container that has exited. Unless `wasStopped` is true, the container was
