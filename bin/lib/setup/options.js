@@ -27,8 +27,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd (its service is not started),
-                zsh, actionlint, the programs of a Kubernetes node, and the
-                supported releases of Node
+                zsh, ShellCheck, actionlint, the programs of a Kubernetes node,
+                and the supported releases of Node
   --with-soak   like --with-tests, and also Go and Traefik for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints

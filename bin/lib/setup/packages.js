@@ -13,6 +13,7 @@ const TEST_PACKAGES = {
   python3: 'python3',
   sshd: 'openssh-server',
   zsh: 'zsh',
+  shellcheck: 'shellcheck',
   curl: 'curl',
   ip: 'iproute2',
   openssl: 'openssl',

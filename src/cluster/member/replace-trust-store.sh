@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Replaces the file $1 of a running server with stdin, in one step: the server reads it for each connection.
 # $2 is the SHA-256 digest of the new content, which is incomplete if zkd was killed. $3 is that of the expected old one.
 set -e

@@ -22,7 +22,7 @@ import {
   type RefusedPorts,
 } from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
-import { TUNE_ZKCLI } from './zkcli-options.js';
+import { TUNE_ZKCLI_SCRIPT } from './zkcli-options.js';
 import { PENDING_REVISION, pendingMarkLabels } from '../model/record-file.js';
 import { writeRecordFiles } from './record-files.js';
 import { copyData } from './copy-data.js';
@@ -93,7 +93,7 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
     ),
   runAdmin: ({ container, args, credential, line }) =>
     engine.exec(container, {
-      command: ['/bin/bash', '-c', `${TUNE_ZKCLI}; exec zkCli.sh "$@"`, 'zkd', ...args],
+      command: ['/bin/bash', '-c', `${TUNE_ZKCLI_SCRIPT}; exec zkCli.sh "$@"`, 'zkd', ...args],
       stdin: `addauth digest ${credential}\n${line}\nquit\n`,
     }),
 });

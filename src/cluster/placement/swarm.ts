@@ -12,7 +12,7 @@ import { imageForHosts, placeEnsemble, placeAdditionalMembers, settingsOnSwarm }
 import { buildSwarmContainerSpec, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';
 import { buildLocalSeedRecord } from './seed-record.js';
-import { TUNE_ZKCLI } from './zkcli-options.js';
+import { TUNE_ZKCLI_SCRIPT } from './zkcli-options.js';
 import { readSecretCredentials } from './credentials.js';
 import type { EnsembleRecord } from '../model/record.js';
 
@@ -20,7 +20,7 @@ import type { EnsembleRecord } from '../model/record.js';
  * Runs zkCli.sh as the super user. The credential goes through stdin, because arguments are visible on the host. The
  * credential is also filtered from the output, because zkCli.sh echoes its input and the engine keeps the output.
  */
-const ADMIN_SCRIPT = `${TUNE_ZKCLI}
+const ADMIN_SCRIPT = `${TUNE_ZKCLI_SCRIPT}
 credential=$(head -n 1 ${SECRET_PATH})
 printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 | grep -vFf <(head -n 1 ${SECRET_PATH})`;
 

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Sends signal $2 to the process that the engine started with the mark $1, and to its process group. That process has no
 # parent inside the container; its children have the mark, too, but also a parent. Exits with 3 if there is none.
 for folder in /proc/[0-9]*; do

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Runs a program that must not outlive zkd. Arguments: a folder to remove afterwards, or an empty text; the command.
 # File descriptor 3 reaches its end when zkd closes it, or is killed.
 folder=$1

@@ -16,7 +16,6 @@ if ((${#servers[@]} == 1)); then
   process=${servers[0]}
   mapfile -d '' words <"$process/cmdline"
   option() { printf '%s\n' "${words[@]}" | sed -n "s/^-D$1=//p" | tail -n 1; }
-  cd -P "$process/cwd" 2>/dev/null
   if [[ -r $process/fd ]]; then
     mapfile -t opened < <(readlink "$process"/fd/* | grep '^/.*\.log$')
     mapfile -t named < <(printf '%s\n' "${opened[@]}" | grep -E '/(zookeeper|server)[^/]*$')

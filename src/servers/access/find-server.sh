@@ -13,6 +13,7 @@ sockets=$(sed -nE "s/^ *[0-9]+: \S+:$(printf %04X "$0") \S+ 0A( +\S+){5} +([0-9]
 if ((running > 1)); then
   listening=()
   for process in "${servers[@]}"; do
+    # shellcheck disable=SC2010 # with thousands of clients, a glob could exceed the limit for arguments
     if [[ $sockets ]] && ls -l "$process/fd" 2>/dev/null | grep -qF "$sockets"; then listening+=("$process"); fi
   done
   servers=("${listening[@]}")

@@ -51,6 +51,7 @@ const GROUPS = {
   script: ['terminals, the README and the tutorial', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
   zsh: ['completion and quoting', 'zsh', 'command -v zsh'],
+  shellcheck: ['the shell scripts of zkd', 'ShellCheck', 'command -v shellcheck'],
   // The node borrows the programs in this machine's /usr.
   kubernetes: [
     '--kube',

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Prints what a running member has on disk and what its server has open, one fact on each line.
 read -r boot </proc/sys/kernel/random/boot_id
 read -r stat </proc/1/stat
@@ -13,7 +14,8 @@ for file in /datalog/version-2/log.*; do
   if [ ! -f "$file" ] || [ -s "$file" ]; then continue; fi
   for fd in /proc/[0-9]*/fd/*; do
     # shellcheck disable=SC3013
-    [ "$fd" -ef "$file" ] && read -r _ position <"${fd%/fd/*}/fdinfo/${fd##*/}" || continue
+    [ "$fd" -ef "$file" ] || continue
+    read -r _ position <"${fd%/fd/*}/fdinfo/${fd##*/}" || continue
     [ "$position" -gt 0 ] && [ ! -s "$file" ] && echo "emptied ${file##*/}"
   done
 done

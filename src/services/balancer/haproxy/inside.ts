@@ -44,12 +44,12 @@ export type ChangeOutcome =
 
 /** Reads the files and HAProxy's state without changing anything. */
 export async function readHaproxyState(engine: Engine, container: string): Promise<RunningState> {
-  return parseState(parseSections(await runScript(engine, container, 'look', {})));
+  return parseState(parseSections(await runPerl(engine, container, 'look', {})));
 }
 
 /** Waits up to four seconds for the first health checks, and then reads the files and HAProxy's state. */
 export async function readStateAfterChecks(engine: Engine, container: string): Promise<RunningState> {
-  return parseState(parseSections(await runScript(engine, container, 'checks', {})));
+  return parseState(parseSections(await runPerl(engine, container, 'checks', {})));
 }
 
 /** Applies a change, provided that the files are still as in `seen`. */
@@ -60,7 +60,7 @@ export async function applyHaproxyChange(
   { kind, ...desired }: HaproxyChange,
 ): Promise<ChangeOutcome> {
   const sections = parseSections(
-    await runScript(engine, container, kind, {
+    await runPerl(engine, container, kind, {
       'seen-configuration': seen.configuration,
       'seen-memory': seen.memory,
       configuration: desired.configuration,
@@ -88,7 +88,7 @@ export async function lookUpHosts(
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | null>> {
   if (names.length === 0) return new Map();
-  const output = await runScript(engine, container, 'hosts', { names: names.join('\n') });
+  const output = await runPerl(engine, container, 'hosts', { names: names.join('\n') });
   const lines = output.toString().matchAll(/^(.+)\t(.*)$/gm);
   return new Map([...lines].map(([, name = '', address = '']) => [name, address === '' ? null : address]));
 }
@@ -105,7 +105,7 @@ function parseState(sections: ReadonlyMap<string, string>): RunningState {
   };
 }
 
-async function runScript(
+async function runPerl(
   engine: Engine,
   container: string,
   mode: string,
