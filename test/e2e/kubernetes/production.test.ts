@@ -1,7 +1,9 @@
 /** The main tasks on a real Kubernetes, where nothing was prepared for zkd. The soak run has the faults. */
 // @module-tag kubernetes
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { preparePodServer } from '../../support/contracts/pod-server.js';
+import { describeRunningServer, type ContractServer } from '../../support/contracts/server-access-contract.js';
 import {
   CONTEXT,
   deployZooKeeper,
@@ -13,6 +15,7 @@ import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
 let node: KubernetesNode;
+let server: ContractServer;
 
 async function succeed(...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await zkd(args, { env: node.env });
@@ -22,7 +25,8 @@ async function succeed(...args: string[]): Promise<string> {
 
 beforeAll(async () => {
   node = await startKubernetes(ensembles);
-  await deployZooKeeper(node, { namespace: 'prod', hasSidecar: true });
+  const zooKeeper = await deployZooKeeper(node, { namespace: 'prod', hasSidecar: true });
+  server = await preparePodServer(node, zooKeeper);
 }, 300_000);
 
 it('status finds the only ZooKeeper of a namespace, and names the context', async () => {
@@ -44,6 +48,8 @@ it('a deleted tree comes back with the command that history suggests, and a back
   await succeed('cluster', 'backup', file, '--no-verify', ...target);
   expect(await succeed('znode', 'history', '/app/config', '--backup', file)).toContain('deleted');
 });
+
+describe('a server in a pod', () => describeRunningServer(() => server));
 
 it('the commands have left no process in the pods', async () => {
   const listProcesses = [

@@ -1,98 +1,144 @@
-/** What a container provides as a `ServerAccess`. The tests run against the fake and a real engine. */
-import { randomBytes } from 'node:crypto';
+/** What every `ServerAccess` provides. The tests run against fake and real containers, real pods and real hosts. */
+import { randomBytes, randomUUID } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Engine } from '../../../src/engine/index.js';
+import type { LogLine } from '../../../src/engine/index.js';
 import { withCleanUp } from '../../../src/runtime/async/clean-up.js';
-import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { MIB } from '../../../src/runtime/bytes.js';
-import { CopyingContainerAccess } from '../../../src/servers/access/copying-container-access.js';
+import { toLogTime } from '../../../src/runtime/text/log-time.js';
 import {
-  ContainerAccess,
+  collectLog,
+  createLogCursor,
   ifAvailable,
   requireAvailable,
   runScript,
   Unavailable,
+  type LogOptions,
   type ServerAccess,
 } from '../../../src/servers/access/index.js';
 
-/** Logs two lines, and exits with 3 on TERM. */
-const SERVER_PROGRAM = ['sh', '-c', 'trap "exit 3" TERM; echo one; echo two; while :; do sleep 0.05; done'];
+/** A server that logs nothing by itself while it is idle. */
+export interface ContractServer {
+  readonly access: ServerAccess;
+  /** A folder whose only file is `log.1`, with the content {@link DATA_FILE}. */
+  readonly folder: string;
+  appendToLog(lines: readonly string[]): Promise<void>;
+  /** Stops the server for good. Returns a text that its log then contains. */
+  stop(): Promise<string>;
+  /** Removes the container, the pod or the host. */
+  remove(): Promise<void>;
+}
+
 /** Has several lines and quotes, and would consume the shell's next command if it could read that. */
 const SCRIPT = `cat\nprintf '%s+%s' "$0" "$1"`;
 /** Needs more than one read through a shell. */
-const LOG_FILE = randomBytes(MIB + 10);
+export const DATA_FILE = randomBytes(MIB + 10);
+export const INTACT_FOLDER = { names: ['log.1'], isIntact: true };
+const never = new AbortController().signal;
 
-/** Returns the listing and the content of the log file, which is below the second of two roots. */
-function readLogFile(server: ServerAccess): Promise<{ names: string[]; isIntact: boolean } | Unavailable> {
+/** Returns the listing of a folder, which is the second of two roots, and checks the content of its file. */
+export function readFolder(access: ServerAccess, folder: string): Promise<typeof INTACT_FOLDER | Unavailable> {
   return withCleanUp(async (defer) => {
-    const files = await server.openFiles(['/missing', '/data'], { signal: new AbortController().signal, defer });
+    const files = await access.openFiles(['/missing', folder], { signal: never, defer });
     if (files instanceof Unavailable) return files;
-    const listing = files.folders.get('/data') ?? new Map<string, number>();
-    const content = await buffer(files.read('/data/log.1', listing.get('log.1') ?? 0));
-    return { names: [...listing.keys()], isIntact: content.equals(LOG_FILE) };
+    const listing = files.folders.get(folder) ?? new Map<string, number>();
+    const content = await buffer(files.read(`${folder}/log.1`, listing.get('log.1') ?? 0));
+    return { names: [...listing.keys()], isIntact: content.equals(DATA_FILE) };
   });
 }
 
-/** Runs the contract. The image has bash, and declares `/data` as a volume. */
-export function describeServerAccessContract(name: string, image: string, openEngine: () => Promise<Engine>): void {
-  async function startServer(): Promise<{ engine: Engine; id: string; server: ServerAccess }> {
-    const engine = await openEngine();
-    const run = `t${randomBytes(4).toString('hex')}`;
-    const id = await engine.createContainer({
-      name: `zkd-${run}`,
-      image,
-      entrypoint: SERVER_PROGRAM,
-      labels: { 'zkd.test': run },
-      network: 'none',
-      memoryBytes: 64 * MIB,
-    });
-    onTestFinished(async () => {
-      await engine.removeContainer(id, { force: true, anonymousVolumes: true });
-      await engine.close();
-    });
-    await engine.writeFiles(id, [{ path: '/data/log.1', content: LOG_FILE, mode: 0o644, uid: 0, gid: 0 }]);
-    await engine.startContainer(id);
-    const server = new ContainerAccess(engine, id);
-    const readSecondLine = async () => ifAvailable(await server.readLog())?.lines[1];
-    await retryUntil(readSecondLine, { timeoutMs: 20_000, intervalMs: 20 });
-    return { engine, id, server };
-  }
+const readLines = async (access: ServerAccess, options?: LogOptions): Promise<string[]> =>
+  requireAvailable(await access.readLog(options)).lines.map(({ line }) => line);
 
-  describe(`a server in a container of ${name}`, () => {
-    it('has all parts while it runs', async () => {
-      const { server } = await startServer();
-      expect(await server.readRuntime()).toMatchObject({
-        state: 'running',
-        restarts: 0,
-        exitCode: undefined,
-        memoryLimitBytes: 64 * MIB,
-        anonymousVolumes: expect.arrayContaining(['/data']) as string[],
-      });
-      expect(await server.readLog({ tail: 1 })).toMatchObject({ lines: [{ line: 'two' }] });
-      expect(await runScript(server, SCRIPT, ["it's", '$HOME'])).toBe("it's+$HOME");
-      expect(await readLogFile(server)).toEqual({ names: ['log.1'], isIntact: true });
+/** Logs two unique lines, and waits until they are the end of the log. */
+async function logTwoLines(server: ContractServer): Promise<string[]> {
+  const time = new Date().toISOString();
+  const lines = [`${time} INFO ${randomUUID()}`, `${time} INFO  größer ${randomUUID()} `];
+  await server.appendToLog(lines);
+  await expect.poll(() => readLines(server.access, { tail: 2 })).toEqual(lines);
+  return lines;
+}
+
+/** These tests leave the server running, so they can share one with other tests. */
+export function describeRunningServer(getServer: () => ContractServer): void {
+  describe('while it runs', () => {
+    it('has a runtime state, unless it is on a host', async () => {
+      const { access } = getServer();
+      const runtime = await access.readRuntime();
+      if (access.kind === 'host') expect(runtime).toBeInstanceOf(Unavailable);
+      else expect(runtime).toMatchObject({ state: 'running', restarts: 0, exitCode: undefined, isOutOfMemory: false });
     });
 
-    it('has its log, its exit code and copies of its files after it has stopped, but no shell', async () => {
-      const { engine, id, server } = await startServer();
-      await engine.stopContainer(id);
-      expect(await server.readRuntime()).toMatchObject({ state: 'stopped', exitCode: 3, isOutOfMemory: false });
-      expect(await server.readLog()).toMatchObject({ lines: [{ line: 'one' }, { line: 'two' }] });
-      expect(await runScript(server, SCRIPT)).toBeInstanceOf(Unavailable);
-      const files = await readLogFile(server);
-      expect(() => requireAvailable(files)).toThrow(
-        expect.objectContaining({ details: expect.objectContaining({ reason: 'not-running' }) as object }),
-      );
-      const copying = new CopyingContainerAccess(engine, id, () => undefined);
-      expect(await readLogFile(copying)).toEqual({ names: ['log.1'], isIntact: true });
+    it('runs a script with its arguments', async () => {
+      expect(await runScript(getServer().access, SCRIPT, ["it's", '$HOME'])).toBe("it's+$HOME");
     });
 
-    it('has no part after its container was removed', async () => {
-      const { engine, id, server } = await startServer();
-      await engine.removeContainer(id, { force: true, anonymousVolumes: true });
-      const parts = [server.readRuntime(), server.readLog(), runScript(server, SCRIPT), readLogFile(server)];
-      for (const part of await Promise.all(parts)) expect(part).toBeInstanceOf(Unavailable);
+    it('lists and reads its files', async () => {
+      const { access, folder } = getServer();
+      expect(await readFolder(access, folder)).toEqual(INTACT_FOLDER);
     });
+
+    it('limits its log by a count and by a time', async () => {
+      const server = getServer();
+      const { access } = server;
+      await logTwoLines(server);
+      const lines = await logTwoLines(server);
+      const log = requireAvailable(await access.readLog({ tail: 2 }));
+      expect(await readLines(access, { since: log.lines[0]?.time })).toEqual(lines);
+      expect(await readLines(access, { since: toLogTime((await log.readClock()) + 60_000) })).toEqual([]);
+      expect(await readLines(access, { tail: 0 })).toEqual([]);
+    });
+
+    it('follows its log from a cursor without a gap or a repeated line, until the signal aborts', async () => {
+      const server = getServer();
+      const cursor = createLogCursor();
+      await logTwoLines(server);
+      await collectLog(server.access.streamLog(cursor, { tail: 1, signal: never }));
+      const missed = await logTwoLines(server);
+
+      const stop = new AbortController();
+      onTestFinished(() => stop.abort());
+      const items: (LogLine | Unavailable)[] = [];
+      const follow = async (): Promise<void> => {
+        for await (const item of server.access.streamLog(cursor, { follow: true, signal: stop.signal }))
+          items.push(item);
+        stop.signal.throwIfAborted();
+      };
+      const ending = follow().catch((error: unknown) => error);
+      await expect.poll(() => items).toContainEqual(expect.objectContaining({ line: missed[1] }));
+      const later = await logTwoLines(server);
+      await expect.poll(() => items).toContainEqual(expect.objectContaining({ line: later[1] }));
+      stop.abort();
+      expect(await ending).toBe(stop.signal.reason);
+      expect(items).toMatchObject([...missed, ...later].map((line) => ({ line })));
+    });
+  });
+}
+
+/** These tests stop the server and then remove it, so they come last. */
+export function describeLostServer(getServer: () => ContractServer): void {
+  it('keeps its log after it has stopped, and its shell and files only on a host', async () => {
+    const server = getServer();
+    const { access, folder } = server;
+    const logged = await server.stop();
+    expect(await readLines(access)).toContainEqual(expect.stringContaining(logged));
+    if (access.kind === 'host') {
+      expect(await readFolder(access, folder)).toEqual(INTACT_FOLDER);
+      return;
+    }
+    expect(await access.readRuntime()).toMatchObject({ state: 'stopped', exitCode: expect.any(Number) as number });
+    expect(await runScript(access, SCRIPT)).toBeInstanceOf(Unavailable);
+    expect(await readFolder(access, folder)).toBeInstanceOf(Unavailable);
+  });
+
+  it('has no log, shell or files after it was removed', async () => {
+    const server = getServer();
+    const { access, folder } = server;
+    await server.remove();
+    const parts = [access.readLog(), runScript(access, SCRIPT), readFolder(access, folder)];
+    for (const part of await Promise.all(parts)) expect(part).toBeInstanceOf(Unavailable);
+    // A missing pod has a state, because the events of its StatefulSet may explain it.
+    const expected = access.kind === 'pod' ? 'stopped' : undefined;
+    await expect.poll(async () => ifAvailable(await access.readRuntime())?.state).toBe(expected);
   });
 }

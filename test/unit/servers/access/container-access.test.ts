@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ContainerAccess, readProcessFacts, runScript, Unavailable } from '../../../../src/servers/access/index.js';
 import { FakeEngine } from '../../../fakes/fake-engine.js';
-import { describeServerAccessContract } from '../../../support/contracts/server-access-contract.js';
+import { describeContainerAccessContract } from '../../../support/contracts/container-access-contract.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
 const IMAGE = 'zookeeper';
@@ -9,10 +9,7 @@ const IMAGE = 'zookeeper';
 function createEngine(): FakeEngine {
   const engine = new FakeEngine();
   engine.addImage(IMAGE, { volumes: ['/data'] });
-  engine.onStart = ({ id }) => {
-    engine.log(id, 'one');
-    engine.log(id, 'two');
-  };
+  engine.onStart = ({ id }) => engine.log(id, 'started');
   engine.onStop = () => 3;
   engine.onExec = () => ({ stdout: Buffer.from("it's+$HOME") });
   return engine;
@@ -25,7 +22,13 @@ async function startServer(): Promise<{ engine: FakeEngine; id: string; server: 
   return { engine, id, server: new ContainerAccess(engine, id) };
 }
 
-describeServerAccessContract('FakeEngine', IMAGE, async () => createEngine());
+describeContainerAccessContract('FakeEngine', {
+  image: IMAGE,
+  openEngine: async () => createEngine(),
+  async appendToLog(engine, id, lines) {
+    for (const line of lines) engine.log(id, line);
+  },
+});
 
 describe('a container that was already inspected', () => {
   it('reports its state, and why it has no shell, without another request', async () => {
