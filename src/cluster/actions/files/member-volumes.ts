@@ -1,6 +1,7 @@
 /** Reaches the data volumes of each member through a running container, whatever the state of the member. */
-import type { Engine, VolumeMount } from '../../../engine/index.js';
+import { restartHistoryOf, type Engine, type VolumeMount } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { ZOOKEEPER_UID } from '../../member/files.js';
 import { memberIds } from '../../model/members.js';
 import { DATA_KINDS, RECREATED_LABEL, volumeTarget } from '../../model/names.js';
@@ -16,9 +17,6 @@ import {
 import { placementOf } from '../../placement/placement-of.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { TEMPORARY_LIFETIME_SECONDS } from '../../observe/temporary-containers.js';
-
-/** A server that the engine has restarted more recently may be in a crash loop. */
-const STABLE_AFTER_MS = 60_000;
 
 export interface MemberVolumes {
   readonly id: number;
@@ -82,7 +80,7 @@ async function openVolumes<T>(
 
 function runsSteadily({ container, details }: ObservedMember): boolean {
   if (container.state !== 'running') return false;
-  return !details?.restarts || Date.now() - Date.parse(details.startedAt ?? '') > STABLE_AFTER_MS;
+  return !details || !isInCrashLoop(restartHistoryOf(details), CRASH_LOOP_RULES.distrust);
 }
 
 /** Throws for a member on another host of a swarm, whose files only the engine of that host can read. */
