@@ -161,10 +161,8 @@ async function expectImport(javaOptions: string, ...flags: string[]): Promise<vo
   expect(stderr).not.toContain('Warning');
 }
 
-// The short form is in test/unit/operations/backup/file-settings.test.ts.
-itInSoak('a server with another charset and other digests is imported', () =>
-  expectImport('-Dfile.encoding=US-ASCII -Dzookeeper.closeSessionTxn.enabled=false'),
-);
+it('a server with another charset and other digests is imported', () =>
+  expectImport('-Dfile.encoding=US-ASCII -Dzookeeper.closeSessionTxn.enabled=false'));
 
 itInSoak('a server without digests is imported', () => expectImport('-Dzookeeper.digest.enabled=false'));
 

@@ -1,11 +1,20 @@
 /** Purges the files of a real server, and checks that zkd can still tell a purge from a deletion. */
 import { expect, it } from 'vitest';
 import type { DiskUsage, PurgeResult } from '../../../src/operations/disk/index.js';
-import { docker, fetchStatus, IMAGE, succeed, up, useEnsembles, WITHOUT_SYNC } from '../../support/scenario.js';
+import {
+  docker,
+  fetchStatus,
+  IMAGE,
+  SMALL_LOGS,
+  succeed,
+  up,
+  useEnsembles,
+  WITHOUT_SYNC,
+} from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
-const SETTINGS = ['--set', 'snapCount=10', '--set', 'autopurge.purgeInterval=0', ...WITHOUT_SYNC];
+const SETTINGS = ['--set', 'snapCount=10', '--set', 'autopurge.purgeInterval=0', ...WITHOUT_SYNC, ...SMALL_LOGS];
 const ZNODES = 60;
 
 it('a purged server restarts with all its data, and a later deletion is still detected', async () => {
