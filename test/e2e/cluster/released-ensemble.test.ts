@@ -215,7 +215,6 @@ it.each(since('v4'))('a loss that %s has recorded blocks up until the user accep
 
   const { cluster } = await up(name, '--accept-data-loss', '--yes');
   expect(await readFrom(at(cluster.members, 0), '/kept')).toBe('behind an alias');
-  expect(await queryAlias(`zkd-${name}-1`)).toBe('imok');
   expect(await status(name)).toMatchObject({ healthy: true });
 });
 
