@@ -1,5 +1,11 @@
 /** Formats the advice on how to undo a deletion. */
-import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../operations/backup/index.js';
+import {
+  formatStamp,
+  isUnclear,
+  type Deletion,
+  type UndoChoice,
+  type UndoPoint,
+} from '../../operations/backup/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Owner } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';
@@ -8,58 +14,62 @@ import { describeOwner } from './owner.js';
 
 export interface UndoAdvice {
   readonly notes: readonly Suggestion[];
-  /** The command that undoes the deletion. Absent if zkd is not sure which point in time to restore. */
+  /** The command that undoes the deletion. Absent if zkd is not sure which deletion to undo. */
   readonly next?: Advice;
 }
 
-export interface UndoContext {
-  /** The arguments of `znode restore` that select the tree and the files. */
+/** The arguments of `znode restore` that select the tree and the files. */
+export interface RestoreArguments {
   readonly path: string;
   readonly fileFlags: readonly string[];
+}
+
+export const UNCLEAR_CHOICE = 'zkd cannot tell which deletion you want to undo';
+
+export interface UndoContext extends RestoreArguments {
   /** The known clients of the sessions, by session id. */
   readonly owners: ReadonlyMap<string, Owner>;
 }
 
 export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice {
-  const { deletion, alternatives } = choice;
-  const { first, best, count } = deletion;
-  if (alternatives.length > 0 || best !== first) return { notes: listAlternatives(choice, context) };
+  if (isUnclear(choice)) return { notes: [`${UNCLEAR_CHOICE}:`, ...listCandidates(choice, context)] };
+  const { deletion } = choice;
   const summary = describeDeletion(deletion, context);
-  const restore = restoreCommand(context, first);
-  if (!first.isRestorable)
+  const restore = undoCommand(context, deletion.first.zxid);
+  if (!deletion.first.isRestorable)
     return { notes: [summary, 'No snapshot is old enough to undo this deletion; try an older backup.'] };
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
-  const newerCount = count - first.restoredCount;
-  const notes = [summary];
-  if (newerCount > 0)
-    notes.push(`The restore omits ${formatNodeCount(newerCount)} created after this deletion started.`);
-  if (deletion.isFollowedByWrites)
-    notes.push(
-      'The tree has been written to since the deletion started. The restore lists the values that it would revert, and asks for confirmation.',
-    );
-  return { notes, next: restore };
+  return { notes: [summary], next: restore };
 }
 
-const restoreCommand = ({ path, fileFlags }: UndoContext, { zxid }: UndoPoint): Advice =>
-  cmd`zkd znode restore ${path} --before ${formatHex(zxid)} ${fileFlags}`;
+export const undoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint): Advice =>
+  cmd`zkd znode restore ${path} --deleted --before ${formatHex(zxid)} ${fileFlags}`;
 
 /** Lists the deletions that the user may want to undo, the newest first, each with its restore commands. */
-function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, context: UndoContext): Suggestion[] {
-  const describeOption = (point: UndoPoint): Suggestion =>
-    point.isRestorable
-      ? advice`    to restore ${point.restoredCount} of them: ${restoreCommand(context, point)}`
-      : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-  const lines: Suggestion[] = [
-    'zkd cannot tell which deletion you want to undo. Each command also undoes all later deletions:',
-  ];
+export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, context: UndoContext): Suggestion[] {
   const deletions = [...alternatives, deletion].sort((a, b) => Number(b.first.zxid - a.first.zxid));
-  for (const candidate of deletions) {
-    const points = new Set([candidate.best, candidate.first]);
-    lines.push(`  ${describeDeletion(candidate, context)}`, ...Array.from(points, describeOption));
-  }
-  if (omitted > 0) lines.push(`  Further deletions in this period, not listed: ${omitted}`);
-  return lines;
+  const lines = deletions.flatMap((candidate) => [
+    `  ${describeDeletion(candidate, context)}`,
+    ...Array.from(new Set([candidate.best, candidate.first]), (point) => describeOption(candidate, point, context)),
+  ]);
+  if (omitted === 0) return lines;
+  const start = formatHex((deletions.at(-1) ?? deletion).first.zxid);
+  const preview = cmd`zkd znode restore ${context.path} --before ${start} --dry-run ${context.fileFlags}`;
+  return [
+    ...lines,
+    `  Other deletions in this period, not listed: ${omitted}`,
+    advice`    to preview undoing all of them, together with all later writes: ${preview}`,
+  ];
 }
+
+function describeOption({ count }: Deletion, point: UndoPoint, context: UndoContext): Suggestion {
+  if (!point.isRestorable) return `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
+  const part = point.earlierCount === 0 ? 'it' : `only the last ${count - point.earlierCount}`;
+  return advice`    to undo ${part}: ${undoCommand(context, point.zxid)}`;
+}
+
+export const describeSession = (session: bigint, owner: Owner | null | undefined): string =>
+  `Session ${formatHex(session)}${owner ? ` of ${describeOwner(owner)}` : ''}`;
 
 function describeDeletion(
   { session, count, first, lastPath, mayStartEarlier }: Deletion,
@@ -67,7 +77,6 @@ function describeDeletion(
 ): string {
   const deleted = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
   const caveat = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
-  const owner = owners.get(formatHex(session));
-  const client = owner ? ` of ${describeOwner(owner)}` : '';
-  return `Session ${formatHex(session)}${client} deleted ${deleted} ${formatStamp(first)}.${caveat}`;
+  const deleter = describeSession(session, owners.get(formatHex(session)));
+  return `${deleter} deleted ${deleted} ${formatStamp(first)}.${caveat}`;
 }

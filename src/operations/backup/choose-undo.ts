@@ -24,7 +24,7 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
   const unusual = deletions.filter((candidate) => !isRoutine(candidate, deletions));
   const deletion = unusual
     .filter(({ isListed }) => isListed)
-    .sort((a, b) => a.best.restoredCount - b.best.restoredCount)
+    .sort((a, b) => a.best.existingCount - b.best.existingCount)
     .at(-1);
   if (!deletion) return undefined;
   // A recursive delete that was interrupted inside a queue looks like a consumer that processes a backlog.
@@ -35,23 +35,27 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
   const alternatives = others.filter((other) => isAlternative(other, deletion));
   const earlier = alternatives.filter(({ first }) => first.zxid < deletion.first.zxid);
   const later = alternatives.filter(({ first }) => first.zxid > deletion.first.zxid);
-  // Only undoing the earliest deletion restores everything that a loop of commands has deleted.
+  // The earliest deletion shows where a loop of commands has started.
   const [earliest, ...between] = earlier.toSorted((a, b) => Number(a.first.zxid - b.first.zxid));
   const listed = earliest ? [earliest, ...between.slice(-MAX_ALTERNATIVES)] : [];
   listed.push(...later.slice(-MAX_ALTERNATIVES));
   return { deletion, alternatives: listed, omitted: alternatives.length - listed.length };
 }
 
+/** Returns whether only the user can say which deletion to undo, or where it has started. */
+export const isUnclear = ({ deletion, alternatives }: UndoChoice): boolean =>
+  alternatives.length > 0 || deletion.best !== deletion.first;
+
 /** Recognizes the consumer of a queue, and an application that keeps creating and deleting znodes. */
 function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
   if (deletion.isTree) return false;
-  if (deletion.isSequential || 2 * deletion.best.restoredCount <= deletion.count) return true;
+  if (deletion.isSequential || 2 * deletion.best.existingCount <= deletion.count) return true;
   if (deletion.count > 1) return false;
   const singleDeletions = all.filter(({ session, count }) => session === deletion.session && count === 1);
   return singleDeletions.length >= MIN_ROUTINE_DELETIONS;
 }
 
-const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.restoredCount === count;
+const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.existingCount === count;
 
 function isAlternative(other: Deletion, chosen: Deletion): boolean {
   // A session that only deletes its own znodes is unrelated to the mistake of another session.
@@ -62,7 +66,5 @@ function isAlternative(other: Deletion, chosen: Deletion): boolean {
     // the two deletions.
     return isRecent && chosen.oldestZxid < other.last.zxid;
   }
-  // Undoing the chosen deletion also restores what was deleted while it ran.
-  if (other.last.zxid < chosen.last.zxid) return false;
   return other.isTree || other.oldestZxid < chosen.first.zxid;
 }

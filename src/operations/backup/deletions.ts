@@ -13,9 +13,12 @@ export const MAX_PAUSE_MS = 60_000;
 const MAX_CREATIONS = 50_000;
 const MAX_DELETIONS = 1000;
 
-/** A point to restore to. Restoring the state just before `zxid` brings back `restoredCount` deleted znodes. */
+/** A delete from which an undo can start. */
 export interface UndoPoint extends TransactionStamp {
-  restoredCount: number;
+  /** The number of the deletion's earlier deletes, which such an undo leaves alone. */
+  readonly earlierCount: number;
+  /** How many of the deleted znodes existed just before this point. */
+  existingCount: number;
   /** Whether there is a snapshot from before this point, and no gap in the logs since that snapshot. */
   readonly isRestorable: boolean;
 }
@@ -25,7 +28,7 @@ export interface Deletion {
   readonly session: bigint;
   /** The point just before the first delete. */
   readonly first: UndoPoint;
-  /** The point that restores the most znodes. It is later than `first` if the session also deleted newer znodes. */
+  /** The point at which most of the znodes existed. It is later than `first` if the session deleted newer ones. */
   best: UndoPoint;
   last: TransactionStamp;
   lastPath: string;
@@ -40,8 +43,6 @@ export interface Deletion {
   oldestZxid: bigint;
   /** Whether at least one of the deletes is in the listed period. */
   isListed: boolean;
-  /** Whether anything in the tree was created or changed after the first delete. */
-  isFollowedByWrites: boolean;
   /** Whether earlier deletes may be missing, because the first one closely follows a gap or the start of the logs. */
   readonly mayStartEarlier: boolean;
 }
@@ -54,9 +55,7 @@ interface Creation {
 
 interface OpenDeletion {
   readonly deletion: Deletion;
-  /**
-   * The point just before the most recent delete of a znode that was too new for any earlier point to bring it back.
-   */
+  /** The point just before the most recent delete of a znode that did not exist at any earlier point. */
   latest: UndoPoint;
 }
 
@@ -69,7 +68,6 @@ export class DeletionTracker {
   #resumedAt: TransactionStamp = { zxid: 0n, timeMs: 0 };
   /** The open sessions that started after `#resumedAt`. */
   readonly #newSessions = new Set<bigint>();
-  #lastWriteZxid = 0n;
 
   constructor(
     private readonly root: string,
@@ -94,10 +92,9 @@ export class DeletionTracker {
     const { zxid, session, type } = transaction;
     if (change.type === 'created')
       this.#recordCreation(change.path, { zxid, session, isEphemeral: change.owner !== null });
-    if (change.type !== 'deleted') {
-      this.#lastWriteZxid = zxid;
-      return;
-    }
+    // What is deleted from here on belongs to another tree.
+    if (change.type === 'created' && change.path === this.root) this.#endDeletions();
+    if (change.type !== 'deleted') return;
     const creation = this.#takeCreation(change.path);
     const isByServer = type === OP.close || type === OP.deleteContainer;
     // Ephemeral znodes are never restored.
@@ -114,14 +111,13 @@ export class DeletionTracker {
   }
 
   /** Makes the next delete of each session start a new operation. */
-  endDeletions(): void {
+  #endDeletions(): void {
     for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
   }
 
   /** Returns the deletions, sorted by their ends. If there are very many, only the latest and the largest are kept. */
   finish(): Deletion[] {
-    this.endDeletions();
-    for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
+    this.#endDeletions();
     return this.#deletions.toSorted((a, b) => Number(a.last.zxid - b.last.zxid));
   }
 
@@ -130,7 +126,7 @@ export class DeletionTracker {
     const current = this.#openDeletions.get(session);
     if (current && timeMs - current.deletion.last.timeMs <= MAX_PAUSE_MS) return current;
     this.#endDeletion(session);
-    const first = this.#pointAt(transaction);
+    const first = this.#pointAt(transaction, 0);
     const deletion: Deletion = {
       session,
       first,
@@ -143,7 +139,6 @@ export class DeletionTracker {
       isOwn: true,
       oldestZxid: first.zxid,
       isListed: false,
-      isFollowedByWrites: false,
       mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumedAt.timeMs <= MAX_PAUSE_MS,
     };
     const open = { deletion, latest: first };
@@ -154,20 +149,20 @@ export class DeletionTracker {
   /** Counts a deleted znode for each undo point at which it existed. */
   #creditUndoPoints(open: OpenDeletion, at: TransactionStamp, createdZxid: bigint): void {
     const { deletion } = open;
-    if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at);
+    if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at, deletion.count);
     for (const point of new Set([deletion.first, deletion.best, open.latest]))
-      if (createdZxid < point.zxid) point.restoredCount += 1;
-    if (open.latest.restoredCount > deletion.best.restoredCount) deletion.best = open.latest;
+      if (createdZxid < point.zxid) point.existingCount += 1;
+    if (open.latest.existingCount > deletion.best.existingCount) deletion.best = open.latest;
     if (createdZxid < deletion.oldestZxid) deletion.oldestZxid = createdZxid;
     deletion.count += 1;
   }
 
-  #pointAt({ zxid, timeMs }: TransactionStamp): UndoPoint {
+  #pointAt({ zxid, timeMs }: TransactionStamp, earlierCount: number): UndoPoint {
     const resumed = this.#resumedAt.zxid;
     const isRestorable = this.snapshots.some(
       (snapshot) => snapshot < zxid && checkContinuity(snapshot, resumed) !== 'gap',
     );
-    return { zxid, timeMs, restoredCount: 0, isRestorable };
+    return { zxid, timeMs, earlierCount, existingCount: 0, isRestorable };
   }
 
   #endDeletion(session: bigint): void {
@@ -177,7 +172,7 @@ export class DeletionTracker {
     this.#deletions.push(open.deletion);
     if (this.#deletions.length < 2 * MAX_DELETIONS) return;
     const older = this.#deletions.splice(0, MAX_DELETIONS).filter(({ isListed }) => isListed);
-    const largest = older.sort((a, b) => b.best.restoredCount - a.best.restoredCount).slice(0, 10);
+    const largest = older.sort((a, b) => b.best.existingCount - a.best.existingCount).slice(0, 10);
     this.#deletions = [...largest, ...this.#deletions];
   }
 

@@ -17,8 +17,6 @@ export interface HistoryRequest {
   readonly recursive: boolean;
   readonly since?: LogPoint;
   readonly until?: LogPoint;
-  /** Whether a deletion ends when the root is created again, even if its session soon deletes more. */
-  readonly separatesTrees?: boolean;
 }
 
 export interface HistoryEntry {
@@ -42,6 +40,10 @@ export const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
   [OP.close, 'session-end'],
   [OP.deleteContainer, 'expiry'],
 ]);
+
+/** zkd creates thousands of these znodes to raise a sequence counter, and deletes each in the same transaction. */
+export const isCounterChange = ({ type }: Transaction, { path }: LoggedChange): boolean =>
+  type === OP.multi && path.endsWith(`/${COUNTER_CHILD_NAME}`);
 
 /** The first transaction of a standalone server, and that of an ensemble. */
 const FIRST_ZXIDS = [0x1n, 0x100000001n];
@@ -115,7 +117,7 @@ export class History {
 
   #collectEntries(transaction: Transaction, entries: HistoryEntry[]): void {
     const { session, type } = transaction;
-    const { recursive, separatesTrees } = this.request;
+    const { recursive } = this.request;
     const path = this.#root;
     const changes = changesOf(transaction);
     this.#tracker?.recordSession(transaction);
@@ -125,13 +127,10 @@ export class History {
     for (const change of changes) {
       const declared = change.type === 'created' && change.owner !== null && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
-      if (!isWithin(path, change.path)) continue;
-      // zkd creates thousands of these znodes to raise a sequence counter, and deletes each in the same transaction.
-      if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
+      if (!isWithin(path, change.path) || isCounterChange(transaction, change)) continue;
       this.#trackEphemeralOwner(change);
       if (this.#isAfterPeriod(transaction)) continue;
       const isListed = !this.#isBeforePeriod(transaction);
-      if (separatesTrees && change.type === 'created' && change.path === path) this.#tracker?.endDeletions();
       this.#tracker?.recordChange(transaction, change, isListed);
       if (!isListed || (!recursive && change.path !== path)) continue;
       entries.push(this.#toEntry(transaction, change));

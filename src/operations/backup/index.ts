@@ -5,7 +5,7 @@ export { writeBackupFile } from './backup-file.js';
 export { backUpBeforeDowngrade, checkEnsembleLogs } from './downgrade.js';
 export { describeBackupLoss, describeSkippedCheck, type BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
-export { chooseUndo, type UndoChoice } from './choose-undo.js';
+export { chooseUndo, isUnclear, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
 export { restore } from './restore.js';
 export type { RestoreResult } from './restore-request.js';

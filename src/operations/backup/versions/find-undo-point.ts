@@ -9,7 +9,7 @@ import type { DataSource } from '../sources/data-source.js';
  */
 export async function findUndoPoint(source: DataSource, path: string, zxid: bigint): Promise<bigint> {
   const until = { text: formatHex(zxid), zxid };
-  const history = new History({ path, recursive: true, until, separatesTrees: true });
+  const history = new History({ path, recursive: true, until });
   // Faults are ignored here, because the restore checks the part of the logs that it uses.
   const reading = history.read(source, () => undefined);
   while (!(await reading.next()).done);

@@ -41,7 +41,7 @@ async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
 
 const START = remove(JOBS.slice(0, 2));
 const REST = remove([...JOBS.slice(2), '/app/jobs']);
-const RESTORE = 'zkd znode restore /app --before HERE';
+const RESTORE = 'zkd znode restore /app --deleted --before HERE';
 
 describe('the suggested restore', () => {
   it.each<[string, Item[]]>([
@@ -71,13 +71,11 @@ describe('the suggested restore', () => {
     expect(notes).toContain('not listed: 2');
   });
 
-  it('mentions what it does not bring back, and what it reverts', async () => {
+  it('includes the znodes that were created while the deletion ran', async () => {
     const late = [app.create('/app/jobs/e'), admin.delete('/app/jobs/e')];
     const { notes, next } = await adviceFor([...build(), 'here', ...START, ...late, ...REST]);
     expect(next).toBe(RESTORE);
-    expect(notes).toMatch(
-      /0xb deleted 6 znodes, last \/app\/jobs, starting at HERE.*\n.*1 znode.*\n.*written to since/,
-    );
+    expect(notes).toMatch(/0xb deleted 6 znodes, last \/app\/jobs, starting at HERE/);
   });
 
   it.each<[string, Item[]]>([
@@ -95,6 +93,7 @@ describe('the suggested restore', () => {
       'another session finishes the deletion of a queue',
       [...build(QUEUE), 'here', ...remove(QUEUE.slice(0, 2), other), ...remove([...QUEUE.slice(2), '/app/jobs'])],
     ],
+    ['another session deletes a part meanwhile', [...build(), 'here', ...START, other.delete('/app/old'), ...REST]],
     ['the session pauses for minutes', [...build(), 'here', ...START, 120_000, ...REST]],
     ['a smaller deletion follows', [...build(), ...START, ...REST, HOUR, 'here', other.delete('/app/config')]],
     ['most znodes are newer than its start', [admin.delete('/app/old'), ...build(), 'here', ...START, ...REST]],
