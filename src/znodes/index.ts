@@ -51,7 +51,9 @@ export {
   type LowCounter,
 } from './transfer/counters.js';
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
-export type { PastTree } from './transfer/compare-past.js';
+export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
+export { Spool } from './spool/spool.js';
+export type { PastRecord, PastTree } from './transfer/compare-past.js';
 export { RECORD_CODEC } from './transfer/codecs.js';
 export { PathSorter, type SortRules } from './transfer/path-sorter.js';
 export { Scratch } from './spool/scratch.js';

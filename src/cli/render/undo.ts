@@ -28,7 +28,7 @@ export const UNCLEAR_CHOICE = 'zkd cannot tell which deletion you want to undo';
 
 export interface UndoContext extends RestoreArguments {
   /** The known clients of the sessions, by session id. */
-  readonly owners: ReadonlyMap<string, Owner>;
+  readonly owners: ReadonlyMap<string, Owner | null>;
 }
 
 export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice {
@@ -42,8 +42,8 @@ export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice
   return { notes: [summary], next: restore };
 }
 
-export const undoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint): Advice =>
-  cmd`zkd znode restore ${path} --deleted --before ${formatHex(zxid)} ${fileFlags}`;
+export const undoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint, ...flags: string[]): Advice =>
+  cmd`zkd znode restore ${path} --deleted --before ${formatHex(zxid)} ${fileFlags} ${flags}`;
 
 /** Lists the deletions that the user may want to undo, the newest first, each with its restore commands. */
 export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, context: UndoContext): Suggestion[] {

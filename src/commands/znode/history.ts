@@ -19,11 +19,10 @@ import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { readOwners, type Owner, type Owners } from '../../servers/sessions/index.js';
+import type { Owner, Owners } from '../../servers/sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
-import { liveOrigin } from '../../cli/target/live-origin.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
+import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { isWithin, relativePath } from '../../znodes/index.js';
 
@@ -92,7 +91,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       const ownerWarnings = new Set<string>();
       const [{ source }, owners] = await Promise.all([
         openData(origin, ['datalog'], { ...context, defer }),
-        files ? undefined : this.#readOwners(flags, (text) => void ownerWarnings.add(text)),
+        files ? undefined : this.#readOwners(flags, ownerWarnings),
       ]);
       (await this.output.progress()).close();
       const deleters = new Map<string, Owner>();
@@ -119,13 +118,9 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return liveOrigin(cluster, () => this.connection(flags), inspectorOptions);
   }
 
-  async #readOwners(flags: Flags, warn: (text: string) => void): Promise<Owners | undefined> {
-    const { execVia } = await this.targets.first();
-    // The clients of servers on other hosts are not containers of this engine, which need not even exist.
-    const withoutEngine = execVia === undefined ? {} : { queryEngine: async () => undefined };
-    return this.withLookup(flags, (lookup) => readOwners({ ...lookup, ...withoutEngine, warn }, [])).catch(
-      ignoreError('The history can be listed without the owners of the sessions'),
-    );
+  async #readOwners(flags: Flags, warnings: Set<string>): Promise<Owners | undefined> {
+    const warn = (text: string): void => void warnings.add(text);
+    return readLiveOwners(await this.targets.first(), (work) => this.withLookup(flags, work), warn);
   }
 
   /** Prints the changes and a summary. Returns false if stdout was closed before the end. */

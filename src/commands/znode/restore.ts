@@ -1,32 +1,76 @@
 import { boolean } from '@oclif/core/flags';
-import { planTreeRestore } from '../../operations/backup/index.js';
-import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
+import {
+  findDeletion,
+  isUnclear,
+  parseLogPoint,
+  planTreeRestore,
+  planUndo,
+  type DataSource,
+  type HistoryOrigin,
+  type LogPoint,
+  type TreeRestoreContext,
+  type TreeRestorePlan,
+  type UndoPlan,
+} from '../../operations/backup/index.js';
+import { RestoreCommand, type RestoreFlagValues } from '../../cli/base/restore-command.js';
+import type { Flags } from '../../cli/base/session-command.js';
+import type { WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
-import { filesFlags, dataOriginOf } from '../../cli/flags/cluster/data-origin.js';
+import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
-import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/znode/write-tree.js';
+import { counterFlags } from '../../cli/flags/znode/write-tree.js';
 import { pathArgument } from '../../cli/flags/znode/znode.js';
-import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
-import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
+import {
+  missingZxidError,
+  noDeletionError,
+  unclearChoiceError,
+  unconfirmedUndoError,
+} from '../../cli/hints/undo-errors.js';
+import { ownerOfChange } from '../../cli/render/history.js';
+import {
+  deletionDocument,
+  describeDeletedTrees,
+  describeExceptions,
+  listUndoWarnings,
+  type DeletionDocument,
+} from '../../cli/render/undo-plan.js';
+import { undoCommand, type RestoreArguments } from '../../cli/render/undo.js';
+import { trackNodes } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
-import { liveOrigin } from '../../cli/target/live-origin.js';
+import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { inBatches } from '../../runtime/async/in-batches.js';
-import { cmd } from '../../runtime/text/suggestion.js';
-import type { Difference, RevertPlan } from '../../znodes/index.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { LookupContext, Owner, Owners } from '../../servers/sessions/index.js';
+import type { Difference } from '../../znodes/index.js';
+import { formatHex } from '../../zookeeper/index.js';
 
 interface RestoreResult extends WriteTreeCommandResult {
-  /** The zxid of the last transaction in the restored state. */
+  /** The zxid of the last transaction in the restored state, or before the deletion. */
   readonly zxid: string;
   readonly different: AsyncIterable<Difference>;
+  /** The number of written znodes whose version is lower than it was. */
+  readonly resetVersions: number;
+  /** Present only with `--deleted`. */
+  readonly deletion?: DeletionDocument;
 }
 
-const LINES_PER_WRITE = 500;
+interface FlagValues extends RestoreFlagValues {
+  readonly deleted: boolean;
+  readonly before?: LogPoint;
+  readonly since?: LogPoint;
+}
 
-export default class ZnodeRestore extends WriteTreeCommand {
+interface RestoreRequest extends RestoreArguments {
+  readonly origin: HistoryOrigin;
+  readonly acceptDataLoss: boolean;
+}
+
+const DEFAULT_SINCE = '1h';
+
+export default class ZnodeRestore extends RestoreCommand {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'zookeeper-unavailable',
@@ -35,11 +79,15 @@ export default class ZnodeRestore extends WriteTreeCommand {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Restore a tree of znodes to an earlier state.';
-  static override description = `Reads the earlier tree from the members' snapshots and logs, shows what would change, and asks for confirmation. The ensemble keeps serving clients. Use "znode history" to find the zxid or time for --before.
+  static override summary = 'Undo a delete, or restore a tree of znodes to an earlier state.';
+  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. Otherwise, also reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
 
 Ephemeral znodes are not restored. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
+    {
+      description: 'Undo a delete of the last hour on Kubernetes',
+      command: '<%= config.bin %> znode restore /app --deleted --kube prod/zk',
+    },
     {
       description: 'Preview undoing the last ten minutes',
       command: '<%= config.bin %> znode restore /app --before 10m --dry-run',
@@ -51,7 +99,13 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
   ];
   static override args = pathArgument;
   static override flags = {
-    before: logPointFlag({ summary: 'Restore the state before this zxid or time, such as 10m (ten minutes ago).' }),
+    deleted: boolean({ summary: 'Undo only one deletion at or below PATH.' }),
+    since: logPointFlag({
+      summary: `Look for the deletion from this zxid or time on. The default is ${DEFAULT_SINCE}.`,
+    }),
+    before: logPointFlag({
+      summary: 'Restore the state before this zxid or time, such as 10m. With --deleted, the zxid of the first delete.',
+    }),
     prune: boolean({ summary: 'Also delete znodes that were created later.' }),
     ...filesFlags,
     ...dryRunFlag,
@@ -67,10 +121,8 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const { path } = args;
     const { before, prune } = flags;
     const files = dataOriginOf(flags);
-    if (!files && !before)
-      throw new ZkdError('usage', 'No point in time was specified: use --before ZXID or --before TIME', {
-        suggestions: [cmd`zkd znode history ${path} --recursive`],
-      });
+    const fileFlags = files ? formatOriginFlags(files) : [];
+    checkFlags(flags, { path, fileFlags }, this.isDryRun);
     const target = await this.targets.first();
     // For other files, addresses alone do not make this command the super user.
     const findEnsemble = files ? findNamedEnsemble : findEnsembleWithFiles;
@@ -82,9 +134,9 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const progress = await this.output.progress();
     const isSuperUser = cluster !== undefined && cluster === (await findServingEnsemble(target, this.targets.context));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
-    const request = { path, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
+    const request = { path, fileFlags, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
     return withCleanUp(async (defer) => {
-      const plan = await planTreeRestore(request, {
+      const context = {
         session,
         signal,
         observer,
@@ -92,69 +144,93 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
         probe: this.context.queryServer,
         openEngine: () => this.engine(flags),
         trackComparison: () => trackNodes(progress, `compare ${path}`),
-      });
-      const outcome = await this.#executePlan(path, plan, flags);
-      const result = { ...outcome, zxid: plan.zxid, different: plan.different };
-      await this.output.writeLongResult(result);
-      return result;
+      };
+      if (flags.deleted) return this.#undoDeletion(request, flags, context);
+      const plan = await planTreeRestore(request, context);
+      return this.#report(plan, await this.executePlan(path, plan, flags));
     });
   }
 
-  #executePlan(
-    path: string,
-    plan: RevertPlan,
-    { prune, yes, ...flags }: CounterFlagValues & { readonly prune: boolean; readonly yes: boolean },
-  ): Promise<WriteTreeCommandResult> {
-    const { differentCount, changeCount, parents, write } = plan;
-    const counters = counterOptions(flags);
-    const lowCounterCount = flags['keep-counters'] ? plan.lowCounterCount : 0;
-    if (lowCounterCount > 0)
-      this.output.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
-    // A dry run lists the counters after the plan instead.
-    if (plan.hasCounterGaps && !this.isDryRun)
-      this.output.printInfo(
-        'To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit',
-      );
-    const count = changeCount + parents.length + lowCounterCount;
-    const newerCount = prune ? 0 : differentCount - changeCount;
-    if (newerCount > 0)
-      this.output.printInfo(
-        `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
-      );
-    const preview = async (): Promise<WriteTreeCommandResult> => {
-      const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
-      this.reportCounters(result.counters);
-      this.output.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
-      this.reportKept(result);
-      return { ...result, dryRun: this.isDryRun };
+  async #undoDeletion(
+    request: RestoreRequest,
+    flags: FlagValues & Flags,
+    context: TreeRestoreContext,
+  ): Promise<RestoreResult> {
+    const { path, fileFlags } = request;
+    const { before, since = parseLogPoint(DEFAULT_SINCE) } = flags;
+    const owners = fileFlags.length === 0 ? this.#readOwners(flags, context) : undefined;
+    const findStart = async (source: DataSource): Promise<bigint> => {
+      if (before && 'zxid' in before) return before.zxid;
+      const choice = await findDeletion(source, { path, since, chroot: context.session.chroot ?? '/' }, context);
+      if (!choice) throw noDeletionError(since, request);
+      if (isUnclear(choice)) throw unclearChoiceError(choice, request, await owners);
+      return choice.deletion.first.zxid;
     };
-    const onDrift = (paths: readonly string[], total: number): void =>
-      this.output.printWarning(
-        `These znodes have changed since the plan was shown, and are skipped: ${listPaths(paths, total)}`,
-      );
-    // With --yes, the planned paths are restored even if they have changed since the plan was made. Otherwise a
-    // frequently changing znode could never be restored.
-    const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
-    const apply = (): Promise<WriteTreeCommandResult> =>
-      this.applyWrite(`restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));
-    return this.execute({
-      showSteps: () => this.#printPlan(plan),
-      questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?` }],
-      preview,
-      apply: count === 0 ? preview : apply,
-    });
+    const plan = await planUndo({ ...request, findStart }, context);
+    const { zxid, session, declared } = plan.start;
+    const owner = ownerOfChange({ session: formatHex(session), declared }, await owners);
+    const explain = (): void => {
+      this.#explainUndo(plan, request, owner);
+      if (!before) this.#printNotes([advice`To select this deletion again: ${undoCommand(request, zxid)}`]);
+    };
+    const noTerminalError = before ? undefined : unconfirmedUndoError(request, zxid);
+    const outcome = await this.executePlan(path, plan, flags, { explain, noTerminalError });
+    if (outcome.counters.skipped > 0) this.output.suggestNext(undoCommand(request, zxid, '--keep-counters'));
+    return this.#report(plan, outcome, deletionDocument(plan, path, owner));
   }
 
-  /** Prints one line for each change of the plan. */
-  async #printPlan({ changes, parents }: RevertPlan): Promise<void> {
-    if (this.output.isJson) return;
-    const style = this.output.style.stdout;
-    const inverseKinds = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
-    this.output.closeProgress();
-    this.output.print(parents.map((parent) => style.good(`+ ${describeParent(parent)}`)));
-    for await (const batch of inBatches(changes, LINES_PER_WRITE)) {
-      const lines = batch.map((change) => renderDifference({ ...change, kind: inverseKinds[change.kind] }, style));
-      if (!(await this.output.writeLines(...lines))) return;
+  /** Who has deleted the znodes is only additional information, so a failed lookup does not affect the result. */
+  async #readOwners(flags: Flags, { session }: TreeRestoreContext): Promise<Owners | undefined> {
+    const ignore = (): void => undefined;
+    const withLookup = async (work: (lookup: LookupContext) => Promise<Owners>): Promise<Owners> => {
+      const connection = await this.connection(flags);
+      return work({ ...this.lookupContext(flags, { session, connection }), onPartial: ignore });
+    };
+    return readLiveOwners(await this.targets.first(), withLookup, ignore);
+  }
+
+  #explainUndo(plan: UndoPlan, request: RestoreRequest, owner: Owner | null): void {
+    this.#printNotes([...describeDeletedTrees(plan, request.path, owner), ...describeExceptions(plan)]);
+    for (const { text, details } of listUndoWarnings(plan, request)) {
+      this.output.printWarning(text);
+      this.#printNotes(details);
     }
   }
+
+  #printNotes(notes: readonly Suggestion[]): void {
+    for (const note of this.output.suggestions.render(notes)) this.output.printInfo(note);
+  }
+
+  async #report(
+    { zxid, different, resetVersions }: TreeRestorePlan,
+    outcome: WriteTreeCommandResult,
+    deletion?: DeletionDocument,
+  ): Promise<RestoreResult> {
+    const result = { ...outcome, ...(deletion && { deletion }), resetVersions: resetVersions.count, zxid, different };
+    await this.output.writeLongResult(result);
+    return result;
+  }
+}
+
+function checkFlags(
+  { deleted, before, since, prune, yes }: FlagValues,
+  restore: RestoreArguments,
+  isDryRun: boolean,
+): void {
+  const { path, fileFlags } = restore;
+  if (!deleted) {
+    if (since) throw new ZkdError('usage', '--since requires --deleted');
+    if (before || fileFlags.length > 0) return;
+    throw new ZkdError('usage', 'No point in time was specified: use --deleted, --before ZXID or --before TIME', {
+      suggestions: [cmd`zkd znode restore ${path} --deleted`, cmd`zkd znode history ${path} --recursive`],
+    });
+  }
+  if (prune) throw new ZkdError('usage', '--deleted removes nothing, so it cannot be used with --prune');
+  if (before && !('zxid' in before))
+    throw missingZxidError('With --deleted, --before must be a zxid. To look back to a time, use --since', restore);
+  if (yes && !before && !isDryRun)
+    throw missingZxidError(
+      '--deleted with --yes requires --before ZXID, so that a second run undoes the same deletion',
+      restore,
+    );
 }

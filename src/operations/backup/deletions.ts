@@ -103,7 +103,7 @@ export class DeletionTracker {
     this.#creditUndoPoints(open, transaction, creation?.zxid ?? 0n);
     const { deletion } = open;
     deletion.isTree ||= change.path === this.root || isAncestor(change.path, deletion.lastPath);
-    deletion.isSequential &&= /\d{10}$/.test(change.path);
+    deletion.isSequential &&= hasSequenceNumber(change.path);
     deletion.isOwn &&= creation?.session === session;
     deletion.isListed ||= isListed;
     deletion.last = { zxid, timeMs: transaction.timeMs };
@@ -192,3 +192,5 @@ export class DeletionTracker {
 }
 
 const isAncestor = (path: string, other: string): boolean => other !== '' && path !== other && isWithin(path, other);
+
+export const hasSequenceNumber = (path: string): boolean => /\d{10}$/.test(path);

@@ -16,7 +16,8 @@ export { openData, type DataOrigin, type HistoryOrigin } from './sources/open-da
 export { withProgress, type DataSource } from './sources/data-source.js';
 export type { LogFault } from './formats/log-chain.js';
 export { planBackup, type BackupOutcome } from './plan-backup.js';
-export { planTreeRestore, type TreeRestorePlan } from './plan-tree-restore.js';
+export { planTreeRestore, type TreeRestoreContext, type TreeRestorePlan } from './plan-tree-restore.js';
+export { findDeletion, planUndo, type UndoPlan } from './undo/plan-undo.js';
 export { readPastTree } from './past-tree.js';
 export { findUndoPoint } from './versions/find-undo-point.js';
 export { VersionReader, type PastChange } from './versions/read-versions.js';

@@ -4,19 +4,19 @@
  */
 import { ZkdError } from '../../errors.js';
 import {
-  isReserved,
   isWithin,
   PathSorter,
   relativePath,
+  type PastRecord,
   type PastTree,
   type Scratch,
   type TreeRecord,
 } from '../../znodes/index.js';
-import { formatHex, parentPath } from '../../zookeeper/index.js';
+import { formatHex } from '../../zookeeper/index.js';
 import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
 import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
-import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
+import { isRelated, parentCounterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
 import { readTransactionLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 import { step } from '../../runtime/step-observer.js';
@@ -33,18 +33,13 @@ class SubtreeVisitor implements DataVisitor {
   }
 
   visit(change: LoggedChange): void {
-    if (this.#isRelated(change.path)) this.changes.add(toNodeChange(change));
+    if (isRelated(this.root, change.path)) this.changes.add(toNodeChange(change));
     this.recordCounter(change);
   }
 
   recordCounter(change: LoggedChange): void {
-    if (change.type !== 'created' || change.parentSequence === undefined) return;
-    const parent = parentPath(change.path);
-    if (parent !== null && this.#isRelated(parent)) this.changes.add(counterChange(parent, change.parentSequence));
-  }
-
-  #isRelated(path: string): boolean {
-    return (isWithin(this.root, path) || isWithin(path, this.root)) && !isReserved(path, null);
+    const counter = parentCounterChange(change);
+    if (counter && isRelated(this.root, counter.path)) this.changes.add(counter);
   }
 }
 
@@ -76,9 +71,9 @@ export async function readPastTree(
       details: { path: root },
     });
   }
-  async function* readRecords(): AsyncGenerator<TreeRecord, void, undefined> {
-    for await (const { path, record } of readNodes())
-      if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
+  async function* readRecords(): AsyncGenerator<PastRecord, void, undefined> {
+    for await (const { path, record, version } of readNodes())
+      if (isWithin(root, path)) yield { ...record, path: relativePath(root, path), version };
   }
   return { readRecords, parents, zxid: formatHex(state.zxid) };
 }

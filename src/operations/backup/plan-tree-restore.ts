@@ -6,6 +6,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { FOLDERS } from '../../zookeeper/files/index.js';
 import type { LoadRequest } from './load-data.js';
 import { readPastTree } from './past-tree.js';
+import type { DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
 import { openData, type HistoryOrigin } from './sources/open-data.js';
 
@@ -17,7 +18,7 @@ interface TreeRestoreRequest extends LoadRequest {
   readonly prune: boolean;
 }
 
-interface TreeRestoreContext extends SourceContext {
+export interface TreeRestoreContext extends SourceContext {
   readonly session: ZooKeeperSession;
   /** Called when the comparison starts. Returns the callbacks that report its progress. */
   readonly trackComparison: () => { readonly onProgress: (nodes: number) => void; readonly done: () => void };
@@ -34,23 +35,34 @@ export interface TreeRestorePlan extends RevertPlan {
  * caller's clean-up runs. Rejects with `refused` for ZooKeeper's own znodes.
  */
 export async function planTreeRestore(
-  { path, origin, prune, ...loadRequest }: TreeRestoreRequest,
-  { session, trackComparison, ...context }: TreeRestoreContext,
+  request: TreeRestoreRequest,
+  context: TreeRestoreContext,
 ): Promise<TreeRestorePlan> {
-  if (isReserved(path, session.chroot))
+  const { path, prune } = request;
+  const { session, signal } = context;
+  const root = absolutePath(session.chroot ?? '/', path);
+  const { past, scratch } = await readForRestore(request, context, async (source, scratch) => {
+    const past = await readPastTree(source, root, request, { ...context, scratch });
+    return { past, scratch };
+  });
+  const { onProgress, done } = context.trackComparison();
+  const plan = await planRevert(session, path, past, { prune, scratch, signal, onProgress });
+  done();
+  return { ...plan, zxid: past.zxid, past };
+}
+
+/** Opens the files for `read`, and closes them afterwards. The scratch stays open until the caller's clean-up runs. */
+export async function readForRestore<Result>(
+  { path, origin }: Pick<TreeRestoreRequest, 'path' | 'origin'>,
+  context: TreeRestoreContext,
+  read: (source: DataSource, scratch: Scratch) => Promise<Result>,
+): Promise<Result> {
+  if (isReserved(path, context.session.chroot))
     throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
   const scratch = new Scratch();
   context.defer(() => scratch.close());
-
-  // The source is closed before the comparison, which no longer needs it.
-  const past = await withCleanUp(async (defer) => {
+  return withCleanUp(async (defer) => {
     const { source } = await openData(origin, FOLDERS, { ...context, defer });
-    const root = absolutePath(session.chroot ?? '/', path);
-    return readPastTree(source, root, loadRequest, { ...context, scratch });
+    return read(source, scratch);
   });
-
-  const { onProgress, done } = trackComparison();
-  const plan = await planRevert(session, path, past, { prune, scratch, signal: context.signal, onProgress });
-  done();
-  return { ...plan, zxid: past.zxid, past };
 }

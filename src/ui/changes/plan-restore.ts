@@ -1,22 +1,24 @@
-/** Plans to bring back a deleted tree, as `znode restore` does. */
-import { findUndoPoint, planTreeRestore, type TreeRestorePlan } from '../../operations/backup/index.js';
+/** Plans to bring back a deleted tree, as `znode restore --deleted` does. */
+import { findUndoPoint, planUndo, type DataSource, type UndoPlan } from '../../operations/backup/index.js';
+import { describeExceptions, describeResetVersions, listUndoWarnings } from '../../cli/render/undo-plan.js';
+import { undoCommand } from '../../cli/render/undo.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
-import { cmd, type Advice } from '../../runtime/text/suggestion.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
 import { absolutePath, isWithin, readStat } from '../../znodes/index.js';
-import { formatHex, isWorldReadable, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { describeFiles, withDataFiles } from '../data-files.js';
-import { isSecretUnder } from '../secret-filter.js';
-import { exposureError, hasClosedAncestor, wouldOpen } from './exposure.js';
+import { isWorldReadable, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { describeFiles } from '../data-files.js';
+import { isSecret, isSecretUnder } from '../secret-filter.js';
+import { exposureError, hasClosedAncestor } from './exposure.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { writePlan } from './write-plan.js';
 
-/** Rejects if the tree has lost the protection of a parent, or if an old ACL would open a znode that is closed now. */
+/** Rejects if a znode would come back without the protection that the ACL of a parent gave it. */
 async function checkSecrets(
   session: ZooKeeperSession,
   root: string,
-  { past, parents, changes }: TreeRestorePlan,
+  { past, parents }: UndoPlan,
   command: Advice,
 ): Promise<void> {
   await session.sync('/');
@@ -24,17 +26,19 @@ async function checkSecrets(
   // The current ACLs above a chroot are unknown, so the past ones are not compared with them.
   const pastParents = [...past.parents].filter(([path]) => isWithin(session.chroot ?? '/', path));
   const hadClosedParent = isSecretUnder(pastParents.map(([, { acl }]) => acl ?? undefined));
-  const withNewAcl = new Set<string>();
-  for await (const { path, fields } of changes) if (fields.includes('acl')) withNewAcl.add(path);
+  /** The highest znode of the current branch that was closed, and one that will be closed after the restore. */
+  let wasClosed = hadClosedParent ? root : undefined;
+  let willBeClosed: string | undefined;
   for await (const { path: relative, acl } of past.readRecords()) {
     const path = absolutePath(root, relative);
+    if (willBeClosed !== undefined && isWithin(willBeClosed, path)) continue;
     const isOpen = isWorldReadable(acl ?? []);
-    if (path === root && !isOpen) return;
-    if (hadClosedParent) throw exposureError(root, 'a parent was closed at that time, and is open now', command);
-    if (withNewAcl.size === 0) return;
-    // Parents come first, so the highest znode that would be opened is found.
-    if (withNewAcl.has(path) && (await wouldOpen(session, path, acl ?? [])))
-      throw exposureError(path, 'it is closed now, and its earlier ACL is open', command);
+    if (wasClosed === undefined || !isWithin(wasClosed, path)) wasClosed = isOpen ? undefined : path;
+    if (wasClosed === undefined) continue;
+    // A znode that exists again keeps its current ACL.
+    const exists = (await readStat(session, path)) !== null;
+    if (exists ? await isSecret(session, path) : !isOpen) willBeClosed = path;
+    else if (!exists) throw exposureError(path, 'a parent was closed at that time, and is open now', command);
   }
 }
 
@@ -43,29 +47,29 @@ export async function planRestore(path: string, id: string, context: PlanContext
   const { session, ui, signal, warn, defer } = context;
   const [, deletedAt] = /^(0x[0-9a-f]{1,16})\.\d+$/.exec(id) ?? [];
   if (deletedAt === undefined) throw invalidValue('Change', id, 'the id of a change in the history');
-  const zxid = await withDataFiles(ui, context, (source) =>
-    findUndoPoint(source, absolutePath(session.chroot ?? '/', path), BigInt(deletedAt)),
-  );
-  const before = { text: formatHex(zxid), zxid };
+  const findStart = (source: DataSource): Promise<bigint> =>
+    findUndoPoint(source, absolutePath(session.chroot ?? '/', path), BigInt(deletedAt));
   const files = await describeFiles(ui, context);
   const trackComparison = () => ({ onProgress() {}, done() {} });
-  const plan = await planTreeRestore(
-    { path, origin: files.origin, before, prune: false, acceptDataLoss: false },
+  const plan = await planUndo(
+    { path, origin: files.origin, findStart, acceptDataLoss: false },
     { ...files.context, session, signal, defer, trackComparison },
   );
-  const command = cmd`zkd znode restore ${path} --before ${before.text}`;
+  const restore = { path, fileFlags: [] };
+  const command = undoCommand(restore, plan.start.zxid);
   await checkSecrets(session, path, plan, command);
   const count = plan.changeCount + plan.parents.length;
-  const newerCount = plan.differentCount - plan.changeCount;
-  if (count > 0 && (await readStat(session, path)) !== null)
-    warn(`"${path}" exists again. The znodes that are marked with "~" get their earlier data or ACL`);
+  for (const { text, details } of listUndoWarnings(plan, restore))
+    warn([text, ...ui.renderSuggestions(details)].join('\n'));
+  const resetVersions = describeResetVersions(plan);
+  if (resetVersions !== undefined) warn(resetVersions);
   return {
-    summary: count > 0 ? `Restore ${formatNodeCount(count)}` : 'The tree is already as it was before the deletion',
+    summary: count > 0 ? `Restore ${formatNodeCount(count)}` : 'No deleted znode is left to restore',
     count,
     lines: linesOfWrite(plan),
     notes: [
       'Ephemeral znodes, versions and times do not come back.',
-      ...(newerCount > 0 ? [`Created since then, and kept: ${formatNodeCount(newerCount)}.`] : []),
+      ...describeExceptions(plan).map((note) => `${note}.`),
     ],
     command,
     async apply() {

@@ -6,9 +6,14 @@ import { pairByPath } from './pair-by-path.js';
 import { readTree } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
 
-export interface PastTree {
+export interface PastRecord extends TreeRecord {
+  /** The version that the data had, if it is known. A client cannot set it. */
+  readonly version?: number;
+}
+
+export interface PastTree<Node extends PastRecord = PastRecord> {
   /** Yields the records in tree order. Each call starts at the root again. */
-  readonly readRecords: () => AsyncGenerator<TreeRecord, void, undefined>;
+  readonly readRecords: () => AsyncGenerator<Node, void, undefined>;
   /** The ancestors of the tree's root. The keys are their full paths, including any chroot. */
   readonly parents: ReadonlyMap<string, TreeRecord>;
 }
@@ -16,7 +21,7 @@ export interface PastTree {
 export interface ComparedNode {
   /** The absolute path of the znode. */
   readonly path: string;
-  readonly past: TreeRecord | undefined;
+  readonly past: PastRecord | undefined;
   readonly current: TreeRecord | undefined;
   /** How the two states differ, if they do. Ephemeral znodes count as absent. */
   readonly difference: Difference | undefined;

@@ -4,7 +4,7 @@ import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
-import { compareWithPast, asPersistent, type ComparedNode, type PastTree } from './compare-past.js';
+import { compareWithPast, asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
 import { resumeImporterIdentity } from './importer-key.js';
@@ -25,12 +25,19 @@ export interface RevertPlan {
   readonly lowCounterCount: number;
   /** Whether recreating a znode and its children would leave its sequence counter lower than it was before. */
   readonly hasCounterGaps: boolean;
+  readonly resetVersions: Readonly<ResetVersions>;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
   readonly write: (options: RevertOptions) => Promise<WriteTreeResult>;
 }
 
-interface PlanOptions {
+/** The written znodes that end up with a lower version than they had. */
+interface ResetVersions {
+  count: number;
+  highest?: { readonly path: string; readonly version: number };
+}
+
+export interface PlanOptions {
   readonly prune: boolean;
   /** The storage for the plan. It must stay open as long as the plan is used. */
   readonly scratch: Scratch;
@@ -52,15 +59,32 @@ interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
 const MAX_DRIFT_PATHS = 100;
 
 /** Compares `past` with the current tree. Ephemeral znodes are neither restored nor removed. */
-export async function planRevert(
+export function planRevert(
   session: ZooKeeperSession,
   root: string,
   past: PastTree,
-  { prune, scratch, signal, onProgress }: PlanOptions,
+  options: PlanOptions,
+): Promise<RevertPlan> {
+  const compare = () => compareWithPast(session, root, past, options.signal);
+  return planWrites(session, root, { compare, pastParents: past.parents, mode: 'overwrite' }, options);
+}
+
+interface Comparison {
+  /** Yields the znodes in tree order. Those with a difference are written. */
+  readonly compare: () => AsyncGenerator<ComparedNode, void, undefined>;
+  readonly pastParents: PastTree['parents'];
+  readonly mode: 'create' | 'overwrite';
+}
+
+/** Turns a comparison with the past into a plan. */
+export async function planWrites(
+  session: ZooKeeperSession,
+  root: string,
+  { compare, pastParents, mode }: Comparison,
+  { prune, scratch, onProgress }: PlanOptions,
 ): Promise<RevertPlan> {
   // Authenticate with the stored key, because znodes that an interrupted run has left may be unreadable without it.
   await resumeImporterIdentity(session);
-  const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
   const plan = new PlanBuilder(scratch, prune);
   let nodes = 0;
   for await (const node of compare()) {
@@ -69,7 +93,7 @@ export async function planRevert(
     onProgress?.(nodes);
   }
   const pastParent = (path: string): TreeRecord | undefined =>
-    past.parents.get(absolutePath(session.chroot ?? '/', path));
+    pastParents.get(absolutePath(session.chroot ?? '/', path));
   const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
   const { different, records, extras } = plan;
@@ -80,6 +104,7 @@ export async function planRevert(
     changeCount: plan.writeCount + extras.removableCount,
     lowCounterCount: plan.lowCounterCount,
     hasCounterGaps: plan.counterGap > 0 || parents.some(({ nextSequence = 0 }) => nextSequence > 1),
+    resetVersions: plan.resetVersions,
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift && (await plan.findDrift(compare()));
@@ -87,7 +112,7 @@ export async function planRevert(
       const unchanged = plan.unchangedCount - (drift?.pastCount ?? 0);
       return writeTree(session, root, records[Symbol.asyncIterator](), {
         ...options,
-        mode: 'overwrite',
+        mode,
         plan: { parents, unchanged, extras, checksRevisions: !ignoresRevisions },
       });
     },
@@ -112,6 +137,7 @@ class PlanBuilder {
   /** The znodes to write. It also has the past tree's ephemeral znodes, which are counted but not written. */
   readonly records: Spool<PlannedRecord>;
   readonly extras: Extras;
+  readonly resetVersions: ResetVersions = { count: 0 };
   writeCount = 0;
   unchangedCount = 0;
   lowCounterCount = 0;
@@ -137,6 +163,7 @@ class PlanBuilder {
     } else if (past && difference) {
       this.records.add({ planned: revision, ...(revision ? asPersistent(past) : past) });
       this.writeCount += 1;
+      this.#checkVersion(path, past, revision ? revision.version + 1 : 0);
       if (!current) this.#countMissing(path, past);
     } else if (past) {
       this.unchangedCount += 1;
@@ -147,6 +174,13 @@ class PlanBuilder {
     }
     const isRestored = past !== undefined && past.kind !== 'ephemeral';
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
+  }
+
+  #checkVersion(path: string, { version = 0 }: PastRecord, newVersion: number): void {
+    if (version <= newVersion) return;
+    const reset = this.resetVersions;
+    reset.count += 1;
+    if (version > (reset.highest?.version ?? 0)) reset.highest = { path, version };
   }
 
   #countMissing(path: string, { nextSequence = 0 }: TreeRecord): void {

@@ -204,7 +204,8 @@ class TreeWriter {
     await this.#parentsReady;
     if (this.#branches.hasReady) await this.#finishReadyBranches();
     if (record.isCounterOnly) {
-      this.#branches.settle(this.#branches.enter(path, record), 'unchanged');
+      // A kept node never gets a temporary ACL.
+      this.#branches.settle(this.#branches.enter(path, record), this.#options.mode === 'create' ? 'kept' : 'unchanged');
       return;
     }
     if (this.#options.plan) await this.#awaitProtection(path, record);

@@ -2,7 +2,7 @@
 import { messageOf, ZkdError } from '../../errors.js';
 import { formatHex, type NodeKind } from '../index.js';
 import { OP, PacketReader, type RawAclEntry } from '../jute/index.js';
-import type { Transaction } from './transaction-log.js';
+import type { Transaction, TransactionHeader } from './transaction-log.js';
 
 /** A znode as it is stored in a server's files. `data` is a view into a larger buffer, and keeps it in memory. */
 export interface StoredNode {
@@ -15,6 +15,9 @@ export interface StoredNode {
   readonly owner: bigint | null;
   /** The number of the next sequential child. It counts all children that were ever created, of any kind. */
   readonly nextSequence: number;
+  /** The version of the data. */
+  readonly version: number;
+  readonly createdMs: number;
 }
 
 interface Creation extends StoredNode {
@@ -24,37 +27,38 @@ interface Creation extends StoredNode {
 
 export type LoggedChange =
   | ({ readonly type: 'created' } & Creation)
-  | ({ readonly type: 'changed' } & Pick<StoredNode, 'path' | 'data'>)
+  | ({ readonly type: 'changed' } & Pick<StoredNode, 'path' | 'data' | 'version'>)
   | ({ readonly type: 'acl' } & Pick<StoredNode, 'path' | 'acl'>)
   | { readonly type: 'deleted'; readonly path: string };
 
 /** Returns the changes that a transaction makes. Throws `failure` for an unknown or malformed transaction. */
-export function changesOf({ type, body, session, zxid, file, end }: Transaction): LoggedChange[] {
+export function changesOf(transaction: Transaction): LoggedChange[] {
+  const { type, body, zxid, file, end } = transaction;
   try {
-    return decode(type, body, session);
+    return decode(type, body, transaction);
   } catch (cause) {
-    const transaction = `Transaction ${formatHex(zxid)} in ${file}, before byte ${end}`;
-    throw new ZkdError('failure', `${transaction}, cannot be read: ${messageOf(cause)}`, { cause });
+    const subject = `Transaction ${formatHex(zxid)} in ${file}, before byte ${end}`;
+    throw new ZkdError('failure', `${subject}, cannot be read: ${messageOf(cause)}`, { cause });
   }
 }
 
-function decode(type: number, body: PacketReader, session: bigint): LoggedChange[] {
+function decode(type: number, body: PacketReader, header: TransactionHeader): LoggedChange[] {
   switch (type) {
     case OP.create:
     case OP.create2:
     case OP.createContainer:
     case OP.createTtl:
-      return [decodeCreation(type, body, session)];
+      return [decodeCreation(type, body, header)];
     case OP.set:
     case OP.reconfig:
-      return [{ type: 'changed', path: body.string(), data: body.buffer() }];
+      return [{ type: 'changed', path: body.string(), data: body.buffer(), version: body.int() }];
     case OP.setAcl:
       return [{ type: 'acl', path: body.string(), acl: body.aclEntries() }];
     case OP.delete:
     case OP.deleteContainer:
       return [{ type: 'deleted', path: body.string() }];
     case OP.multi:
-      return decodeMulti(body, session);
+      return decodeMulti(body, header);
     case OP.close:
       return decodeSessionClose(body);
     case OP.open:
@@ -66,7 +70,7 @@ function decode(type: number, body: PacketReader, session: bigint): LoggedChange
   }
 }
 
-function decodeCreation(type: number, body: PacketReader, session: bigint): LoggedChange {
+function decodeCreation(type: number, body: PacketReader, { session, timeMs }: TransactionHeader): LoggedChange {
   const path = body.string();
   const data = body.buffer();
   const acl = body.aclEntries();
@@ -74,7 +78,19 @@ function decodeCreation(type: number, body: PacketReader, session: bigint): Logg
   const parentSequence = body.int();
   const ttlMs = kind === 'ttl' ? body.number() : null;
   const owner = kind === 'ephemeral' ? session : null;
-  return { type: 'created', path, data, acl, kind, ttlMs, owner, nextSequence: 0, parentSequence };
+  return {
+    type: 'created',
+    path,
+    data,
+    acl,
+    kind,
+    ttlMs,
+    owner,
+    nextSequence: 0,
+    version: 0,
+    createdMs: timeMs,
+    parentSequence,
+  };
 }
 
 function readKind(type: number, body: PacketReader): NodeKind {
@@ -87,12 +103,12 @@ function readKind(type: number, body: PacketReader): NodeKind {
  * Decodes a multi transaction. If one operation has failed, the earlier operations are in the log although they were
  * not applied.
  */
-function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
+function decodeMulti(body: PacketReader, header: TransactionHeader): LoggedChange[] {
   const changes: LoggedChange[] = [];
   for (let remaining = body.int(); remaining > 0; remaining -= 1) {
     const type = body.int();
     if (type === OP.error) return [];
-    changes.push(...decode(type, new PacketReader(body.buffer()), session));
+    changes.push(...decode(type, new PacketReader(body.buffer()), header));
   }
   return changes;
 }

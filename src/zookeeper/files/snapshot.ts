@@ -61,7 +61,7 @@ export async function readSnapshot(
     await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
-      const { data, aclId, owner, zxid, nextSequence } = readNode(record);
+      const { data, aclId, owner, zxid, nextSequence, version, createdMs } = readNode(record);
       treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
       // The zxid of the config znode is the version of the list of members, not a change of the tree.
       if (path !== CONFIG_NODE && zxid > maxZxid) maxZxid = zxid;
@@ -69,7 +69,7 @@ export async function readSnapshot(
       if (kind.owner !== null) sessions.add(kind.owner);
       hasLegacyTtl ||= kind.kind === 'ttl' && owner >> 40n === LEGACY_TTL_MARK;
       const acl = aclId === -1n ? OPEN_ACL : (acls.get(aclId) ?? []);
-      onNode?.({ path: path || '/', data, acl, nextSequence, ...kind });
+      onNode?.({ path: path || '/', data, acl, nextSequence, version, createdMs, ...kind });
       return true;
     });
     await input.verifySeal();
@@ -93,7 +93,7 @@ export async function readSnapshot(
   }
 }
 
-interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence'> {
+interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence' | 'version' | 'createdMs'> {
   readonly aclId: bigint;
   readonly owner: bigint;
   /** The last change of the znode or its list of children. */
@@ -105,15 +105,17 @@ function readNode(record: PacketReader): NodeRecord {
   const aclId = record.long();
   record.number();
   const mzxid = record.long();
-  // Skip the two timestamps and the version of the data.
-  for (let field = 0; field < 5; field += 1) record.int();
+  const createdMs = record.number();
+  // Skip the time of the last change.
+  record.number();
+  const version = record.int();
   // Unlike the `cversion` that clients get, the stored one does not count deletions.
   const nextSequence = record.int();
   // Skip the version of the ACL.
   record.int();
   const owner = BigInt.asUintN(64, record.long());
   const pzxid = record.long();
-  return { data, aclId, owner, nextSequence, zxid: mzxid > pzxid ? mzxid : pzxid };
+  return { data, aclId, owner, nextSequence, version, createdMs, zxid: mzxid > pzxid ? mzxid : pzxid };
 }
 
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {

@@ -124,9 +124,14 @@ describe('an undo', () => {
     const { post, read } = await serve('--write');
     await put('/closed', 'public at first');
     await session.setAcl('/closed', CLOSED);
+    await put('/recreated/key', 'SECRET-below');
+    await session.setAcl('/recreated', CLOSED);
+    for (const path of ['/recreated/key', '/recreated']) await session.delete(path);
+    await put('/recreated', 'open now');
     const cases = [
       { kind: 'revert', path: '/reopened', type: 'changed' },
       { kind: 'revert', path: '/closed', type: 'acl' },
+      { kind: 'restore', path: '/recreated', type: 'deleted' },
       { kind: 'restore', path: '/gone/key', type: 'deleted' },
     ];
     const updates = await read(cases.map(({ path }) => `history ${path}`));

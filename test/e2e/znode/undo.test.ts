@@ -120,15 +120,14 @@ it('the history lists each kind of change, and agrees with TxnLogToolkit', async
   for (const { zxid, path } of ours) expect(theirs.find((line) => line[2] === zxid)?.[3]).toContain(path);
 });
 
-it('undoes a recursive delete with the two commands of the manual', async () => {
+it('undoes a recursive delete with the command of the manual', async () => {
   const as = 'ZKD_AUTH=digest:app:example zkd znode';
   await type(`${as} export /app app.jsonl && ${as} rm /app --recursive --yes`);
   const manual = await readFile(new URL('../../../docs/undo.md', import.meta.url), 'utf8');
-  const [historyCommand = '', restoreCommand = '', ...more] =
-    /```sh\n([^]*?)\n```/.exec(manual)?.[1]?.split('\n') ?? [];
-  expect(more).toEqual([]);
-  const zxid = /next: zkd znode restore \/app --before (\w+)/.exec((await type(historyCommand)).output)?.[1] ?? '';
-  expect((await type(`${restoreCommand.replace(/0x\w+/, zxid)} --yes`)).output).not.toContain('Warning');
+  const [, command = ''] = /```sh\n(.*)\n```/.exec(manual) ?? [];
+  const [suggested = '', zxid] =
+    /zkd znode restore .* --before (\w+).* --yes.*/.exec((await typing.type(command)).output) ?? [];
+  expect((await type(suggested)).output).not.toMatch(/Warning: (?!The restore resets the version)/);
   await type(`${as} diff app.jsonl /app`);
   const again = await history(`/app --recursive --since ${zxid}`);
   expect(

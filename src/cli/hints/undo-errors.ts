@@ -1,0 +1,44 @@
+/** The errors of `znode restore --deleted` that lead to another command. */
+import { ZkdError } from '../../errors.js';
+import { formatPoint, type LogPoint, type UndoChoice } from '../../operations/backup/index.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import type { Owners } from '../../servers/sessions/index.js';
+import { formatHex } from '../../zookeeper/index.js';
+import { ownerOfChange } from '../render/history.js';
+import { listCandidates, UNCLEAR_CHOICE, undoCommand, type RestoreArguments } from '../render/undo.js';
+
+export const missingZxidError = (message: string, { path, fileFlags }: RestoreArguments): ZkdError =>
+  new ZkdError('usage', message, {
+    suggestions: [advice`To find the zxid: ${cmd`zkd znode restore ${path} --deleted --dry-run ${fileFlags}`}`],
+  });
+
+export const noDeletionError = (since: LogPoint, { path, fileFlags }: RestoreArguments): ZkdError =>
+  new ZkdError('not-found', `The logs show no deletion to undo at or below "${path}" since ${formatPoint(since)}`, {
+    suggestions: [
+      'To look further back, run the same command with an earlier --since',
+      'To undo a routine deletion, such as that of queue entries, pass the zxid of its first delete as --before',
+      advice`To list all deletes: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`,
+    ],
+    details: { path },
+  });
+
+export function unclearChoiceError(
+  choice: UndoChoice,
+  restore: RestoreArguments,
+  clients: Owners | undefined,
+): ZkdError {
+  const deletions = [choice.deletion, ...choice.alternatives];
+  const sessions = deletions.map(({ session }) => formatHex(session));
+  const owners = new Map(sessions.map((session) => [session, ownerOfChange({ session, declared: null }, clients)]));
+  const points = deletions.flatMap(({ first, best }) => [first, best]);
+  return new ZkdError('usage', UNCLEAR_CHOICE, {
+    suggestions: listCandidates(choice, { ...restore, owners }),
+    details: { candidates: Array.from(new Set(points), ({ zxid }) => formatHex(zxid)) },
+  });
+}
+
+/** Replaces the usual advice to add `--yes`, which requires `--before`. */
+export const unconfirmedUndoError = (restore: RestoreArguments, zxid: bigint): ZkdError =>
+  new ZkdError('usage', 'Confirmation is required, but zkd cannot prompt here', {
+    suggestions: [undoCommand(restore, zxid, '--yes')],
+  });

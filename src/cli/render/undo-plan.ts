@@ -1,0 +1,134 @@
+/** Describes the plan of `znode restore`, for the terminal and the web UI. */
+import { formatStamp, type UndoPlan } from '../../operations/backup/index.js';
+import { formatCount } from '../../runtime/text/plural.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { Owner } from '../../servers/sessions/index.js';
+import { absolutePath, type RecreatedNode, type RevertPlan } from '../../znodes/index.js';
+import { formatHex } from '../../zookeeper/index.js';
+import { formatNodeCount } from '../terminal/node-progress.js';
+import { describeSession, undoCommand, type RestoreArguments } from './undo.js';
+import { listPaths } from './znode.js';
+
+const MAX_LISTED = 20;
+
+interface DeletedTreeDocument {
+  readonly path: string;
+  readonly count: number;
+  /** The first delete in the tree. */
+  readonly zxid: string;
+  /** Whether the tree may have told the application to delete the others. */
+  readonly mayBeRequest: boolean;
+}
+
+export interface DeletionDocument {
+  readonly zxid: string;
+  readonly time: string;
+  readonly session: string;
+  readonly owner: Owner | null;
+  readonly count: number;
+  readonly trees: readonly DeletedTreeDocument[];
+  readonly treeCount: number;
+  readonly recreated: readonly RecreatedNode[];
+  readonly recreatedCount: number;
+  readonly consumedCount: number;
+}
+
+export function deletionDocument(
+  { start, past, later }: UndoPlan,
+  root: string,
+  owner: Owner | null,
+): DeletionDocument {
+  const { summary } = past;
+  const requests = summary.findRequests();
+  return {
+    zxid: formatHex(start.zxid),
+    time: new Date(start.timeMs).toISOString(),
+    session: formatHex(start.session),
+    owner,
+    count: summary.nodeCount,
+    trees: summary.trees.map((tree) => ({
+      path: absolutePath(root, tree.path),
+      count: tree.count,
+      zxid: formatHex(tree.firstZxid),
+      mayBeRequest: requests.includes(tree),
+    })),
+    treeCount: summary.treeCount,
+    recreated: later.recreated,
+    recreatedCount: later.recreatedCount,
+    consumedCount: later.consumedCount,
+  };
+}
+
+/** Says who has deleted which trees, and when. */
+export function describeDeletedTrees({ start, past }: UndoPlan, root: string, owner: Owner | null): string[] {
+  const { trees, treeCount, nodeCount } = past.summary;
+  const deleter = start.session === 0n ? 'The servers' : describeSession(start.session, owner);
+  return [
+    `${deleter} deleted ${formatNodeCount(nodeCount)}, starting at ${formatStamp(start)}:`,
+    ...trees.slice(0, MAX_LISTED).map(({ path, count }) => `  ${absolutePath(root, path)} (${formatNodeCount(count)})`),
+    ...mentionRest(treeCount),
+  ];
+}
+
+const mentionRest = (count: number): string[] => (count > MAX_LISTED ? [`  and ${count - MAX_LISTED} more`] : []);
+
+/** Explains where the plan differs from the deletion. */
+export function describeExceptions({ past, later }: UndoPlan): string[] {
+  const counts = [
+    ['Ephemeral, and therefore not restored', past.ephemeralCount],
+    ['Already restored once and consumed since, and therefore not restored again', later.consumedCount],
+    ['Deleted separately, but restored as parents', later.ancestorCount],
+  ] as const;
+  return counts.filter(([, count]) => count > 0).map(([label, count]) => `${label}: ${formatNodeCount(count)}`);
+}
+
+/** A warning, and the lines that say what to do about it. */
+export interface UndoWarning {
+  readonly text: string;
+  readonly details: readonly Suggestion[];
+}
+
+export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): UndoWarning[] {
+  return [warnAboutRecreated(plan, restore), warnAboutRequests(plan, restore)].filter((one) => one !== undefined);
+}
+
+function warnAboutRecreated({ later }: UndoPlan, { fileFlags }: RestoreArguments): UndoWarning | undefined {
+  const { recreated, recreatedCount } = later;
+  if (recreatedCount === 0) return undefined;
+  const describe = ({ path, fields, deletedAt }: RecreatedNode): Suggestion => {
+    if (fields.length === 0) return `  ${path} cannot be read, so it may differ`;
+    if (fields.includes('kind')) return `  ${path} is ephemeral now`;
+    const differences = fields.map((field) => (field === 'acl' ? 'another ACL' : 'other data')).join(' and ');
+    const revert = cmd`zkd znode restore ${path} --before ${deletedAt} ${fileFlags}`;
+    return advice`  ${path} has ${differences}. To overwrite it: ${revert}`;
+  };
+  return {
+    text: `zkd does not change ${formatNodeCount(recreatedCount)} that another client has written since the deletion:`,
+    details: [...recreated.slice(0, MAX_LISTED).map(describe), ...mentionRest(recreatedCount)],
+  };
+}
+
+function warnAboutRequests({ past, changeCount }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
+  const requests = past.summary.findRequests();
+  if (requests.length === 0 || changeCount === 0) return undefined;
+  const paths = listPaths(requests.map(({ path }) => absolutePath(restore.path, path)));
+  const others = past.summary.trees.filter((tree) => !requests.includes(tree));
+  const commands = others.map(({ path, firstZxid }) =>
+    undoCommand({ ...restore, path: absolutePath(restore.path, path) }, firstZxid),
+  );
+  return {
+    text:
+      `The deletion includes ${formatCount(requests.length, 'tree')} created just before it: ${paths}. ` +
+      'If that was a request to delete the older trees, the application will delete them again. To restore only those:',
+    details: commands.map((command) => advice`  ${command}`),
+  };
+}
+
+/** Warns if znodes end up with a lower version than they had. */
+export function describeResetVersions({ resetVersions: { count, highest } }: RevertPlan): string | undefined {
+  if (!highest) return undefined;
+  return (
+    `The restore resets the version of ${formatNodeCount(count)}; that of "${highest.path}" was ${highest.version}. ` +
+    'Check applications that use versions as counters'
+  );
+}

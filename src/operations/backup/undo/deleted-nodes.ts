@@ -1,0 +1,42 @@
+/** Merges the changes of a znode up to the delete that is to be undone, and ignores those after it. Pure. */
+import type { SortRules } from '../../../znodes/index.js';
+import type { TransactionStamp } from '../log-point.js';
+import { counterChange, REPLAY_RULES, type NodeChange } from '../node-changes.js';
+
+export interface TrackedNode {
+  readonly path: string;
+  readonly change: NodeChange;
+  /** The delete that is to be undone. If the deletion has removed a path twice, the first znode is the original. */
+  readonly deleted?: TransactionStamp;
+  /** The data with which a sequential znode of this name was last created after that delete. */
+  readonly recreatedWith?: Buffer;
+}
+
+export const TRACKING_RULES: SortRules<TrackedNode> = {
+  write(writer, { change, deleted, recreatedWith }) {
+    REPLAY_RULES.write(writer, change);
+    writer.bool(deleted !== undefined);
+    if (deleted) writer.long(deleted.zxid).long(BigInt(deleted.timeMs));
+    writer.bool(recreatedWith !== undefined);
+    if (recreatedWith) writer.buffer(recreatedWith);
+  },
+  read(reader) {
+    const change = REPLAY_RULES.read(reader);
+    const deleted = reader.bool() ? { zxid: reader.long(), timeMs: reader.number() } : undefined;
+    const recreatedWith = reader.bool() ? reader.buffer() : undefined;
+    return { path: change.path, change, deleted, recreatedWith };
+  },
+  combine(earlier, later) {
+    const { path } = earlier;
+    // After the delete only the counter matters, so that no sequence number is used twice.
+    const change = earlier.deleted ? counterChange(path, later.change.record.nextSequence ?? 0) : later.change;
+    return {
+      path,
+      change: REPLAY_RULES.combine(earlier.change, change),
+      deleted: earlier.deleted ?? later.deleted,
+      recreatedWith: later.deleted ? later.recreatedWith : (later.recreatedWith ?? earlier.recreatedWith),
+    };
+  },
+  isVoid: ({ change, deleted }) => !deleted && REPLAY_RULES.isVoid(change),
+  sizeOf: ({ change, recreatedWith }) => REPLAY_RULES.sizeOf(change) + (recreatedWith?.length ?? 0),
+};

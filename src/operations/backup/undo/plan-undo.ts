@@ -1,0 +1,78 @@
+/** Plans `znode restore --deleted`: finds a deletion in the logs, and creates exactly its znodes again. */
+import { ZkdError } from '../../../errors.js';
+import { step } from '../../../runtime/step-observer.js';
+import { absolutePath, planUndelete, type UndeletePlan } from '../../../znodes/index.js';
+import { formatHex } from '../../../zookeeper/index.js';
+import { chooseUndo, type UndoChoice } from '../choose-undo.js';
+import { History, type HistoryRequest } from '../history.js';
+import { readForRestore, type TreeRestoreContext, type TreeRestorePlan } from '../plan-tree-restore.js';
+import { withProgress, type DataSource, type ReadContext } from '../sources/data-source.js';
+import type { HistoryOrigin } from '../sources/open-data.js';
+import type { DeletionStart } from './deletion-replay.js';
+import { readDeletion, type PastDeletion } from './read-deletion.js';
+
+interface UndoRequest {
+  /** The root of the tree, relative to the chroot of the session. */
+  readonly path: string;
+  readonly origin: HistoryOrigin;
+  readonly acceptDataLoss: boolean;
+  /** Returns the zxid at which the deletion starts. */
+  readonly findStart: (source: DataSource) => Promise<bigint>;
+}
+
+export interface UndoPlan extends TreeRestorePlan, UndeletePlan {
+  readonly past: PastDeletion;
+  readonly start: DeletionStart;
+}
+
+/** The plan is valid until the caller's clean-up runs. Rejects with `not-found` if there is nothing to bring back. */
+export async function planUndo(request: UndoRequest, context: TreeRestoreContext): Promise<UndoPlan> {
+  const { path, acceptDataLoss, findStart } = request;
+  const { session, signal } = context;
+  const root = absolutePath(session.chroot ?? '/', path);
+  const { past, start, scratch } = await readForRestore(request, context, async (source, scratch) => {
+    const zxid = await findStart(source);
+    const past = await readDeletion(source, { root, zxid, acceptDataLoss }, { ...context, scratch });
+    if (!past.start || past.summary.nodeCount === 0) throw nothingDeletedError(path, zxid, past);
+    return { past, start: past.start, scratch };
+  });
+  const { onProgress, done } = context.trackComparison();
+  const plan = await planUndelete(session, path, past, { scratch, signal, onProgress });
+  done();
+  return { ...plan, zxid: past.zxid, past, start };
+}
+
+function nothingDeletedError(path: string, zxid: bigint, { ephemeralCount }: PastDeletion): ZkdError {
+  const message =
+    ephemeralCount > 0
+      ? `The deletion at ${formatHex(zxid)} removed only ephemeral znodes from "${path}", which cannot be restored`
+      : `No deletion at or below "${path}" starts at ${formatHex(zxid)}`;
+  return new ZkdError('not-found', message, {
+    suggestions: ['Use "znode history --recursive" with the same files to find the zxid of the first delete'],
+    details: { path },
+  });
+}
+
+/** Chooses a deletion as `znode history` does. Warns about the parts of the period that the logs do not show. */
+export function findDeletion(
+  source: DataSource,
+  request: Pick<HistoryRequest, 'path' | 'chroot' | 'since'>,
+  context: ReadContext,
+): Promise<UndoChoice | undefined> {
+  const { observer, signal } = context;
+  const stepName = 'find the deletion';
+  return step(context, stepName, async () => {
+    const history = new History({ ...request, recursive: true });
+    const trackedSource = withProgress(source, signal, (note) => observer.update(stepName, note));
+    const reading = history.read(trackedSource, ({ message }) =>
+      observer.warn(`The history is incomplete: ${message}`),
+    );
+    while (!(await reading.next()).done);
+    const choice = chooseUndo(history.deletions);
+    if (!choice && history.startsBeforeLogs)
+      observer.warn('The logs start after --since, so they may miss the deletion');
+    if (choice?.deletion.mayStartEarlier)
+      observer.warn('The deletion may have started earlier, where the logs are missing');
+    return choice;
+  });
+}

@@ -1,0 +1,143 @@
+/** Plans how to create deleted znodes again, without changing any znode that another client has written. */
+import { hasReason } from '../../errors.js';
+import { inBatches } from '../../runtime/async/in-batches.js';
+import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { absolutePath, isWithin } from '../tree/tree-path.js';
+import { CONCURRENCY } from '../tree/walk.js';
+import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
+import { readAcl } from './parent-access.js';
+import type { TreeRecord } from './record-format.js';
+import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
+import { differingFields, type Field } from './same-node.js';
+import { isTemporaryAcl } from './temporary-acl.js';
+
+/** A deleted znode, or an ancestor of one. */
+export interface DeletedRecord extends PastRecord {
+  /** The zxid of the delete. It is undefined for an ancestor, which is created only if it is missing. */
+  readonly deletedAt: string | undefined;
+  /** Whether it is a sequential znode that has already been restored. If it is missing again, it was consumed. */
+  readonly wasRestored: boolean;
+}
+
+/** A deleted znode that exists again, but not as it was. */
+export interface RecreatedNode {
+  readonly path: string;
+  /** What differs. It is empty if the znode cannot be read. */
+  readonly fields: readonly Field[];
+  readonly deletedAt: string;
+}
+
+/** What has happened to the deleted znodes since their deletion. */
+export interface LaterChanges {
+  /** The first `MAX_RECREATED` of the znodes that `recreatedCount` counts. */
+  readonly recreated: RecreatedNode[];
+  recreatedCount: number;
+  /** The number of sequential znodes that were restored and then deleted again. They stay deleted. */
+  consumedCount: number;
+  /** The number of ancestors that were deleted separately, and have to be created too. */
+  ancestorCount: number;
+}
+
+export interface UndeletePlan extends RevertPlan {
+  readonly later: Readonly<LaterChanges>;
+}
+
+const MAX_RECREATED = 1000;
+
+/** Compares only the deleted znodes and their ancestors with the servers, however large the rest of the tree is. */
+export async function planUndelete(
+  session: ZooKeeperSession,
+  root: string,
+  past: PastTree<DeletedRecord>,
+  options: Omit<PlanOptions, 'prune'>,
+): Promise<UndeletePlan> {
+  const later: LaterChanges = { recreated: [], recreatedCount: 0, consumedCount: 0, ancestorCount: 0 };
+  const compare = () => selectWrites(readCurrentNodes(session, root, past, options.signal), later);
+  const comparison = { compare, pastParents: past.parents, mode: 'create' } as const;
+  const plan = await planWrites(session, root, comparison, { ...options, prune: false });
+  return {
+    ...plan,
+    later,
+    // A znode that appears after the plan was made belongs to another client, even if nobody was asked to confirm.
+    write: (writeOptions) => plan.write({ ...writeOptions, ignoresRevisions: false, onDrift: undefined }),
+  };
+}
+
+interface NodePair {
+  readonly path: string;
+  readonly past: DeletedRecord;
+  readonly current: TreeRecord | undefined;
+}
+
+async function* selectWrites(
+  pairs: AsyncIterable<NodePair>,
+  later: LaterChanges,
+): AsyncGenerator<ComparedNode, void, undefined> {
+  let consumedRoot: string | undefined;
+  for await (const pair of pairs) {
+    const { path, past, current } = pair;
+    if (consumedRoot !== undefined && isWithin(consumedRoot, path)) continue;
+    if (!current && past.wasRestored) {
+      consumedRoot = path;
+      later.consumedCount += 1;
+    } else if (!current) {
+      if (past.deletedAt === undefined) later.ancestorCount += 1;
+      yield { ...pair, difference: { path, kind: 'missing', fields: [] } };
+    } else if (current.acl && isTemporaryAcl(current.acl)) {
+      // An interrupted restore has created this znode, and has yet to finish its counter and its ACL.
+      yield { ...pair, difference: { path, kind: 'changed', fields: ['acl'] } };
+    } else if (past.deletedAt !== undefined) {
+      const fields = differingFields(asPersistent(past), current);
+      if (fields.length > 0 || !current.data) addRecreated(later, { path, fields, deletedAt: past.deletedAt });
+      yield { ...pair, difference: undefined };
+    }
+  }
+}
+
+function addRecreated(later: LaterChanges, node: RecreatedNode): void {
+  later.recreatedCount += 1;
+  if (later.recreated.length < MAX_RECREATED) later.recreated.push(node);
+}
+
+async function* readCurrentNodes(
+  session: ZooKeeperSession,
+  root: string,
+  tree: PastTree<DeletedRecord>,
+  signal: AbortSignal,
+): AsyncGenerator<NodePair, void, undefined> {
+  await session.sync(root);
+  let missingRoot: string | undefined;
+  const isKnownMissing = (path: string): boolean => missingRoot !== undefined && isWithin(missingRoot, path);
+  const readPair = async (past: DeletedRecord): Promise<NodePair> => {
+    const path = absolutePath(root, past.path);
+    return { path, past, current: isKnownMissing(path) ? undefined : await readNode(session, path) };
+  };
+  for await (const batch of inBatches(tree.readRecords(), CONCURRENCY)) {
+    signal.throwIfAborted();
+    for (const pair of await Promise.all(batch.map(readPair))) {
+      if (!pair.current && !isKnownMissing(pair.path)) missingRoot = pair.path;
+      yield pair;
+    }
+  }
+}
+
+async function readNode(session: ZooKeeperSession, path: string): Promise<TreeRecord | undefined> {
+  try {
+    const { data, stat } = await session.get(path);
+    const found = await readAcl(session, path);
+    const acl = found && isUnmaskedAcl(found.acl) ? found.acl : null;
+    return asPersistent({
+      path,
+      data,
+      acl,
+      kind: stat.kind,
+      ttlMs: stat.ttlMs,
+      stat,
+      nextSequence: nextSequenceOf(stat),
+    });
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return undefined;
+    if (hasReason(error, 'no-auth')) return { path, data: null, acl: null, kind: null, ttlMs: null, stat: null };
+    throw error;
+  }
+}
