@@ -24,11 +24,14 @@ type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
   /** Writes the tree without a prompt. With `--dry-run`, shows what would be written. */
-  protected writeTree(step: string, write: Write): Promise<WriteTreeCommandResult> {
-    return this.execute({
+  protected async writeTree(step: string, write: Write): Promise<WriteTreeCommandResult> {
+    const result = await this.execute({
       preview: () => this.#previewWrite(step, write),
       apply: () => this.applyWrite(step, write),
     });
+    if (result.kept > 0)
+      this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
+    return result;
   }
 
   /** Writes the tree with a progress display, and reports the outcome. */
@@ -108,7 +111,5 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     const outcome = totals.length > 0 ? totals.join(', ') : 'nothing to do';
     this.output.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
     this.reportKept(result);
-    if (kept > 0)
-      this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
   }
 }

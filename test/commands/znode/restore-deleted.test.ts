@@ -16,7 +16,7 @@ const app = stepsOf(0xan);
 const admin = stepsOf(0xbn);
 const other = stepsOf(0xcn);
 const MINUTE = 60_000;
-const CONFIRM = { tty: true, columns: 400, answer: () => true };
+const CONFIRM = { tty: true, columns: 400, env: { NO_COLOR: '1' }, answer: () => true };
 
 /** A tree in memory whose changes are also written to a transaction log, which ends now. */
 class LoggedTree {
