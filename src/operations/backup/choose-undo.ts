@@ -1,4 +1,5 @@
 /** Decides which deletion a user probably wants to undo, or finds that this is unclear. Pure. */
+import { isWithin } from '../../znodes/index.js';
 import type { Deletion } from './deletions.js';
 
 /** A deletion that ends at most this long before another starts may be a first attempt to delete the same znodes. */
@@ -66,5 +67,7 @@ function isAlternative(other: Deletion, chosen: Deletion): boolean {
     // the two deletions.
     return isRecent && chosen.oldestZxid < other.last.zxid;
   }
+  // The deleted tree has come back, so the chosen deletion may already have been undone.
+  if (isWithin(chosen.lastPath, other.lastPath)) return true;
   return other.isTree || other.oldestZxid < chosen.first.zxid;
 }

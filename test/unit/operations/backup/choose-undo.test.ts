@@ -96,6 +96,10 @@ describe('the suggested restore', () => {
     ['another session deletes a part meanwhile', [...build(), 'here', ...START, other.delete('/app/old'), ...REST]],
     ['the session pauses for minutes', [...build(), 'here', ...START, 120_000, ...REST]],
     ['a smaller deletion follows', [...build(), ...START, ...REST, HOUR, 'here', other.delete('/app/config')]],
+    [
+      'a restored znode is deleted again',
+      [...build(), ...START, ...REST, ...build(), 'here', other.delete('/app/jobs/a')],
+    ],
     ['most znodes are newer than its start', [admin.delete('/app/old'), ...build(), 'here', ...START, ...REST]],
   ])('is one of several if %s', async (_, items) => {
     const { notes, next } = await adviceFor(items);
