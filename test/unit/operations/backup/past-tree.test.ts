@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseLogPoint, readPastTree, type LogPoint } from '../../../../src/operations/backup/index.js';
 import { SILENT_PROGRESS } from '../../../../src/cli/terminal/progress.js';
-import { comparePaths, relativePath, Scratch, type TreeRecord } from '../../../../src/znodes/index.js';
+import { comparePaths, relativePath, Scratch, type PastRecord } from '../../../../src/znodes/index.js';
 import { NULL_DATA, OPEN_ACL, parentPath, parseAcl } from '../../../../src/zookeeper/index.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
 import { logOf, snapshotOf, sourceWith, stepsOf, type Step } from '../../../support/data-files.js';
@@ -11,13 +11,13 @@ const observer = { ...SILENT_PROGRESS, warn: (): void => undefined };
 const steps = stepsOf(1n);
 
 /** Replays the log over a snapshot in which `/app` has the counter 7. */
-async function replay(log: readonly Step[], memoryBytes = 0, before?: LogPoint): Promise<TreeRecord[]> {
+async function replay(log: readonly Step[], memoryBytes = 0, before?: LogPoint): Promise<PastRecord[]> {
   const source = sourceWith({ 'snapshot.0': snapshotOf('', { nextSequence: 7 }), 'log.1': logOf(1n, log) });
   const scratch = new Scratch(memoryBytes);
   try {
     const context = { observer, scratch, signal: new AbortController().signal };
     const { readRecords } = await readPastTree(source, '/app', { before, acceptDataLoss: false }, context);
-    const records: TreeRecord[] = [];
+    const records: PastRecord[] = [];
     for await (const record of readRecords()) records.push(record);
     return records;
   } finally {
@@ -69,19 +69,27 @@ describe('a past tree that does not fit into memory', () => {
     return type === 'create' ? steps.create(path, text, false, counter) : steps[type](path, text);
   }
 
-  function newRecord(path: string, text: string): TreeRecord {
+  function newRecord(path: string, text: string): PastRecord {
     const data = Buffer.from(text);
-    return { path: relativePath('/app', path), data, acl: OPEN_ACL, kind: 'persistent', ttlMs: null, stat: null };
+    return {
+      path: relativePath('/app', path),
+      data,
+      acl: OPEN_ACL,
+      kind: 'persistent',
+      ttlMs: null,
+      stat: null,
+      version: 0,
+    };
   }
 
-  function replayInMap(changes: readonly Change[]): TreeRecord[] {
-    const nodes = new Map<string, TreeRecord>([['/app', { ...newRecord('/app', ''), nextSequence: 7 }]]);
-    const update = (path: string, fields: Partial<TreeRecord>): void => {
+  function replayInMap(changes: readonly Change[]): PastRecord[] {
+    const nodes = new Map<string, PastRecord>([['/app', { ...newRecord('/app', ''), nextSequence: 7 }]]);
+    const update = (path: string, fields: Partial<PastRecord>): void => {
       const node = nodes.get(path);
       if (node) nodes.set(path, { ...node, ...fields });
     };
     for (const { type, path, text, counter } of changes) {
-      if (type === 'set') update(path, { data: Buffer.from(text) });
+      if (type === 'set') update(path, { data: Buffer.from(text), version: 1 });
       if (type === 'readOnly') update(path, { acl: parseAcl('world:anyone:r') });
       if (type === 'delete') nodes.delete(path);
       if (type !== 'create') continue;
