@@ -1,11 +1,11 @@
 /** The history of a znode: each change as a diff, with a button that undoes it. */
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { DataOf } from '../../protocol.js';
 import { Badge, Button, Card, Empty, formatTime, OwnerLink, PathLink, useTruncatedList } from '../components.js';
 import { Diff } from '../diff.js';
-import { useConnection, useFeed } from '../live.js';
+import { useFeed } from '../live.js';
 import { openChangeDialog } from './change-dialog.js';
 import { useReadOnlyReason } from './use-change.js';
 import { ValueDiff } from './value-diff.js';
@@ -14,8 +14,6 @@ type HistoryData = DataOf<'history'>;
 type Change = HistoryData['changes'][number];
 
 const INITIAL_CHANGES = 10;
-/** Reading the logs is costly, so it does not start for znodes that the user only passes with the arrow keys. */
-const START_DELAY_MS = 250;
 const OPEN_ACL = 'world:anyone:cdrwa';
 const TONES = { created: 'good', changed: 'accent', acl: 'warn', deleted: 'bad' } as const;
 const CAUSES = { transaction: 'in a transaction', 'session-end': 'with its session', expiry: 'expired' } as const;
@@ -112,17 +110,15 @@ const LiveHistory = ({ path }: { readonly path: string }) => (
   </Card>
 );
 
+/** Reading the logs is costly, so it starts only when the user asks for the history of this znode. */
 export function History({ path }: { readonly path: string }) {
-  const { greeting } = useConnection();
-  const [settledPath, setSettledPath] = useState<string>();
-  useEffect(() => {
-    const timer = setTimeout(() => setSettledPath(path), START_DELAY_MS);
-    return () => clearTimeout(timer);
-  }, [path]);
-  if (greeting && settledPath === path) return <LiveHistory path={path} />;
+  const [isOpen, setOpen] = useState(false);
   return (
-    <Card title="History" feed={{}}>
-      {() => null}
-    </Card>
+    <>
+      <p>
+        <Button onClick={() => setOpen(!isOpen)}>{isOpen ? 'Hide history' : 'Show history'}</Button>
+      </p>
+      {isOpen && <LiveHistory path={path} />}
+    </>
   );
 }
