@@ -23,18 +23,29 @@ export function createFakeShell(files: FakeFileSystem, runOther: RunCommand) {
   };
 }
 
-/** Returns the output of `ls` or `dd`, and undefined for other commands. */
+/** Returns the output of `ls`, `dd` or a search for padding, and undefined for other commands. */
 function readFiles(files: FakeFileSystem, command: string): Buffer | string | undefined {
   const [program, ...words] = command.split(' ');
   if (program === 'ls') {
     const roots = words.slice(1, -1);
     return roots.map((root) => listing(files, root)).join('\n');
   }
+  if (program === 'low=1') return `${countUsedBlocks(files, /if=(\S+)/.exec(command)?.[1])}\n`;
+  if (program === '(dd') {
+    const [, first, log] = /skip=(\d+).*<(\S+)$/.exec(command) ?? [];
+    return countUsedBlocks(files, log) <= Number(first) ? '0\n1\n' : '1\n0\n';
+  }
   if (program !== 'dd') return undefined;
   const [, path = '', block, skip, count] = /^dd if=(\S+) bs=(\d+) skip=(\d+) count=(\d+)/.exec(command) ?? [];
   const start = Number(block) * Number(skip);
   const end = start + Number(block) * Number(count);
   return files.get(path)?.content?.subarray(start, end) ?? '';
+}
+
+/** Returns the number of 4 KiB blocks before the padding of a log. */
+function countUsedBlocks(files: FakeFileSystem, path = ''): number {
+  const lastUsed = files.get(path)?.content?.findLastIndex((byte) => byte !== 0) ?? 0;
+  return Math.floor(lastUsed / 4096) + 1;
 }
 
 /** Returns what `ls -lnR` would print. */

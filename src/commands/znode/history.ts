@@ -37,6 +37,12 @@ interface UndoRequest {
 const PROGRESS_INTERVAL_MS = 3000;
 const SELECT_TARGET = 'To choose the ZooKeeper that the restore changes, add --cluster, --connect or --kube.';
 
+function describeLogs({ first, last }: History): string {
+  if (!first) return 'The logs are empty';
+  if (!last) return `The logs start at ${formatStamp(first)}`;
+  return `The logs range from ${formatStamp(first)} to ${formatStamp(last)}`;
+}
+
 export default class ZnodeHistory extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
@@ -141,11 +147,10 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       count += entries.length;
       if (!(await this.output.writeParts(entries.map(describe), lineOf))) return false;
     }
-    const { first, last } = history;
+    const { first } = history;
     if (first && history.startsBeforeLogs)
       this.output.printWarning(`The logs start after --since, so changes before ${formatStamp(first)} are not listed`);
-    const range = first && last ? `range from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
-    this.output.printInfo(`${formatCount(count, 'change')}. The logs ${range}`);
+    this.output.printInfo(`${formatCount(count, 'change')}. ${describeLogs(history)}`);
     return true;
   }
 

@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import { ZOOKEEPER_UID } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { END_OF_TAR, joinChunks, encodeTarEntry, type Bytes } from '../../runtime/streams/tar.js';
+import { generateZeros } from '../../runtime/streams/zeros.js';
 import {
   archivePath,
   FOLDERS,
@@ -26,9 +27,8 @@ import type { DataSource } from './sources/data-source.js';
 import { MIB } from '../../runtime/bytes.js';
 
 const OWNER = { uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
-const ZEROS = Buffer.alloc(MIB);
 /** Each chunk passes through several streams, so a few large chunks are much faster than many small ones. */
-const CHUNK_BYTES = ZEROS.length;
+const CHUNK_BYTES = MIB;
 
 const folderEntry = (name: string): Bytes => encodeTarEntry({ name: `${name}/`, size: 0, mode: 0o755, ...OWNER });
 const fileEntry = (name: string, size: number, content: Bytes): Bytes =>
@@ -127,7 +127,7 @@ export class DataCopy {
       if (log.end) break;
     }
     this.#chain.endLog(log, log.finish());
-    for (; log.end && remainingBytes > 0; remainingBytes -= ZEROS.length) yield ZEROS.subarray(0, remainingBytes);
+    if (log.end) yield* generateZeros(remainingBytes);
   }
 
   /** Throws if the last log is damaged. Note that a log also looks damaged where its server was still writing. */

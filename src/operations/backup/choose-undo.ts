@@ -3,7 +3,7 @@ import { isWithin } from '../../znodes/index.js';
 import type { Deletion } from './deletions.js';
 
 /** A deletion that ends at most this long before another starts may be a first attempt to delete the same znodes. */
-const RETRY_WINDOW_MS = 600_000;
+export const RETRY_WINDOW_MS = 600_000;
 /** A session with at least this many separate deletions of single znodes is considered a normal application. */
 const MIN_ROUTINE_DELETIONS = 3;
 const MAX_ALTERNATIVES = 2;
@@ -56,7 +56,7 @@ function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
   return singleDeletions.length >= MIN_ROUTINE_DELETIONS;
 }
 
-const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.existingCount === count;
+export const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.existingCount === count;
 
 function isAlternative(other: Deletion, chosen: Deletion): boolean {
   // A session that only deletes its own znodes is unrelated to the mistake of another session.

@@ -53,6 +53,12 @@ interface Creation {
   readonly isEphemeral: boolean;
 }
 
+/** The ephemeral znodes in the snapshot at `zxid`. They stand in for creations in logs that were not read. */
+export interface OldEphemerals {
+  readonly zxid: bigint;
+  readonly paths: ReadonlySet<string>;
+}
+
 interface OpenDeletion {
   readonly deletion: Deletion;
   /** The point just before the most recent delete of a znode that did not exist at any earlier point. */
@@ -72,6 +78,7 @@ export class DeletionTracker {
   constructor(
     private readonly root: string,
     private readonly snapshots: readonly bigint[],
+    private readonly oldEphemerals?: OldEphemerals,
   ) {}
 
   /** Must be called with the first transaction of the logs, and with the first one after each gap. */
@@ -87,6 +94,10 @@ export class DeletionTracker {
     this.#endDeletion(session);
   }
 
+  hasSeenStartOf(session: bigint): boolean {
+    return this.#newSessions.has(session);
+  }
+
   /** Records a change in the tree. Must also be called for changes before the listed period. */
   recordChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
     const { zxid, session, type } = transaction;
@@ -97,8 +108,9 @@ export class DeletionTracker {
     if (change.type !== 'deleted') return;
     const creation = this.#takeCreation(change.path);
     const isByServer = type === OP.close || type === OP.deleteContainer;
+    const isEphemeral = creation?.isEphemeral ?? this.#isOldEphemeral(change.path, zxid);
     // Ephemeral znodes are never restored.
-    if (isByServer || creation?.isEphemeral) return;
+    if (isByServer || isEphemeral) return;
     const open = this.#continueOrStart(transaction);
     this.#creditUndoPoints(open, transaction, creation?.zxid ?? 0n);
     const { deletion } = open;
@@ -108,6 +120,11 @@ export class DeletionTracker {
     deletion.isListed ||= isListed;
     deletion.last = { zxid, timeMs: transaction.timeMs };
     deletion.lastPath = change.path;
+  }
+
+  #isOldEphemeral(path: string, deletedAt: bigint): boolean {
+    const { oldEphemerals } = this;
+    return oldEphemerals !== undefined && oldEphemerals.zxid < deletedAt && oldEphemerals.paths.has(path);
   }
 
   /** Makes the next delete of each session start a new operation. */

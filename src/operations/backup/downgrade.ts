@@ -102,7 +102,7 @@ async function requireStep<Result>(
 }
 
 async function findCreate2InMulti(source: DataSource, signal: AbortSignal): Promise<bigint | undefined> {
-  for await (const { transactions } of readTransactionLogs(source)) {
+  for await (const { transactions } of readTransactionLogs({ ...source, isReadOnce: true })) {
     signal.throwIfAborted();
     const found = transactions.find(isMultiWithCreate2);
     if (found) return found.zxid;

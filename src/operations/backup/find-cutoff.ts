@@ -1,18 +1,14 @@
 /** Finds a point in time in the logs, or reports which periods they cover. */
 import { ZkdError } from '../../errors.js';
 import { formatHex } from '../../zookeeper/index.js';
-import {
-  catchDamage,
-  DamageError,
-  readSnapshot,
-  snapshotsIn,
-  snapshotZxids,
-  zxidIn,
-} from '../../zookeeper/files/index.js';
+import { catchDamage, DamageError, readSnapshot, snapshotZxids, zxidIn } from '../../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
 import { compareToPoint, formatPoint, formatStamp, type LogPoint, type TransactionStamp } from './log-point.js';
 import { readTransactionLogs } from './read-logs.js';
+import { findLogStart } from './select-logs.js';
 import type { DataSource } from './sources/data-source.js';
+import { listSnapshots } from './sources/find-committed.js';
+import { readFromAnyMember } from './sources/lost-members.js';
 
 /** The position in the logs at which a restore stops. */
 export interface Cutoff {
@@ -45,8 +41,9 @@ async function isReplacedState(source: DataSource, zxid: bigint): Promise<boolea
 }
 
 async function findCutoffInLogs(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
+  const start = await findLogStart(source, point);
   let last: bigint | undefined;
-  for await (const { fault, transactions } of readTransactionLogs(source)) {
+  for await (const { fault, transactions } of readTransactionLogs(source, start && start.zxid - 1n)) {
     if (isGap(fault)) last = undefined;
     for (const transaction of transactions) {
       const { zxid } = transaction;
@@ -78,10 +75,10 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
   const ranges: Range[] = [];
   const gaps = new Set<string>();
   let hasRestore = false;
-  for (const name of snapshotsIn([...source.files.data.keys()]).reverse()) {
+  for (const name of (await listSnapshots(source)).reverse()) {
     if (zxidIn(name) <= (ranges.at(-1)?.to.zxid ?? -1n)) continue;
-    const snapshot = await readSnapshot(source.read('data', name)).catch(catchDamage);
-    if (snapshot instanceof DamageError) continue;
+    const snapshot = await readFromAnyMember(() => readSnapshot(source.read('data', name)).catch(catchDamage));
+    if (!snapshot || snapshot instanceof DamageError) continue;
     let range: Range | undefined;
     for await (const { fault, transactions } of readTransactionLogs(source, zxidIn(name))) {
       if (isGap(fault)) {
@@ -106,7 +103,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
 
 /** Returns the error for a point that cannot be restored. The error lists the ranges that can be restored. */
 export async function notCoveredError(source: DataSource, point: LogPoint): Promise<ZkdError> {
-  const { ranges, gaps, hasRestore } = await findCoverage(source);
+  const { ranges, gaps, hasRestore } = await findCoverage({ ...source, isReadOnce: true });
   const rangeList = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
   const covered =
     rangeList === '' ? 'They contain no change after an intact snapshot' : `They cover the changes ${rangeList}`;

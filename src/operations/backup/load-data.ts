@@ -19,6 +19,8 @@ import { OP } from '../../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readTransactionLogs } from './read-logs.js';
 import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
+import { isCommitted } from './sources/find-committed.js';
+import { readFromAnyMember } from './sources/lost-members.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
 import { startsWithFirstTransaction, withEmptySnapshot } from './sources/take-stock.js';
 import { step } from '../../runtime/step-observer.js';
@@ -145,16 +147,16 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
   let best: Attempt<Visitor> | undefined;
   for (const name of snapshotsIn([...source.files.data.keys()])) {
     if (cutoff && zxidIn(name) >= cutoff.zxid) continue;
-    const visitor = createVisitor();
-    const snapshot = await readSnapshot(source.read('data', name), (node) =>
-      visitor.visit({ type: 'created', ...node }),
-    ).catch(catchDamage);
+    if (!(await isCommitted(source, zxidIn(name)))) continue;
+    const visited = await readFromAnyMember(() => visitSnapshot(source, name, createVisitor()));
+    if (!visited) continue;
+    const { snapshot, visitor } = visited;
     if (snapshot instanceof DamageError) {
       damaged.push(`${name} is damaged or unfinished: ${snapshot.message}`);
       continue;
     }
     // A member may have written the snapshot after the ensemble was queried, or with proposals that were discarded.
-    if (source.ensemble && !source.ensemble.committed.has(snapshot.maxZxid)) continue;
+    if (snapshot.maxZxid > zxidIn(name) && !(await isCommitted(source, snapshot.maxZxid))) continue;
     knownZxids.push(snapshot.maxZxid);
     if (cutoff?.latest !== undefined && snapshot.maxZxid > cutoff.latest) continue;
     const attempt = await replay(source, { ...snapshot, name }, visitor, {
@@ -166,6 +168,11 @@ async function findBestSnapshot<Visitor extends DataVisitor>(
     if (!best.hasUnloggedChanges) break;
   }
   return { best, damaged };
+}
+
+async function visitSnapshot<Visitor extends DataVisitor>(source: DataSource, name: string, visitor: Visitor) {
+  const reading = readSnapshot(source.read('data', name), (node) => visitor.visit({ type: 'created', ...node }));
+  return { snapshot: await reading.catch(catchDamage), visitor };
 }
 
 async function replay<Visitor extends DataVisitor>(

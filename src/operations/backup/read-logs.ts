@@ -3,7 +3,9 @@ import type { CommittedRange } from './formats/committed-range.js';
 import { snapshotZxids, type Transaction } from '../../zookeeper/files/index.js';
 import { LogChain, type LogFault } from './formats/log-chain.js';
 import type { DataSource } from './sources/data-source.js';
+import { findCommitted } from './sources/find-committed.js';
 import { readLogFiles, type LogEvent } from './sources/log-files.js';
+import { catchLostMember } from './sources/lost-members.js';
 
 /** Consecutive transactions. Reading them in batches is several times faster than one by one. */
 export interface LogBatch {
@@ -20,19 +22,22 @@ export async function* readTransactionLogs(
   after?: bigint,
   known: readonly bigint[] = [],
 ): AsyncGenerator<LogBatch, void, undefined> {
-  const { files, completeUntil, ensemble } = source;
-  const snapshots = snapshotZxids(files.data);
+  const { files, completeUntil, ensemble, isReadOnce } = source;
+  const committed = ensemble && (await findCommitted(ensemble, after));
+  const snapshots = snapshotZxids(files.data).filter((zxid) => committed?.has(zxid) ?? true);
+  const servers = ensemble?.members.map((member): DataSource => ({ ...member, isReadOnce })) ?? [source];
+  const snapshotsByServer = new Map(servers.map((server) => [server, snapshotZxids(server.files.data)]));
   const reachedZxids = [...known, ...snapshots, completeUntil?.zxid ?? 0n];
-  const chain = new LogChain(after, reachedZxids, ensemble?.committed);
+  const chain = new LogChain(after, reachedZxids, committed);
   const mentionUnreadMembers = (fault: LogFault | undefined): LogFault | undefined =>
     fault?.kind === 'loss' && ensemble?.unread ? { ...fault, message: `${fault.message} (${ensemble.unread})` } : fault;
-  const events = ensemble
-    ? readMembers(ensemble.members, ensemble.committed, { after, before: ensemble.committed.last + 1n })
+  const events = committed
+    ? readMembers(servers, committed, { after, before: committed.last + 1n })
     : readLogFiles(source, (after ?? -1n) + 1n);
   let truncation: LogFault | undefined;
   for await (const event of events) {
     if ('transactions' in event) {
-      for (const batch of splitAtFaults(event.transactions, event.server, chain))
+      for (const batch of splitAtFaults(event, snapshotsByServer.get(event.server) ?? [], chain))
         yield { ...batch, fault: mentionUnreadMembers(batch.fault) };
       continue;
     }
@@ -47,9 +52,7 @@ export async function* readTransactionLogs(
   yield { fault: mentionUnreadMembers(chain.finish(snapshots)) ?? truncation, transactions: [], server: source };
 }
 
-function splitAtFaults(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogBatch[] {
-  if (transactions.length === 0) return [];
-  const snapshots = snapshotZxids(server.files.data);
+function splitAtFaults({ transactions, server }: LogBatch, snapshots: readonly bigint[], chain: LogChain): LogBatch[] {
   const batches: (LogBatch & { readonly transactions: Transaction[] })[] = [];
   for (const transaction of transactions) {
     if (!chain.isNew(transaction)) continue;
@@ -58,6 +61,15 @@ function splitAtFaults(transactions: readonly Transaction[], server: DataSource,
     batches.at(-1)?.transactions.push(transaction);
   }
   return batches;
+}
+
+/** Reads the logs of a member. If the member is lost, they end early, which leaves the rest to the other members. */
+async function* readUntilLost(member: DataSource, from: bigint): AsyncGenerator<LogEvent, void, undefined> {
+  try {
+    yield* readLogFiles(member, from);
+  } catch (error) {
+    catchLostMember(error);
+  }
 }
 
 /**
@@ -72,7 +84,7 @@ async function* readMembers(
   let last = after;
   const isComplete = (): boolean => last !== undefined && committed.follows(last, before);
   if (!server || isComplete()) return;
-  for await (const event of readLogFiles(server, (after ?? -1n) + 1n)) {
+  for await (const event of readUntilLost(server, (after ?? -1n) + 1n)) {
     if ('end' in event) {
       yield event;
       continue;

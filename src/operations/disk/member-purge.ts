@@ -2,7 +2,7 @@
 import type { ActionContext } from '../../action-context.js';
 import type { MemberVolumes } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
-import { readThroughShell, type Shell } from '../../servers/access/index.js';
+import { RemoteFile, type Shell } from '../../servers/access/index.js';
 import { catchDamage, DamageError, LogReader, readSnapshot } from '../../zookeeper/files/index.js';
 import { listDataFiles, type DataFile } from './list-files.js';
 import type { HistoryChange, HistoryStart } from './lost-history.js';
@@ -31,7 +31,7 @@ export function planMember(member: MemberVolumes, keep: number, context: ActionC
 }
 
 async function isIntact(shell: Shell, { path, sizeBytes }: DataFile): Promise<boolean> {
-  const snapshot = await readSnapshot(readThroughShell(shell, path, sizeBytes)).catch(catchDamage);
+  const snapshot = await readSnapshot(new RemoteFile(shell, path, sizeBytes).read()).catch(catchDamage);
   return !(snapshot instanceof DamageError);
 }
 
@@ -50,7 +50,7 @@ async function findHistoryStart(
 async function readFirstTime(shell: Shell, logs: readonly DataFile[]): Promise<number | undefined> {
   for (const { name, path, sizeBytes } of logs) {
     const reader = new LogReader(name);
-    for await (const chunk of readThroughShell(shell, path, sizeBytes)) {
+    for await (const chunk of new RemoteFile(shell, path, sizeBytes).read()) {
       const [first] = reader.push(chunk);
       if (first) return first.timeMs;
       if (reader.end) break;

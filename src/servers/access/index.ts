@@ -12,6 +12,7 @@ export type { ClientPods, Platform, PodAtAddress } from './platform.js';
 export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } from './pod-state.js';
 export { openProgramShell } from './program-shell.js';
 export { parseDisk, readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
+export { RemoteFile } from './remote-file.js';
 export { runScript } from './run-script.js';
 export type {
   ContainerRun,
@@ -25,7 +26,7 @@ export type {
   ServerLog,
   ServerRuntime,
 } from './server-access.js';
-export { openFilesThroughShell, readThroughShell } from './shell-files.js';
+export { openFilesThroughShell } from './shell-files.js';
 export type { Scope, Shell } from './shell.js';
 export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';
 

@@ -4,6 +4,7 @@ import type { Bytes } from '../../runtime/streams/tar.js';
 import type { LogPosition } from '../../runtime/text/log-position.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { PodState } from './pod-state.js';
+import type { RemoteFile } from './remote-file.js';
 import type { Scope, Shell } from './shell.js';
 import type { Unavailable } from './unavailable.js';
 
@@ -119,4 +120,6 @@ export interface DataLocation {
   /** The listing of each folder, by its path. */
   readonly folders: ReadonlyMap<string, Listing>;
   read(path: string, size: number): Bytes;
+  /** Opens a file for reading parts of it. Only set if the files have to be transferred. */
+  readonly open?: (path: string, size: number) => RemoteFile;
 }

@@ -1,13 +1,10 @@
 /** Reads the files of a server through its shell, one at a time. */
 import { messageOf, ZkdError } from '../../errors.js';
-import { MIB } from '../../runtime/bytes.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
+import { RemoteFile } from './remote-file.js';
 import type { DataLocation, Listing, ServerAccess } from './server-access.js';
 import type { Scope, Shell } from './shell.js';
 import { Unavailable } from './unavailable.js';
-
-/** The number of 1 MiB blocks per request. It limits how much is wasted if the caller stops reading early. */
-const MAX_BLOCKS_PER_READ = 8;
 
 /** Implements {@link ServerAccess.openFiles} for any server that has a shell with `ls` and `dd`. */
 export async function openFilesThroughShell(
@@ -29,22 +26,8 @@ async function listFiles(shell: Shell, roots: readonly string[]): Promise<DataLo
   const text = await shell.readText(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`);
   const errorLine = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
   if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list ZooKeeper's data files: ${errorLine}`);
-  return { folders: parseListing(text), read: (path, size) => readThroughShell(shell, path, size) };
-}
-
-/** Yields a file of this size. A file that cannot be read looks empty. */
-export async function* readThroughShell(
-  shell: Shell,
-  path: string,
-  size: number,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const blocks = Math.ceil(size / MIB);
-  for (let first = 0; first < blocks;) {
-    // Most logs are short and followed by zeros, so the first request is small.
-    const count = Math.min(blocks - first, first === 0 ? 1 : MAX_BLOCKS_PER_READ);
-    yield* shell.run(`dd if=${asShellWord(path)} bs=${MIB} skip=${first} count=${count} 2>/dev/null`);
-    first += count;
-  }
+  const open = (path: string, size: number): RemoteFile => new RemoteFile(shell, path, size);
+  return { folders: parseListing(text), open, read: (path, size) => open(path, size).read() };
 }
 
 /** Parses the output of `ls -lnR` into the regular files of each folder. A folder starts with its path and a colon. */

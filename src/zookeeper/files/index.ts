@@ -25,8 +25,13 @@ export { CONFIDENCE, isRestoreStart, rateEpochChange, type Confidence } from './
 export { createRestoreLog, epochAfter, isNewBeginning } from './restore-log.js';
 export { readSnapshot, type Snapshot } from './snapshot.js';
 export {
+  findRecordStart,
+  isBareClose,
   LOG_HEADER,
+  LOG_START_BYTES,
   LogReader,
+  peekFirstRecord,
+  TRANSACTION_HEADER_BYTES,
   startOf,
   type LogEnd,
   type Transaction,

@@ -85,6 +85,21 @@ export function peekRecord(data: Buffer, at: number): { readonly bytes: number; 
   return { bytes: RECORD_HEADER_BYTES + length + 1, zxid: data.readBigInt64BE(at + ZXID_OFFSET) };
 }
 
+/** The number of bytes that {@link peekFirstRecord} needs. */
+export const LOG_START_BYTES = LOG_HEADER.length + PEEK_BYTES + 8;
+
+/** Returns the zxid and the time of a log's first record, without verifying it. */
+export function peekFirstRecord(start: Buffer): Pick<TransactionHeader, 'zxid' | 'timeMs'> | undefined {
+  const record = start.length < LOG_START_BYTES ? undefined : peekRecord(start, LOG_HEADER.length);
+  return record && { zxid: record.zxid, timeMs: Number(start.readBigInt64BE(LOG_HEADER.length + PEEK_BYTES)) };
+}
+
+/** Returns the offset of an intact record near the start of any part of a log. */
+export function findRecordStart(part: Buffer): number | undefined {
+  for (const end of possibleEnds(part)) if (completeRecordLength(part, end + 1) > 0) return end + 1;
+  return undefined;
+}
+
 /** Parses a log chunk by chunk, and buffers no more than one record. */
 export class LogReader {
   /** The offset at which the last complete record ends. */
@@ -222,7 +237,7 @@ function endsEarlier(record: Buffer): boolean {
 function classifyUnfinishedRecord(record: Buffer): LogEnd {
   if (isAllZeros(record)) return { kind: 'reserve' };
   if (!isAllZeros(record.subarray(0, 4))) return damaged('the data there is not a record');
-  for (const end of possibleEnds(record)) if (completeRecordLength(record, end + 1) > 0) return WRONG_LENGTH;
+  if (findRecordStart(record) !== undefined) return WRONG_LENGTH;
   return endsEarlier(record) ? WRONG_LENGTH : { kind: 'torn' };
 }
 

@@ -46,6 +46,7 @@ describe('the history', () => {
     await session.setAcl('/undo', parseAcl('world:anyone:cdrwa,ip:10.0.0.1:r'));
     const page = await open('/undo', '--write');
 
+    await press(page, 'Show history');
     await press(page, 'Restore old data');
     await see(page, `zkd znode set /undo 'old ${MARKUP}' --version 1 --cluster ${cluster.name}`);
     expect(await read('/undo')).toBe('new');
@@ -66,6 +67,8 @@ describe('the history', () => {
     await expectAccessible(page);
     await showView(page, viewOf(tree));
     await see(page, 'This znode does not exist');
+    expect(await page.getByRole('heading', { name: 'History' }).count()).toBe(0);
+    await press(page, 'Show history');
     await page.getByRole('button', { name: 'Undo deletion' }).first().click();
     await see(page, 'Restore 2 znodes');
     await expectOnlyText(page);
@@ -101,6 +104,7 @@ describe('a read-only web UI on a connection string', () => {
     await session.set('/tenant/app', Buffer.from('new'));
     await session.delete('/tenant/app/gone');
     const page = await openUi(['ui', '--connect', `${cluster.connect}/tenant`], viewOf('/app'));
+    await press(page, 'Show history');
     await see(page, 'earlier value');
     await see(page, /\s\/app\/gone/);
     await page.getByRole('button', { name: 'Delete' }).focus();

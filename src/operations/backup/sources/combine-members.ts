@@ -1,24 +1,7 @@
-/** Combines the files of an ensemble's members into one source, and finds out where each epoch really ended. */
-import { epochOf } from '../../../zookeeper/index.js';
-import { CommittedRange } from '../formats/committed-range.js';
-import {
-  CONFIDENCE,
-  logsIn,
-  rateEpochChange,
-  snapshotZxids,
-  zxidIn,
-  type Confidence,
-  type Transaction,
-} from '../../../zookeeper/files/index.js';
+/** Combines the files of an ensemble's members into one source. */
+import { logsIn, zxidIn } from '../../../zookeeper/files/index.js';
 import type { DataSource } from './data-source.js';
-import { readLogFiles } from './log-files.js';
-
-/** Two transactions of different epochs that follow each other in a member's logs. */
-interface EpochChange {
-  readonly last: bigint;
-  readonly next: bigint;
-  readonly confidence: Confidence;
-}
+import { detectLostMembers, LostMemberError } from './lost-members.js';
 
 export interface ReadableMember {
   readonly source: DataSource;
@@ -38,87 +21,33 @@ export function sortByOldestLog<Member extends ReadableMember>(members: readonly
 /**
  * Returns one source for the members that have the ensemble's data. The member with the oldest logs must come first.
  */
-export async function combineMembers(
+export function combineMembers(
   servers: readonly DataSource[],
   completeUntil: NonNullable<DataSource['completeUntil']>,
-  unread?: string,
-): Promise<DataSource> {
-  const members = servers.map((server) => ({ ...server, completeUntil }));
-  const committed = new CommittedRange(completeUntil.zxid, await findPredecessors(members, completeUntil.zxid));
+  { unread, warn }: { readonly unread?: string; readonly warn: (text: string) => void },
+): DataSource {
+  const members = detectLostMembers(servers, warn).map((server) => ({ ...server, completeUntil }));
   const snapshots = new Map<string, number>();
   for (const member of members)
     for (const [name, size] of member.files.data)
-      if (!snapshots.has(name) && committed.has(zxidIn(name))) snapshots.set(name, size);
+      if (!snapshots.has(name) && zxidIn(name) <= completeUntil.zxid) snapshots.set(name, size);
+  /** The members that remain for a file, after a read of it has failed. */
+  const remainingOwners = new Map<string, readonly DataSource[]>();
   return {
     files: { data: snapshots, datalog: members[0]?.files.datalog ?? new Map() },
-    async *read(folder, name) {
-      const owner = members.find(({ files }) => files[folder].has(name));
-      if (owner) yield* owner.read(folder, name);
+    async *read(folder, name, options) {
+      const [owner, ...others] = remainingOwners.get(name) ?? members.filter(({ files }) => files[folder].has(name));
+      try {
+        if (owner) yield* owner.read(folder, name, options);
+      } catch (error) {
+        if (error instanceof LostMemberError && others.length > 0) {
+          remainingOwners.set(name, others);
+          error.hasOtherCopy = true;
+        }
+        throw error;
+      }
     },
     completeUntil,
-    ensemble: { members, committed, unread },
+    ensemble: { members, lastZxid: completeUntil.zxid, epochChanges: new Map(), unread },
   };
-}
-
-/**
- * Finds the last committed zxid before each epoch. The other members are read only if the logs of the first member
- * leave doubt.
- */
-async function findPredecessors(members: readonly DataSource[], until: bigint): Promise<Map<bigint, bigint>> {
-  const best = new Map<bigint, EpochChange>();
-  for (const member of members) {
-    const changes = await findEpochChanges(member, until);
-    for (const change of changes) {
-      if (change.confidence !== CONFIDENCE.none && isBetter(change, best.get(change.next)))
-        best.set(change.next, change);
-    }
-    // Only the logs of the first member span the whole range.
-    const spansRange = member === members[0] && member.files.datalog.size > 0;
-    if (spansRange && changes.every(({ confidence }) => confidence === CONFIDENCE.certain)) break;
-  }
-  return new Map(Array.from(best.values(), ({ next, last }) => [next, last]));
-}
-
-/**
- * Returns whether `change` is more credible than `other`. At equal confidence the later `last` wins, because the member
- * whose epoch ends earlier has probably lost a log file.
- */
-function isBetter(change: EpochChange, other: EpochChange | undefined): boolean {
-  if (!other) return true;
-  return change.confidence === other.confidence ? change.last > other.last : change.confidence > other.confidence;
-}
-
-/** Returns the epoch changes of a member. It reads only the files in which an epoch ends, according to their names. */
-async function findEpochChanges(member: DataSource, until: bigint): Promise<EpochChange[]> {
-  const starts = logsIn(member.files.datalog.keys()).map(zxidIn);
-  const changes: EpochChange[] = [];
-  for (const [index, start] of starts.entries()) {
-    const end = starts[index + 1] ?? until;
-    if (epochOf(start) < epochOf(end)) changes.push(...(await scanEpochs(member, start, end)));
-  }
-  return changes;
-}
-
-/** Reads from the zxid `start` to the first transaction in the epoch of `end`. */
-async function scanEpochs(member: DataSource, start: bigint, end: bigint): Promise<EpochChange[]> {
-  const snapshots = snapshotZxids(member.files.data);
-  const changes: EpochChange[] = [];
-  let last: Transaction | undefined;
-  let isDamaged = false;
-  for await (const event of readLogFiles(member, start)) {
-    if ('end' in event) {
-      isDamaged ||= event.end.kind === 'damaged';
-      continue;
-    }
-    for (const next of event.transactions) {
-      if (last && next.zxid !== last.zxid + 1n && epochOf(next.zxid) > epochOf(last.zxid)) {
-        const confidence = isDamaged ? CONFIDENCE.none : rateEpochChange(last, next, snapshots);
-        changes.push({ last: last.zxid, next: next.zxid, confidence });
-        if (epochOf(next.zxid) >= epochOf(end)) return changes;
-      }
-      last = next;
-      isDamaged = false;
-    }
-  }
-  return [...changes, { last: last?.zxid ?? start, next: end, confidence: CONFIDENCE.none }];
 }

@@ -2,15 +2,20 @@
 import { posix } from 'node:path';
 import type { Bytes } from '../../../runtime/streams/tar.js';
 import { formatSize } from '../../../runtime/text/quantities.js';
-import type { DataLocation, Listing } from '../../../servers/access/index.js';
-import type { CommittedRange } from '../formats/committed-range.js';
-import { isDataFile, type Folder } from '../../../zookeeper/files/index.js';
+import type { DataLocation, Listing, RemoteFile } from '../../../servers/access/index.js';
+import { isDataFile, type Confidence, type Folder } from '../../../zookeeper/files/index.js';
 import type { ActionContext } from '../../../action-context.js';
 
 export interface DataSource {
   readonly files: Readonly<Record<Folder, Listing>>;
   /** Yields a file up to the size that it had when it was listed. The caller may stop early. */
-  read(folder: Folder, name: string): Bytes;
+  read(folder: Folder, name: string, options?: Pick<DataSource, 'isReadOnce'>): Bytes;
+  /** Opens a file that has to be transferred, for reading parts of it. Such reads bypass the cache. */
+  readonly open?: (folder: Folder, name: string) => RemoteFile | undefined;
+  /** Whether the files are not needed again, and should not be added to the cache. */
+  readonly isReadOnce?: boolean;
+  /** Whether the source was opened to load a state, which reads the logs again after their history. */
+  readonly isForRestore?: boolean;
   /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
   /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
@@ -26,9 +31,19 @@ export interface DataSource {
 export interface EnsembleLogs {
   /** The files of each member. A member's logs are read only to fill the gaps in the logs of the members before it. */
   readonly members: readonly DataSource[];
-  readonly committed: CommittedRange;
+  /** The last zxid that is known to be committed. */
+  readonly lastZxid: bigint;
+  /** The epoch changes in the logs that were scanned so far, by the index of the member and the start of the log. */
+  readonly epochChanges: Map<string, readonly EpochChange[]>;
   /** Names the members whose files cannot be read. It is added to the message about a gap. */
   readonly unread?: string;
+}
+
+/** Two transactions of different epochs that follow each other in a member's logs. */
+export interface EpochChange {
+  readonly last: bigint;
+  readonly next: bigint;
+  readonly confidence: Confidence;
 }
 
 export interface LocatedFolder {
@@ -43,8 +58,16 @@ export function sourceOf(folders: Readonly<Record<Folder, LocatedFolder | undefi
     return new Map(entries.filter(([name]) => isDataFile(folder, name)));
   };
   const files = { data: list('data'), datalog: list('datalog') };
+  const opened = new Map<string, RemoteFile | undefined>();
   return {
     files,
+    open(folder, name) {
+      const located = folders[folder];
+      const size = files[folder].get(name);
+      if (located && size && !opened.has(name))
+        opened.set(name, located.location.open?.(posix.join(located.path, name), size));
+      return opened.get(name);
+    },
     async *read(folder, name) {
       const located = folders[folder];
       const size = files[folder].get(name);
@@ -71,8 +94,8 @@ export function withProgress(source: DataSource, signal: AbortSignal, onProgress
   const trackProgress = (inner: DataSource): DataSource => ({
     ...inner,
     ...(inner.ensemble && { ensemble: { ...inner.ensemble, members: inner.ensemble.members.map(trackProgress) } }),
-    async *read(folder, name) {
-      for await (const chunk of inner.read(folder, name)) {
+    async *read(folder, name, options) {
+      for await (const chunk of inner.read(folder, name, options)) {
         signal.throwIfAborted();
         bytes += chunk.length;
         if (performance.now() - reportedAt > 1000) {

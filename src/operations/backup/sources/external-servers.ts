@@ -7,10 +7,11 @@ import {
 } from '../../../servers/connection/index.js';
 import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { Unavailable } from '../../../servers/access/index.js';
+import { logsSince } from '../../../zookeeper/files/index.js';
 import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
-import { readLogFiles } from './log-files.js';
+import { findLastRecord } from './log-ends.js';
 import { openServerFiles } from './member-files.js';
 import {
   listUnread,
@@ -20,6 +21,7 @@ import {
   type Survey,
   type UnreadServer,
 } from './survey-servers.js';
+import { TransferCache } from './transfer-cache.js';
 
 export interface ExternalServers {
   readonly connection: Connection;
@@ -41,9 +43,11 @@ export async function openExternalServers(
   const survey = await surveyServers(connection, signal);
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, inspectorOptions);
+  const cache = new TransferCache(context.defer);
   const open = async ({ server, zxid }: ServingServer): Promise<ReadableMember | UnreadServer> => {
     const access = await inspector.accessTo(server.address);
-    const files = await openServerFiles(access, context);
+    const listed = await openServerFiles(access, context);
+    const files = listed instanceof Unavailable ? listed : cache.wrap(listed);
     // A pod or a container is the server by construction, but the user's command may lead anywhere.
     const source = access.kind === 'host' ? await verifyOrigin(files, survey.marker) : files;
     if (!(source instanceof Unavailable)) return { source, zxid };
@@ -56,7 +60,11 @@ export async function openExternalServers(
   if (members.length === 0) throw unreadableError(unread, survey);
   for (const warning of listWarnings(unread, survey)) observer.warn(warning);
   const sources = sortByOldestLog(members).map(({ source }) => source);
-  return combineMembers(sources, { timeMs, zxid: survey.zxid }, describeUnread(unread, survey));
+  return combineMembers(
+    sources,
+    { timeMs, zxid: survey.zxid },
+    { unread: describeUnread(unread, survey), warn: (text) => observer.warn(text) },
+  );
 }
 
 /** Returns the files if their logs have the marker. Otherwise a restore could import another ZooKeeper's data. */
@@ -66,9 +74,8 @@ async function verifyOrigin(
 ): Promise<DataSource | Unavailable> {
   if (files instanceof Unavailable || !marker) return files;
   try {
-    for await (const event of readLogFiles(files, marker.since)) {
-      if ('transactions' in event && event.transactions.some(({ session }) => session === marker.session)) return files;
-    }
+    for (const name of logsSince([...files.files.datalog.keys()], marker.since).reverse())
+      if (await findLastRecord(files, name, ({ session }) => session === marker.session)) return files;
   } catch (error) {
     if (!hasCode(error, 'failure')) throw error;
     return new Unavailable(messageOf(error), { cause: error });

@@ -1,5 +1,7 @@
 /** Reads the log files of one server, without checking for gaps. */
-import { LogReader, logsSince, type LogEnd, type Transaction } from '../../../zookeeper/files/index.js';
+import { hasCode } from '../../../errors.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
+import { LOG_HEADER, LogReader, logsSince, type LogEnd, type Transaction } from '../../../zookeeper/files/index.js';
 import type { DataSource } from './data-source.js';
 
 export type LogEvent =
@@ -11,7 +13,7 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
   const names = logsSince([...server.files.datalog.keys()], from);
   for (const name of names) {
     const reader = new LogReader(name);
-    for await (const chunk of server.read('datalog', name)) {
+    for await (const chunk of server.read('datalog', name, { isReadOnce: server.isReadOnce })) {
       yield { server, transactions: reader.push(chunk) };
       // If the server's last zxid is known, that zxid reveals a log that ends too early. The 64 MB of preallocated
       // zeros then need not be read.
@@ -19,9 +21,20 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
     }
     const end = reader.finish();
     const isLast = name === names.at(-1);
-    if (isLast && (end.kind === 'torn' || end.kind === 'damaged') && (await hasGrown(server, reader))) return;
+    if (
+      isLast &&
+      (end.kind === 'torn' || end.kind === 'damaged') &&
+      (await hasGrown(server, reader).catch(ignoreFailedRead))
+    )
+      return;
     yield { reader, end, isLast };
   }
+}
+
+/** A handler for `catch` after a read that bypasses the cache, and that the caller can do without. */
+export function ignoreFailedRead(error: unknown): undefined {
+  if (!hasCode(error, 'failure')) throw error;
+  logIgnoredError('The next regular read reports that the server is lost', error);
 }
 
 /**
@@ -29,10 +42,14 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
  * it during that read.
  */
 async function hasGrown(server: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
+  const remoteFile = server.open?.('datalog', file);
   const secondReader = new LogReader(file);
-  for await (const chunk of server.read('datalog', file)) {
+  // The known records are not transferred again.
+  if (remoteFile && usedBytes > 0) secondReader.push(LOG_HEADER);
+  const knownBytes = remoteFile ? secondReader.usedBytes : usedBytes;
+  for await (const chunk of remoteFile?.read(usedBytes) ?? server.read('datalog', file)) {
     secondReader.push(chunk);
-    if (secondReader.end || secondReader.usedBytes > usedBytes) break;
+    if (secondReader.end || secondReader.usedBytes > knownBytes) break;
   }
-  return secondReader.usedBytes > usedBytes;
+  return secondReader.usedBytes > knownBytes;
 }

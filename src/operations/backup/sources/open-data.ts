@@ -14,6 +14,7 @@ import { openSnapshotFile } from './local-files.js';
 import { copyIfPipe } from './piped-file.js';
 import { backupSource, readBackup } from './read-backup.js';
 import { openMemberFiles } from './member-files.js';
+import { TransferCache } from './transfer-cache.js';
 
 /**
  * Where data comes from: a backup or snapshot file, the locations of a server's files, or a running ensemble. If
@@ -44,12 +45,22 @@ export async function openData(
   requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<OpenedData> {
+  const opened = await openOrigin(from, requiredFolders, context);
+  return { ...opened, source: { ...opened.source, isForRestore: requiredFolders.includes('data') } };
+}
+
+async function openOrigin(
+  from: HistoryOrigin,
+  requiredFolders: readonly Folder[],
+  context: SourceContext,
+): Promise<OpenedData> {
   if ('cluster' in from) return openEnsemble(from.cluster, context);
   if ('connection' in from) return { source: await openExternalServers(from, context) };
   if ('places' in from) {
     const [only, ...others] = from.places;
     const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
-    return { source: snapshot || (await findData(from.places, requiredFolders, context)) };
+    const source = snapshot || (await findData(from.places, requiredFolders, context));
+    return { source: new TransferCache(context.defer).wrap(source) };
   }
   const copy = await copyIfPipe(from.file, from.stdin, context);
   const snapshot = !copy && (await openSnapshotFile(from.file));
@@ -73,8 +84,10 @@ async function openEnsemble(name: string, context: SourceContext): Promise<Opene
   const opened = await openMembers(members, context);
   // Each member has applied all writes that were acknowledged before it was queried, so the lowest zxid is enough.
   const { zxid } = members.reduce((lowest, other) => (other.zxid < lowest.zxid ? other : lowest));
-  const sources = opened.map(({ source }) => source);
-  const source = await combineMembers(sources, { timeMs, zxid }, describeUnread(members));
+  const cache = new TransferCache(context.defer);
+  const sources = opened.map(({ source }) => cache.wrap(source));
+  const warn = (text: string): void => context.observer.warn(text);
+  const source = combineMembers(sources, { timeMs, zxid }, { unread: describeUnread(members), warn });
   return { source, ensemble: factsOf(members[0]) };
 }
 

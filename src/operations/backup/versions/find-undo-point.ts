@@ -8,8 +8,8 @@ import type { DataSource } from '../sources/data-source.js';
  * Earlier deletions in the tree are not undone by restoring that point.
  */
 export async function findUndoPoint(source: DataSource, path: string, zxid: bigint): Promise<bigint> {
-  const until = { text: formatHex(zxid), zxid };
-  const history = new History({ path, recursive: true, until });
+  const point = { text: formatHex(zxid), zxid };
+  const history = new History({ path, recursive: true, since: point, until: point, deletionAt: zxid });
   // Faults are ignored here, because the restore checks the part of the logs that it uses.
   const reading = history.read(source, () => undefined);
   while (!(await reading.next()).done);

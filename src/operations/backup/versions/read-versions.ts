@@ -9,7 +9,6 @@ import {
   checkContinuity,
   DamageError,
   readSnapshot,
-  snapshotsIn,
   zxidIn,
   type LoggedChange,
   type Transaction,
@@ -18,6 +17,8 @@ import type { LogFault } from '../formats/log-chain.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
 import { readTransactionLogs } from '../read-logs.js';
 import type { DataSource } from '../sources/data-source.js';
+import { listSnapshots } from '../sources/find-committed.js';
+import { readFromAnyMember } from '../sources/lost-members.js';
 import { DeletedTrees } from './deleted-trees.js';
 import { PastState, type SnapshotState, type Transition } from './past-state.js';
 
@@ -138,7 +139,7 @@ export class VersionReader {
     const collector = new ChangeCollector(this.path);
     const segments: Segment[] = [];
     let current: Segment | undefined;
-    for await (const { fault, transactions } of readTransactionLogs(source)) {
+    for await (const { fault, transactions } of readTransactionLogs({ ...source, isReadOnce: true })) {
       if (fault) onFault(fault);
       if (fault && fault.kind !== 'torn') {
         current?.state.interrupt();
@@ -161,14 +162,14 @@ export class VersionReader {
 
   /** Fills in what existed before a segment from its earliest intact snapshot, if it has one. */
   async #resolve(source: DataSource, { state, first, lastZxid }: Segment, isFirst: boolean): Promise<void> {
-    const newestFirst = snapshotsIn([...source.files.data.keys()]);
+    const newestFirst = await listSnapshots(source);
     const previous = newestFirst.find((name) => zxidIn(name) < first.zxid);
     const followsPrevious =
       isFirst && previous !== undefined && checkContinuity(zxidIn(previous), first.zxid) !== 'gap';
     const oldest = followsPrevious ? zxidIn(previous) : first.zxid - 1n;
     for (const name of newestFirst.toReversed()) {
       if (zxidIn(name) < oldest || zxidIn(name) > lastZxid) continue;
-      const snapshot = await this.#readSnapshot(source, name);
+      const snapshot = await readFromAnyMember(() => this.#readSnapshot(source, name));
       if (!snapshot || snapshot.maxZxid > lastZxid) continue;
       state.resolve(snapshot);
       return;
@@ -180,7 +181,7 @@ export class VersionReader {
     if (known) return known;
     const acls = new Map<string, readonly AclEntry[]>();
     let data: Buffer | undefined;
-    const snapshot = await readSnapshot(source.read('data', name), (node) => {
+    const snapshot = await readSnapshot(source.read('data', name, { isReadOnce: true }), (node) => {
       if (isWithin(node.path, this.path)) acls.set(node.path, toAcl(node.acl));
       if (node.path === this.path) data = copyData(node.data);
     }).catch(catchDamage);

@@ -35,8 +35,8 @@ function log(words: string): Files {
 const snapshot = (at: string, reach = 0n): Files => ({ [`snapshot.${hex(at)}`]: snapshotOf('', { mzxid: reach }) });
 const server = (...parts: Files[]): DataSource => sourceWith(Object.assign({}, ...parts) as Files);
 const member = (...parts: Files[]): DataSource => server(snapshot('0.0'), ...parts);
-const ensemble = (until: string, ...members: DataSource[]): Promise<DataSource> =>
-  combineMembers(members, { zxid: zxid(until), timeMs: timeOf(until) });
+const ensemble = (until: string, ...members: DataSource[]): DataSource =>
+  combineMembers(members, { zxid: zxid(until), timeMs: timeOf(until) }, { warn() {} });
 
 /** Returns the zxids, with the kind of each fault at its position. */
 async function read(source: DataSource): Promise<string> {
@@ -69,21 +69,21 @@ describe("an ensemble's logs", () => {
     ['has a damaged log', member({ 'log.100000001': flipped(log(ALL)['log.100000001'] ?? Buffer.of(), 700) })],
     ['writes no logs', member(snapshot('2.1'))],
   ])('have exactly the committed changes if a member %s', async (_, first) => {
-    expect(await read(await ensemble('2.3', first, complete))).toBe(ALL);
+    expect(await read(ensemble('2.3', first, complete))).toBe(ALL);
   });
 
   it('omit an epoch that was never committed', async () => {
     const first = member(log('1.1 2.1 2.2'), snapshot('3.1'), log('3.2'));
-    expect(await read(await ensemble('3.2', first, member(log('1.1 3.1 3.2'))))).toBe('1.1 3.1 3.2');
+    expect(await read(ensemble('3.2', first, member(log('1.1 3.1 3.2'))))).toBe('1.1 3.1 3.2');
   });
 
   it('are read from one member if it has no gap', async () => {
     const unreadable: DataSource = { ...complete, read: () => expect.unreachable() };
-    expect(await read(await ensemble('2.3', complete, unreadable))).toBe(ALL);
+    expect(await read(ensemble('2.3', complete, unreadable))).toBe(ALL);
   });
 
   it('are combined from members that all have gaps, also into files that a server can load', async () => {
-    const source = await ensemble(
+    const source = ensemble(
       '2.3',
       member(log('1.1 1.2 1.3 1.4'), log('2.3')),
       member(log('1.1 1.3 2.1')),
@@ -101,7 +101,11 @@ describe("an ensemble's logs", () => {
   it('report a gap that no member can fill, and cover no point in it', async () => {
     const first = member(log('1.1 1.2'), snapshot('2.0'), log('2.1 2.2'));
     const members = [first, member(snapshot('2.1'), log('2.2'))];
-    const source = await combineMembers(members, { zxid: zxid('2.2'), timeMs: 0 }, 'member 3 was not read');
+    const source = combineMembers(
+      members,
+      { zxid: zxid('2.2'), timeMs: 0 },
+      { unread: 'member 3 was not read', warn() {} },
+    );
     expect(await read(source)).toBe('1.1 1.2 loss 2.1 2.2');
     for (const before of [justBefore('2.1'), `0x${hex('1.3')}`])
       expect((await failureOf(load(source, before))).message).toMatch(/do not cover[^]*gap: .*member 3 was not read/);
@@ -111,16 +115,16 @@ describe("an ensemble's logs", () => {
   it('are not connected across epochs that no member has', async () => {
     const old = member(log('1.1'), snapshot('5.2'));
     const purged = server(log('5.1 5.2'), snapshot('5.2'));
-    expect(await read(await ensemble('5.2', old, purged))).toBe('1.1 loss 5.1 5.2');
+    expect(await read(ensemble('5.2', old, purged))).toBe('1.1 loss 5.1 5.2');
     const joined = member(snapshot('5.2'));
-    expect(await failureOf(load(await ensemble('5.2', purged, joined), `0x${hex('5.2')}`))).toMatchObject({
+    expect(await failureOf(load(ensemble('5.2', purged, joined), `0x${hex('5.2')}`))).toMatchObject({
       code: 'refused',
     });
   });
 
   it('are loaded without snapshots that reach beyond the committed changes', async () => {
     const busy = member(log('1.1 1.2 1.3 1.4'), snapshot('1.1', zxid('1.3')), snapshot('1.4'));
-    expect(await load(await ensemble('1.2', busy))).toMatchObject({ zxid: zxid('1.2'), faults: [] });
+    expect(await load(ensemble('1.2', busy))).toMatchObject({ zxid: zxid('1.2'), faults: [] });
   });
 });
 
