@@ -33,8 +33,8 @@ const container = ({ name }: Cluster, id: number): string => `zkd-${name}-${id}`
 
 /** Returns an ensemble whose leader, member 3, is missing `/precious`. Of the other members, only `followers` run. */
 async function divergeLeader(...followers: number[]): Promise<Cluster> {
-  // The writer causes hundreds of logs. A recovery reads each of them in full, including its preallocated space.
-  const files = ['snapCount=200', 'preAllocSize=64', 'autopurge.snapRetainCount=100'];
+  // The writer causes hundreds of logs.
+  const files = ['snapCount=200', 'autopurge.snapRetainCount=100'];
   const settings = ['--tick-time', '500ms', ...files.flatMap((setting) => ['--set', setting])];
   const { cluster } = await up(
     ensembles.name(),

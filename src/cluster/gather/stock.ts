@@ -74,13 +74,13 @@ async function readThroughEngine(
 
 function openFiles(
   engine: Engine,
-  { members }: ObservedEnsemble,
+  { name, members }: ObservedEnsemble,
   id: number,
   reader: string | undefined,
 ): StoredFiles | undefined {
   const container = members.get(id)?.container.id;
-  if (container !== undefined) return new StoredFiles(engine, container, '');
-  return reader === undefined ? undefined : new StoredFiles(engine, reader, rootOfMember(id));
+  if (container !== undefined) return new StoredFiles(engine, container, '', name);
+  return reader === undefined ? undefined : new StoredFiles(engine, reader, rootOfMember(id), name);
 }
 
 async function readFiles(files: StoredFiles, member: MemberView): Promise<MemberFiles> {

@@ -126,9 +126,10 @@ export class Stock<S extends Source = Source> {
     let gapAt = isSuspect ? 0n : undefined;
     const changes: bigint[] = [];
     for (const range of listRanges(inventory).filter(({ last }) => last >= zxid)) {
-      const hasReceivedSnapshot = inventory.snapshots.some(
-        (other) => other.isIntact && other.zxid > zxid && other.zxid < range.first,
-      );
+      // Without the first condition, hundreds of logs and snapshots would take a minute.
+      const hasReceivedSnapshot =
+        range.first > zxid + 1n &&
+        inventory.snapshots.some((other) => other.isIntact && other.zxid > zxid && other.zxid < range.first);
       const evidence = { reached: this.#lineage.reachedBy(range.first), isLogIntact: !range.followsDamage };
       const isGap = checkContinuity(zxid, range.first, evidence) !== 'continuous';
       if (hasReceivedSnapshot || (isGap && !isServed)) break;

@@ -45,7 +45,7 @@ function storedFiles(files: Files) {
       if (name.startsWith('log.') === folder.startsWith('/datalog'))
         yield { path: `${folder}/${name}`, content: Readable.from([content]) };
   }
-  return new StoredFiles({ streamFiles } as unknown as Engine, 'member', '');
+  return new StoredFiles({ streamFiles } as unknown as Engine, 'member', '', 'zk');
 }
 
 async function isRecovered(files: Files, zxid: bigint, committed: bigint[] = []) {

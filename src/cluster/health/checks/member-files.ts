@@ -42,7 +42,7 @@ export async function findEmptiedMembers(
   const withContainer = voters.flatMap(({ id, observed: observedMember, health }): VoterFiles[] => {
     if (!observedMember || unsaved.some((member) => member.id === id)) return [];
     const isStarting = observedMember.container.state === 'running' && health.probeFailure !== 'not-serving';
-    return [{ id, files: new StoredFiles(engine, observedMember.container.id, ''), isStarting }];
+    return [{ id, files: new StoredFiles(engine, observedMember.container.id, '', observed.name), isStarting }];
   });
   const withoutContainer = voters
     .map(({ id }) => id)
@@ -52,7 +52,7 @@ export async function findEmptiedMembers(
     return await withTemporaryContainer(engine, describeReader(observed, withoutContainer), (container) => {
       const throughReader = withoutContainer.map((id) => ({
         id,
-        files: new StoredFiles(engine, container, rootOfMember(id)),
+        files: new StoredFiles(engine, container, rootOfMember(id), observed.name),
       }));
       return examineVoters([...withContainer, ...throughReader], record);
     });

@@ -1,11 +1,8 @@
 /**
- * Examines the files of a member that is not serving requests. An engine can list a folder only by sending its entire
- * content, which is 64 MB for each transaction log. So zkd first checks the files that the progress record names, and
- * reads a whole folder only if that check is not conclusive.
+ * Examines the files of a member that is not serving requests. Reading its folders is costly, so zkd first
+ * checks the files that the progress record names, and reads the folders only if that check is not conclusive.
  */
-import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
-import type { Bytes } from '../../../runtime/streams/tar.js';
 import {
   checkContinuity,
   isDataFile,
@@ -22,6 +19,7 @@ import {
 import { epochOf } from '../../../zookeeper/index.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../../model/names.js';
 import type { MemberProgress } from '../../model/progress.js';
+import { readDataFolders, type DataFiles } from './data-folders.js';
 
 /** What a server would load from its files. */
 export interface StoredData {
@@ -44,6 +42,7 @@ export class StoredFiles {
     private readonly engine: Engine,
     readonly container: string,
     private readonly root: string,
+    private readonly cluster: string,
   ) {}
 
   read(path: string): Promise<Buffer | undefined> {
@@ -69,12 +68,12 @@ export class StoredFiles {
 
   /** Reads and verifies all snapshots and logs. This takes longer than {@link data}, which trusts their names. */
   inventory(): Promise<Inventory> {
-    return readInventory(this.#streamData());
+    return this.#readFolders(readInventory);
   }
 
   /** Reads the snapshot and log folders, and caches the result. */
   data(): Promise<StoredData> {
-    this.#data ??= this.#readData();
+    this.#data ??= this.#readFolders(readStoredData);
     return this.#data;
   }
 
@@ -146,23 +145,22 @@ export class StoredFiles {
     return false;
   }
 
-  async *#streamData(): AsyncGenerator<{ readonly name: string; readonly content: Bytes }> {
-    for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
-      for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`))
-        if (posix.dirname(path) === `${this.root}${folder}`) yield { name: posix.basename(path), content };
+  #readFolders<Result>(read: (files: DataFiles) => Promise<Result>): Promise<Result> {
+    const { engine, container, root, cluster } = this;
+    return readDataFolders(engine, { container, root, cluster }, read);
   }
+}
 
-  async #readData(): Promise<StoredData> {
-    const names: string[] = [];
-    const loggedRanges: ZxidRange[] = [];
-    for await (const { name, content } of this.#streamData()) {
-      names.push(name);
-      if (isDataFile('datalog', name)) loggedRanges.push(...(await readZxidRanges(content)));
-    }
-    const [newest] = snapshotsIn(names);
-    const snapshot = newest === undefined ? undefined : zxidIn(newest);
-    return { snapshot, newestLog: logsIn(names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };
+async function readStoredData(files: DataFiles): Promise<StoredData> {
+  const names: string[] = [];
+  const loggedRanges: ZxidRange[] = [];
+  for await (const { name, content } of files) {
+    names.push(name);
+    if (isDataFile('datalog', name)) loggedRanges.push(...(await readZxidRanges(content)));
   }
+  const [newest] = snapshotsIn(names);
+  const snapshot = newest === undefined ? undefined : zxidIn(newest);
+  return { snapshot, newestLog: logsIn(names).at(-1), ...followRanges(snapshot ?? 0n, loggedRanges) };
 }
 
 function followRanges(
