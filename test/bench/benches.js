@@ -16,6 +16,7 @@ import { registryBenches } from './registry.js';
 import { secureBenches } from './secure.js';
 import { swarmBenches } from './swarm.js';
 import { uiBenches } from './ui.js';
+import { undoReadBenches } from './undo-reads.js';
 import { undoBenches } from './undo.js';
 import { znodeBenches } from './znodes.js';
 
@@ -44,6 +45,7 @@ export function allBenches({ image, ...options }) {
     kubernetesBenches,
     historyBenches,
     undoBenches,
+    undoReadBenches,
     doctorBenches,
     drillBenches,
     znodeBenches,

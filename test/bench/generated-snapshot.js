@@ -18,7 +18,7 @@ function withLength(content) {
 }
 
 /** The names are not sorted, as in a server's snapshot. The factor is odd, so no two numbers get the same name. */
-const nameOf = (number) => `node-${(Math.imul(number, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')}`;
+export const nameOf = (number) => `node-${(Math.imul(number, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')}`;
 
 /** Yields `count` paths below a parent, in a tree in which each znode has at most `fanOut` children. */
 function* pathsBelow(parent, count, fanOut) {
@@ -44,8 +44,7 @@ export function writeSnapshot(file, shape, count) {
     appendFileSync(file, bytes);
   };
   writeFileSync(file, '');
-  add('');
-  add('/app');
+  for (const path of ['', '/zookeeper', '/zookeeper/config', '/app']) add(path);
   for (const path of pathsBelow('/app', count, shape === 'tree' ? FAN_OUT : Infinity)) {
     add(path);
     if (parts.length > RECORDS_AT_ONCE) flush();
