@@ -24,7 +24,13 @@ import { useFolder } from '../../../support/worlds/backup-world.js';
 const inFolder = useFolder();
 const app = stepsOf(0xan);
 const { signal } = new AbortController();
-const scope: Scope = { signal, defer: (cleanUp) => onTestFinished(async () => cleanUp()) };
+const scope: Scope = {
+  signal,
+  defer: (cleanUp) =>
+    onTestFinished(async () => {
+      await cleanUp();
+    }),
+};
 const writes = (count: number): Step[] => Array.from({ length: count }, () => app.set('/app', 'x'.repeat(200)));
 
 const SNAPSHOT = snapshotOf('x'.repeat(200_000));
