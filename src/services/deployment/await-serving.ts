@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ServerState } from '../balancer/index.js';
 import { ZkdError } from '../../errors.js';
-import { awaitRegistered, readLogTail, SERVICE_LABEL } from '../registry/index.js';
+import { awaitRegistered, effectiveHealth, readLogTail } from '../registry/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -62,8 +62,7 @@ export async function awaitServing(
       cause = current?.exitCode ? `it exited with code ${current.exitCode}` : 'it has exited';
       return 'exited';
     }
-    const isHealthIgnored = current.labels[SERVICE_LABEL.health] === 'ignore';
-    if (current.health === 'unhealthy' && !isHealthIgnored) problems.push('it is unhealthy');
+    if (effectiveHealth(current) === 'unhealthy') problems.push('it is unhealthy');
     cause = `after ${formatDurationMs(timeoutMs)}, ${problems.join(', and ')}`;
     return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;
   };
@@ -91,7 +90,8 @@ async function selectChecks(
   const inherited = mustAccept ? await findInheritedBalancers(instance, context) : [];
   const queryBalancers = async (): Promise<ServerState[]> =>
     hasZeroWeight ? [] : [...(await queryOwn()), ...(await readStates(context.engine, inherited, instance))];
-  const isUnchecked = mustAccept !== undefined && container.health === null && (await queryBalancers()).length === 0;
+  const isUnchecked =
+    mustAccept !== undefined && effectiveHealth(container) === null && (await queryBalancers()).length === 0;
   const needsPort = isUnchecked && (await mustAccept());
   if (isUnchecked && !needsPort)
     context.observer.warn(

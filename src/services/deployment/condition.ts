@@ -7,7 +7,7 @@ import {
   describeLostNetwork,
   findLeaseHolder,
   isDrained,
-  SERVICE_LABEL,
+  effectiveHealth,
   type Marks,
 } from '../registry/index.js';
 import { createBalancerQuery, findInstance, type DeploymentContext, type Instance } from './instance.js';
@@ -24,10 +24,10 @@ export const isOutOfOrder = (condition: Condition): condition is Extract<Conditi
 
 /** Returns why the engine's state of a container rules out that it serves requests, or undefined if it does not. */
 export function findEngineFailure(container: ContainerDetails): string | undefined {
-  const { state, exitCode, outOfMemory, health, labels } = container;
+  const { state, exitCode, outOfMemory } = container;
   if (exitCode !== null) return `it has exited with code ${exitCode}${outOfMemory ? ' (out of memory)' : ''}`;
   if (state !== 'running') return `it ${describeState(state)}`;
-  if (health === 'unhealthy' && labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
+  if (effectiveHealth(container) === 'unhealthy') return 'it is unhealthy';
   return describeLostNetwork(container);
 }
 

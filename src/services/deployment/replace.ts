@@ -2,7 +2,7 @@
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { nextName, ORDER_LABEL, readMarks, SERVICE_LABEL } from '../registry/index.js';
+import { effectiveHealth, nextName, ORDER_LABEL, readMarks, SERVICE_LABEL } from '../registry/index.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -83,7 +83,8 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
   const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
   if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
   if (order === 'stop-first') {
-    const acceptedConnections = oldInstance.container.health === null && (await acceptsConnections(oldInstance));
+    const acceptedConnections =
+      effectiveHealth(oldInstance.container) === null && (await acceptsConnections(oldInstance));
     await drainAndStop(old.id, stopTimeoutMs, context);
     context.signal.throwIfAborted();
     await startAndWait(next, async () => acceptedConnections, context);

@@ -11,7 +11,14 @@ export { readDrift, type Drift } from './agent/drift.js';
 export { followRegistry } from './records/follow-registry.js';
 export { findRegistryId, identifyRegistry } from './records/identify-registry.js';
 export { joinContainers, type EngineView, type Registration } from './records/join-containers.js';
-export { HEALTH_POLICIES, labelledService, PAYLOADS, SERVICE_LABEL, springPayloadWarning } from './records/labels.js';
+export {
+  effectiveHealth,
+  HEALTH_POLICIES,
+  labelledService,
+  PAYLOADS,
+  SERVICE_LABEL,
+  springPayloadWarning,
+} from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export {
   CONNECT_VARIABLE,

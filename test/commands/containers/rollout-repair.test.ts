@@ -95,6 +95,15 @@ describe('an unhealthy replica with --health ignore', () => {
     await expectServing('old');
   });
 
+  it('is not replaced by one that exits soon after its start', async () => {
+    onStart = ({ id }) => {
+      world.engine.setHealth(id, 'unhealthy');
+      setTimeout(() => world.engine.exit(id, 1), 700);
+    };
+    expect(await rollout('--env A=new')).toMatchObject({ exitCode: 7 });
+    await expectServing('old');
+  });
+
   it('can be replaced by one that is unhealthy too', async () => {
     expect(await rollout('--env A=new')).toMatchObject({ exitCode: 0, document: { changed: true } });
     await expectServing('new');

@@ -6,7 +6,7 @@ import type { ContainerHealth, ContainerSummary, EngineIdentity } from '../../..
 import { addressHolders } from './address-holders.js';
 import type { Instance } from './read-registry.js';
 import type { RecordFormat, ServiceRecord } from './records.js';
-import { SERVICE_LABEL } from './labels.js';
+import { effectiveHealth } from './labels.js';
 
 export interface RegisteredContainer {
   readonly id: string;
@@ -58,10 +58,6 @@ export interface EngineView {
   readonly containers: readonly ContainerSummary[];
 }
 
-function failsRequiredCheck({ health, labels }: ContainerSummary): boolean {
-  return labels[SERVICE_LABEL.health] !== 'ignore' && (health === 'unhealthy' || health === 'starting');
-}
-
 /** Combines each instance with the state of its container. `view` is undefined if no engine could be queried. */
 export function joinContainers(instances: readonly Instance[], view: EngineView | undefined): Registration[] {
   const find = view && containerFinder(view);
@@ -77,7 +73,8 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
     // would reach the local container.
     const isAddressTaken =
       container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
-    const isUnhealthy = isStale || (found !== undefined && failsRequiredCheck(found));
+    const health = found && effectiveHealth(found);
+    const isUnhealthy = isStale || health === 'unhealthy' || health === 'starting';
     return {
       service,
       id,

@@ -3,7 +3,7 @@
  * reads labels and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and
  * `bridge.go`, v7). Pure.
  */
-import type { ContainerDetails, ExposedPort } from '../../../engine/index.js';
+import type { ContainerDetails, ContainerHealth, ExposedPort } from '../../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
 import { isOneOff } from './compose.js';
 import type { ZkdRecord } from './records.js';
@@ -256,3 +256,10 @@ export function splitTags(text: string): string[] {
 function imageBaseName(image: string): string {
   return (image.split('/').at(-1) ?? image).split(/[:@]/)[0] ?? image;
 }
+
+/** Returns the result of a container's health check. Returns null if it has none, or its label says to ignore it. */
+export const effectiveHealth = ({
+  health,
+  labels,
+}: Pick<ContainerDetails, 'health' | 'labels'>): ContainerHealth | null =>
+  labels[SERVICE_LABEL.health] === 'ignore' ? null : health;

@@ -7,7 +7,7 @@ import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { Registration } from '../records/join-containers.js';
 import { listRegistrations, viewEngine } from '../records/list-registrations.js';
-import { SERVICE_LABEL } from '../records/labels.js';
+import { effectiveHealth, SERVICE_LABEL } from '../records/labels.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 import { awaitsConfiguration, readMarks } from '../records/marks.js';
 import { encodeName, servicePath } from '../records/registry-paths.js';
@@ -137,7 +137,8 @@ function causeOf(
 }
 
 function findContainerProblem(container: ContainerDetails): string | undefined {
-  const { state, exitCode, health, lastHealthCheck, outOfMemory } = container;
+  const { state, exitCode, lastHealthCheck, outOfMemory } = container;
+  const health = effectiveHealth(container);
   if (state !== 'running') {
     if (exitCode === null) return `it is not running (${state})`;
     return `it is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
