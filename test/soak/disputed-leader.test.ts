@@ -1,4 +1,7 @@
-/** A leader is missing a write while a client is busy. The short form is test/unit/cluster/actions/disputed-data. */
+/**
+ * A leader is missing a write while a client is busy. The short form is
+ * test/unit/cluster/actions/recovery/disputed-data.test.ts.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';

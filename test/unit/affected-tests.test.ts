@@ -14,6 +14,8 @@ it.each([
   [SSH_TUNNEL, ['test/e2e/tunnel', 'test/integration/servers/connection/']],
   ['src/cluster/apply/trim-files.sh', ['test/e2e/cluster/']],
   ['src/ui/page/main.tsx', ['test/e2e/ui']],
+  ['docs/undo.md', ['test/commands/manual', 'test/e2e/znode/undo.test.ts']],
+  ['docs/examples/compose/compose.yaml', ['test/e2e/cluster/alias.test.ts']],
   ['bin/lib/setup/steps.js', ['test/e2e/setup']],
   ['test/integration/zookeeper/proxy.ts', ['test/integration/']],
 ])('a change of %s is tested by %j', (file, tests) => {

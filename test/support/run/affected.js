@@ -12,6 +12,7 @@ const GLOBAL_FILES = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
+  'test/run.js',
   'test/support/',
   'test/released/',
   'src/main.ts',
@@ -28,7 +29,7 @@ const READERS = [
   { files: /^(src|test\/fakes)\//, tests: FAST_TESTS },
   { files: /\.md$/, tests: ['test/commands/manual'] },
   { files: /^docs\/(ci\.md|examples\/ci\/)/, tests: ['test/commands/ci-examples'] },
-  { files: /^(README|docs\/getting-started)\.md$/, tests: ['test/e2e/readme'] },
+  { files: /^docs\/(details\/)?security\.md$/, tests: ['test/e2e/cluster/secure'] },
 ];
 /** Matches imports, and the URLs by which zkd refers to the helper programs that it starts. */
 const IMPORT = /(?:from|import\(?|URL\() ?'(\.[^']+)'/g;
@@ -76,8 +77,12 @@ function findTestsOf(file) {
   // A source that no subject imports was deleted or is loaded by name, so any test may need it.
   if (subjects.length === 0 && isIn(file, ['src/', 'bin/'])) return undefined;
   const readers = READERS.filter((reader) => reader.files.test(file));
-  return [...readers, ...subjects].flatMap(({ tests }) => tests);
+  const listed = [...readers, ...subjects].flatMap(({ tests }) => tests);
+  return isIn(file, ['docs/', 'README.md']) ? [...listed, ...findTestsThatName(file)] : listed;
 }
+
+/** Returns the tests that run the commands of a page or an example. */
+const findTestsThatName = (file) => testFiles.filter((test) => readFileSync(join(root, test), 'utf8').includes(file));
 
 /**
  * Returns the paths of the affected tests, which may be none, or undefined if all tests have to run.
