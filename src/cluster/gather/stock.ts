@@ -2,6 +2,7 @@
 import type { ActionContext } from '../../action-context.js';
 import type { Engine, VolumeSummary } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
 import { step } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { maxZxid, NO_FILES, zxidsOf, type Inventory } from '../../zookeeper/files/index.js';
@@ -64,7 +65,7 @@ async function readThroughEngine(
       const files = openFiles(engine, observed, member.id, reader);
       return [member.id, files ? await readFiles(files, member) : NOTHING];
     });
-    return new Map(await Promise.all(entries));
+    return new Map(await settleAll(entries));
   };
   if (volumes.length === 0) return readAll();
   const files = await withVolumeAccess(engine, record, volumes, ([first]) => readAll(first?.container));
@@ -112,7 +113,7 @@ async function loadOnHosts(
     id,
     await loadOnHost(id, request, context),
   ]);
-  return new Map(await Promise.all(entries));
+  return new Map(await settleAll(entries));
 }
 
 async function loadOnHost(

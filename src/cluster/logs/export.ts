@@ -12,6 +12,7 @@ import { checkMembers } from '../observe/find-member.js';
 import { inBatches } from '../../servers/log-streams/index.js';
 import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
 import { Redactor } from '../../runtime/text/redact.js';
 import { readStatus } from '../health/status/status.js';
 import { describeUnreachable } from '../observe/reachability.js';
@@ -113,7 +114,7 @@ class Exporter {
     const configurations = await Promise.all(ids.map((id) => this.#readConfiguration(id)));
     // Use one redactor for all members, because a secret of one member may appear in the files of another.
     const redactor = new Redactor(configurations.flatMap((files) => findSecrets(files)));
-    await awaitAll([
+    await settleAll([
       this.#exportJson('engine.json', redactor, async () => ({
         ...(await engine.info()),
         endpoint: engine.endpoint.url,
@@ -142,7 +143,7 @@ class Exporter {
       this.#recordMissing(folder, new Error('its container is gone'));
       return;
     }
-    await awaitAll([
+    await settleAll([
       this.#exportLog(`${folder}/log.txt`, member, redactor),
       this.#exportJson(`${folder}/inspect.json`, redactor, async () => member.details ?? member.container),
       ...(files
@@ -223,15 +224,6 @@ class Exporter {
   #recordMissing(file: string, error: unknown): void {
     this.#missing.push({ file, error: messageOf(error) });
   }
-}
-
-/**
- * Rejects with the first error in the list, but only after all work has ended: nothing may still write to a folder that
- * is being emptied.
- */
-async function awaitAll(work: readonly Promise<void>[]): Promise<void> {
-  const failed = (await Promise.allSettled(work)).find((result) => result.status === 'rejected');
-  if (failed) throw failed.reason;
 }
 
 type ConfigurationFiles = ReadonlyMap<string, Buffer>;

@@ -8,6 +8,7 @@ import {
   type MemberVolumes,
 } from '../../cluster/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -62,7 +63,7 @@ export async function planPurge(request: PurgeRequest, context: ActionContext): 
   const { record, members } = await listMemberVolumes(context.engine, name);
   const keep = request.keep ?? parseRetainCount(valueOfSetting(record.settings, RETAIN_COUNT_KEY));
   const candidates = await step(context, "verify the members' snapshots", async () => {
-    const planned = await Promise.all(members.map((member) => toCandidate(member, keep, context)));
+    const planned = await settleAll(members.map((member) => toCandidate(member, keep, context)));
     return withObstacles(name, planned, context);
   });
   rejectIfAllFailed(name, candidates);
@@ -109,7 +110,7 @@ async function applyPurge(name: string, planned: readonly Candidate[], context: 
   );
   const candidates = await withObstacles(name, current, context);
   context.signal.throwIfAborted();
-  const outcomes = await Promise.all(candidates.map((candidate) => purgeMember(candidate, context)));
+  const outcomes = await settleAll(candidates.map((candidate) => purgeMember(candidate, context)));
   rejectIfAllFailed(name, outcomes);
   const purged = outcomes.filter(({ error }) => !error).map(({ member }) => member.id);
   await refreshAfterPurge(name, purged, context);

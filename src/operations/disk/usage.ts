@@ -4,6 +4,7 @@ import type { ActionContext } from '../../action-context.js';
 import { listMemberVolumes, valueOfSetting } from '../../cluster/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import {
@@ -79,7 +80,7 @@ export async function measureMembers(
     const measuring = withMemberShell(member, context, (shell) => measure(shell, MEMBER_FOLDERS, keep));
     return { id: member.id, address: null, ...(await orUnknown(measuring, context.signal)) };
   });
-  return { cluster: name, members: await Promise.all(usages) };
+  return { cluster: name, members: await settleAll(usages) };
 }
 
 /** Measures the running servers of any ZooKeeper, through the shell of their containers, pods or hosts. */
@@ -97,7 +98,7 @@ export async function measureServers(
     const measuring = withCleanUp((defer) => measureServer(access, { signal, defer }));
     return { id, address, ...(await orUnknown(measuring, signal)) };
   });
-  return { cluster: null, members: await Promise.all(usages) };
+  return { cluster: null, members: await settleAll(usages) };
 }
 
 const orUnknown = (measuring: Promise<Measurement>, signal: AbortSignal): Promise<Measurement> =>

@@ -1,5 +1,6 @@
 /** `cluster df` and `cluster purge`. */
 import { posix } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { emptyProgress, formatProgress, PROGRESS_FILE } from '../../../src/cluster/model/progress.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
@@ -9,6 +10,7 @@ import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { simulateListings } from '../../fakes/fake-listing.js';
 import { flipped, logOf, snapshotOf } from '../../support/data-files.js';
 import { runCommand, type RunOptions } from '../../support/run-command.js';
+import { signalsFromNow } from '../../support/signals.js';
 import { createBackupWorld, type BackupWorld } from '../../support/worlds/backup-world.js';
 import { ExternalServers } from '../../support/worlds/external-servers-world.js';
 import { describeOwners } from '../../support/worlds/process-owners.js';
@@ -161,4 +163,21 @@ describe('cluster purge', () => {
   it('rejects fewer than two snapshots', async () => {
     expect(await run('purge', ['--keep', '1', '--yes'])).toMatchObject({ exitCode: 2 });
   });
+});
+
+it.each(['df', 'purge'])('an interrupted %s exits only after all its temporary containers are gone', async (verb) => {
+  const { engine } = world;
+  for (const id of [1, 2, 3]) await engine.stopContainer(`zkd-zk-${id}`);
+  const send = signalsFromNow();
+  const start = engine.startContainer.bind(engine);
+  let starts = 0;
+  engine.startContainer = async (id) => {
+    starts += 1;
+    // The engine takes longer for the other containers.
+    if (starts === 1) send('SIGINT');
+    else await setTimeout(300);
+    return start(id);
+  };
+  expect(await run(verb, [])).toMatchObject({ exitCode: 130 });
+  expect([starts, await engine.listContainers({ 'zkd.used-by': true })]).toEqual([3, []]);
 });

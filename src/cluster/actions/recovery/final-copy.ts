@@ -9,6 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { isUp, type Engine } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import { settleAll } from '../../../runtime/async/settle-all.js';
 import { withRollback } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { stopImmediately } from '../../apply/stop-container.js';
@@ -209,12 +210,6 @@ async function startStopped(name: string, ids: readonly number[], context: Actio
   await step(context, `start ${formatMemberIds(stopped.map(({ id }) => id))} again`, () =>
     settleAll(stopped.map(({ container }) => engine.startContainer(container.id))),
   );
-}
-
-/** Waits for all tasks like `Promise.all`, but rejects only after all of them have settled. */
-async function settleAll(tasks: readonly Promise<void>[]): Promise<void> {
-  await Promise.allSettled(tasks);
-  await Promise.all(tasks);
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Decides which voting members have less data in their files than they are known to have had. */
+import { settleAll } from '../../../runtime/async/settle-all.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { desiredMembers } from '../../model/members.js';
 import { quorumOf } from '../../../servers/health/index.js';
@@ -40,7 +41,7 @@ interface ExaminedVoter extends VoterFiles {
 }
 
 export async function examineVoters(voters: readonly VoterFiles[], record: EnsembleRecord): Promise<EmptiedMembers> {
-  const readings = await Promise.all(
+  const readings = await settleAll(
     voters.map(async (voter) => {
       const [copy = '', epoch] = await Promise.all([voter.files.read(PROGRESS_FILE), voter.files.epoch()]);
       return { voter, copy, epoch };
@@ -51,9 +52,9 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
     record,
   );
   const progress = stored && !readings.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
-  const examined = await Promise.all(readings.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
+  const examined = await settleAll(readings.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
   const quorum = quorumOf(desiredMembers(record).filter(({ role }) => role === 'participant').length);
-  const emptiedMembers = await Promise.all(
+  const emptiedMembers = await settleAll(
     examined.map(async (voter): Promise<EmptiedMember[]> => {
       if (!(await isEmptied(voter, examined, quorum))) return [];
       if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined }];
