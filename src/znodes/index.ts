@@ -45,6 +45,7 @@ export { previewWrite, writeNode, type WriteResult } from './write.js';
 export { absolutePath, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {
   COUNTER_CHILD_NAME,
+  impliedCounterOf,
   DEFAULT_COUNTER_LIMIT,
   type CounterOutcome,
   type CounterReport,

@@ -1,6 +1,6 @@
 /** The errors of `znode restore --deleted` that lead to another command. */
 import { ZkdError } from '../../errors.js';
-import { formatPoint, type LogPoint, type UndoChoice } from '../../operations/backup/index.js';
+import { formatPoint, type LogPoint, type UndoChoice, type UndoPlan } from '../../operations/backup/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { Owners } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';
@@ -37,8 +37,15 @@ export function unclearChoiceError(
   });
 }
 
-/** Replaces the usual advice to add `--yes`, which requires `--before`. */
-export const unconfirmedUndoError = (restore: RestoreArguments, zxid: bigint): ZkdError =>
-  new ZkdError('usage', 'Confirmation is required, but zkd cannot prompt here', {
-    suggestions: [undoCommand(restore, zxid, '--yes')],
-  });
+/** Replaces the usual advice to add `--yes`, which requires `--before`, and would also restore a request to delete. */
+export function unconfirmedUndoError({ start, past }: UndoPlan, restore: RestoreArguments): ZkdError {
+  const command = undoCommand(restore, start.zxid, '--yes');
+  const suggestions =
+    past.summary.findRequests().length === 0
+      ? [command]
+      : [
+          'To leave out the possible request, run the commands of the warning with --yes',
+          advice`To include it: ${command}`,
+        ];
+  return new ZkdError('usage', 'Confirmation is required, but zkd cannot prompt here', { suggestions });
+}

@@ -55,7 +55,7 @@ export function deletionDocument(
     treeCount: summary.treeCount,
     recreated: later.recreated,
     recreatedCount: later.recreatedCount,
-    consumedCount: later.consumedCount,
+    consumedCount: later.consumedCount + (past.omittedEntries?.count ?? 0),
   };
 }
 
@@ -76,7 +76,7 @@ const mentionRest = (count: number): string[] => (count > MAX_LISTED ? [`  and $
 export function describeExceptions({ past, later }: UndoPlan): string[] {
   const counts = [
     ['Ephemeral, and therefore not restored', past.ephemeralCount],
-    ['Already restored once and consumed since, and therefore not restored again', later.consumedCount],
+    ['Already restored once and removed by a later deletion, and therefore not restored again', later.consumedCount],
     ['Deleted separately, but restored as parents', later.ancestorCount],
   ] as const;
   return counts.filter(([, count]) => count > 0).map(([label, count]) => `${label}: ${formatNodeCount(count)}`);
@@ -89,7 +89,9 @@ export interface UndoWarning {
 }
 
 export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): UndoWarning[] {
-  return [warnAboutRecreated(plan, restore), warnAboutRequests(plan, restore)].filter((one) => one !== undefined);
+  return [warnAboutRecreated, warnAboutQueues, warnAboutRequests]
+    .map((warn) => warn(plan, restore))
+    .filter((one) => one !== undefined);
 }
 
 function warnAboutRecreated({ later }: UndoPlan, { fileFlags }: RestoreArguments): UndoWarning | undefined {
@@ -99,28 +101,39 @@ function warnAboutRecreated({ later }: UndoPlan, { fileFlags }: RestoreArguments
     if (fields.length === 0) return `  ${path} cannot be read, so it may differ`;
     if (fields.includes('kind')) return `  ${path} is ephemeral now`;
     const differences = fields.map((field) => (field === 'acl' ? 'another ACL' : 'other data')).join(' and ');
-    const revert = cmd`zkd znode restore ${path} --before ${deletedAt} ${fileFlags}`;
+    const revert = cmd`zkd znode restore ${path} --no-recursive --before ${deletedAt} ${fileFlags}`;
     return advice`  ${path} has ${differences}. To overwrite it: ${revert}`;
   };
   return {
-    text: `zkd does not change ${formatNodeCount(recreatedCount)} that another client has written since the deletion:`,
+    text: 'These znodes exist again, and zkd does not overwrite them:',
     details: [...recreated.slice(0, MAX_LISTED).map(describe), ...mentionRest(recreatedCount)],
   };
 }
+
+function warnAboutQueues({ past }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
+  if (!past.omittedEntries?.count) return undefined;
+  const { count, queues } = past.omittedEntries;
+  const commands = Array.from(queues, ([path, zxid]) => undoPart(restore, path, zxid));
+  return {
+    text: `The session also deleted ${formatNodeCount(count)} from queues, which zkd takes as consumed and leaves out. To restore those too:`,
+    details: [...commands.slice(0, MAX_LISTED), ...mentionRest(queues.size)],
+  };
+}
+
+/** Returns the line with the command that undoes the deletion only in one subtree. */
+const undoPart = (restore: RestoreArguments, path: string, zxid: bigint): Suggestion =>
+  advice`  ${undoCommand({ ...restore, path: absolutePath(restore.path, path) }, zxid)}`;
 
 function warnAboutRequests({ past, changeCount }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
   const requests = past.summary.findRequests();
   if (requests.length === 0 || changeCount === 0) return undefined;
   const paths = listPaths(requests.map(({ path }) => absolutePath(restore.path, path)));
   const others = past.summary.trees.filter((tree) => !requests.includes(tree));
-  const commands = others.map(({ path, firstZxid }) =>
-    undoCommand({ ...restore, path: absolutePath(restore.path, path) }, firstZxid),
-  );
   return {
     text:
       `The deletion includes ${formatCount(requests.length, 'tree')} created just before it: ${paths}. ` +
       'If that was a request to delete the older trees, the application will delete them again. To restore only those:',
-    details: commands.map((command) => advice`  ${command}`),
+    details: others.map(({ path, firstZxid }) => undoPart(restore, path, firstZxid)),
   };
 }
 

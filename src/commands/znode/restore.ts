@@ -111,6 +111,10 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     ...dryRunFlag,
     ...yesFlag,
     ...advanced({
+      'no-recursive': boolean({
+        summary: 'Restore only PATH itself, and none of the znodes below it.',
+        exclusive: ['deleted', 'prune'],
+      }),
       'accept-data-loss': boolean({ summary: 'Use the intact part of damaged files.' }),
       ...counterFlags,
     }),
@@ -146,7 +150,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
         trackComparison: () => trackNodes(progress, `compare ${path}`),
       };
       if (flags.deleted) return this.#undoDeletion(request, flags, context);
-      const plan = await planTreeRestore(request, context);
+      const plan = await planTreeRestore({ ...request, isRootOnly: flags['no-recursive'] }, context);
       return this.#report(plan, await this.executePlan(path, plan, flags));
     });
   }
@@ -173,7 +177,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
       this.#explainUndo(plan, request, owner);
       if (!before) this.#printNotes([advice`To select this deletion again: ${undoCommand(request, zxid)}`]);
     };
-    const noTerminalError = before ? undefined : unconfirmedUndoError(request, zxid);
+    const noTerminalError = unconfirmedUndoError(plan, request);
     const outcome = await this.executePlan(path, plan, flags, { explain, noTerminalError });
     if (outcome.counters.skipped > 0) this.output.suggestNext(undoCommand(request, zxid, '--keep-counters'));
     return this.#report(plan, outcome, deletionDocument(plan, path, owner));

@@ -62,6 +62,8 @@ function isAlternative(other: Deletion, chosen: Deletion): boolean {
   // A session that only deletes its own znodes is unrelated to the mistake of another session.
   if (other.isOwn && !other.isTree && other.session !== chosen.session) return false;
   if (other.first.zxid < chosen.first.zxid) {
+    // Before the period, only a first attempt to delete the same tree matters.
+    if (!other.isListed && !isWithin(chosen.lastPath, other.lastPath)) return false;
     const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_WINDOW_MS;
     // If the chosen deletion removed only znodes that are newer than the other deletion, the tree was rebuilt between
     // the two deletions.

@@ -210,4 +210,4 @@ export class DeletionTracker {
 
 const isAncestor = (path: string, other: string): boolean => other !== '' && path !== other && isWithin(path, other);
 
-export const hasSequenceNumber = (path: string): boolean => /\d{10}$/.test(path);
+const hasSequenceNumber = (path: string): boolean => /\d{10}$/.test(path);

@@ -16,6 +16,7 @@ interface TreeRestoreRequest extends LoadRequest {
   readonly origin: HistoryOrigin;
   /** Whether to also remove the znodes that are newer than the restored state. */
   readonly prune: boolean;
+  readonly isRootOnly: boolean;
 }
 
 export interface TreeRestoreContext extends SourceContext {
@@ -38,7 +39,7 @@ export async function planTreeRestore(
   request: TreeRestoreRequest,
   context: TreeRestoreContext,
 ): Promise<TreeRestorePlan> {
-  const { path, prune } = request;
+  const { path, prune, isRootOnly } = request;
   const { session, signal } = context;
   const root = absolutePath(session.chroot ?? '/', path);
   const { past, scratch } = await readForRestore(request, context, async (source, scratch) => {
@@ -46,7 +47,7 @@ export async function planTreeRestore(
     return { past, scratch };
   });
   const { onProgress, done } = context.trackComparison();
-  const plan = await planRevert(session, path, past, { prune, scratch, signal, onProgress });
+  const plan = await planRevert(session, path, past, { prune, isRootOnly, scratch, signal, onProgress });
   done();
   return { ...plan, zxid: past.zxid, past };
 }

@@ -32,7 +32,7 @@ export async function* compareWithPast(
   session: ZooKeeperSession,
   root: string,
   tree: PastTree,
-  signal: AbortSignal,
+  { signal, isRootOnly }: { readonly signal: AbortSignal; readonly isRootOnly?: boolean },
 ): AsyncGenerator<ComparedNode, void, undefined> {
   await session.sync(root);
   const comparison = new TreeComparison();
@@ -42,6 +42,7 @@ export async function* compareWithPast(
     const path = absolutePath(root, relative);
     const difference = comparison.compare(path, unlessEphemeral(past && asPersistent(past)), unlessEphemeral(current));
     yield { path, past, current, difference };
+    if (isRootOnly) break;
   }
   comparison.finish();
 }

@@ -23,8 +23,11 @@ export const DEFAULT_COUNTER_LIMIT = 100_000;
 /** The name of the child that is created and deleted in one transaction to raise a counter. */
 export const COUNTER_CHILD_NAME = 'zkd-counter';
 
-/** Which parents get their counters raised: none, those that the command creates, or existing ones as well. */
-export type CounterScope = 'none' | 'created' | 'all';
+/**
+ * Which parents get their counters raised: none, those that the command creates, or existing ones as well. `colliding`
+ * is like `created`, but adds the parents whose sequential creates would fail because of the command's new children.
+ */
+export type CounterScope = 'none' | 'created' | 'colliding' | 'all';
 
 /**
  * What happened to a counter that was too low. `overtaken` means that it was raised, but another client had already
@@ -52,6 +55,8 @@ export interface WrittenParent {
   /** Who created the parent: this run, an interrupted run (`resumed`), or another client. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
+  /** The counter that the names of the created children require. */
+  readonly requiredCounter: number;
   /**
    * Whether the parent has a temporary ACL. If its counter is not to be raised, it has one only because its final ACL
    * does not let this user create children.
@@ -109,7 +114,8 @@ export class Counters {
     const { scope, limit, dryRun } = this.#options;
     const found = await this.#readCounter(parent);
     if (found === undefined) return;
-    const isInScope = scope === 'all' || (scope === 'created' && origin !== 'existing');
+    const collides = scope === 'colliding' && found < parent.requiredCounter;
+    const isInScope = scope === 'all' || collides || (scope !== 'none' && origin !== 'existing');
     const wasUsed = origin === 'created' && found > createdChildren;
     if (found >= expected && !wasUsed) return;
     const counter = { path, found, expected };

@@ -26,6 +26,7 @@ export class Branch {
   isResumed = false;
   children = 0;
   createdChildren = 0;
+  requiredCounter = 0;
   hasFailedChild = false;
   /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
@@ -116,7 +117,10 @@ export class OpenBranches {
     if (parent) {
       if (outcome === 'failed') parent.hasFailedChild = true;
       else if (outcome !== 'omitted') parent.children += 1;
-      if (outcome === 'created') parent.createdChildren += 1;
+      if (outcome === 'created') {
+        parent.createdChildren += 1;
+        parent.requiredCounter = Math.max(parent.requiredCounter, impliedCounterOf(branch.path));
+      }
     }
     this.#release(branch);
   }
@@ -153,11 +157,12 @@ export class OpenBranches {
 
   async finish(branch: Branch): Promise<void> {
     const { counters, failures, dryRun } = this.#context;
-    const { path, origin, createdChildren } = branch;
+    const { path, origin, createdChildren, requiredCounter } = branch;
     try {
       const expected = branch.nextSequence;
       const isRestricted = branch.isTemporary;
-      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });
+      if (branch.mayHaveLowCounter)
+        await counters.finish({ path, expected, origin, createdChildren, requiredCounter, isRestricted });
       if (branch.isTemporary && !dryRun) await this.#setFinalAcl(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;

@@ -39,6 +39,8 @@ interface ResetVersions {
 
 export interface PlanOptions {
   readonly prune: boolean;
+  /** Whether to leave the descendants of the root alone. */
+  readonly isRootOnly?: boolean;
   /** The storage for the plan. It must stay open as long as the plan is used. */
   readonly scratch: Scratch;
   readonly signal: AbortSignal;
@@ -65,7 +67,7 @@ export function planRevert(
   past: PastTree,
   options: PlanOptions,
 ): Promise<RevertPlan> {
-  const compare = () => compareWithPast(session, root, past, options.signal);
+  const compare = () => compareWithPast(session, root, past, options);
   return planWrites(session, root, { compare, pastParents: past.parents, mode: 'overwrite' }, options);
 }
 

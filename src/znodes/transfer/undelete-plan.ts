@@ -5,17 +5,18 @@ import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zook
 import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
+import { impliedCounterOf } from './counters.js';
 import { readAcl } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
 import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import { differingFields, type Field } from './same-node.js';
-import { isTemporaryAcl } from './temporary-acl.js';
+import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
 /** A deleted znode, or an ancestor of one. */
 export interface DeletedRecord extends PastRecord {
   /** The zxid of the delete. It is undefined for an ancestor, which is created only if it is missing. */
   readonly deletedAt: string | undefined;
-  /** Whether it is a sequential znode that has already been restored. If it is missing again, it was consumed. */
+  /** Whether the znode was later created again with the same data. */
   readonly wasRestored: boolean;
 }
 
@@ -32,7 +33,7 @@ export interface LaterChanges {
   /** The first `MAX_RECREATED` of the znodes that `recreatedCount` counts. */
   readonly recreated: RecreatedNode[];
   recreatedCount: number;
-  /** The number of sequential znodes that were restored and then deleted again. They stay deleted. */
+  /** The number of znodes that were restored and then deleted again. They stay deleted. */
   consumedCount: number;
   /** The number of ancestors that were deleted separately, and have to be created too. */
   ancestorCount: number;
@@ -58,8 +59,14 @@ export async function planUndelete(
   return {
     ...plan,
     later,
-    // A znode that appears after the plan was made belongs to another client, even if nobody was asked to confirm.
-    write: (writeOptions) => plan.write({ ...writeOptions, ignoresRevisions: false, onDrift: undefined }),
+    write: (writeOptions) =>
+      plan.write({
+        ...writeOptions,
+        counters: writeOptions.counters === 'all' ? 'all' : 'colliding',
+        // A znode that appears after the plan was made belongs to another client, even if nobody was asked to confirm.
+        ignoresRevisions: false,
+        onDrift: undefined,
+      }),
   };
 }
 
@@ -73,30 +80,45 @@ async function* selectWrites(
   pairs: AsyncIterable<NodePair>,
   later: LaterChanges,
 ): AsyncGenerator<ComparedNode, void, undefined> {
-  let consumedRoot: string | undefined;
+  /** The consumed znodes of the current branch. They come back only if a descendant needs them. */
+  let consumed: NodePair[] = [];
   for await (const pair of pairs) {
     const { path, past, current } = pair;
-    if (consumedRoot !== undefined && isWithin(consumedRoot, path)) continue;
-    if (!current && past.wasRestored) {
-      consumedRoot = path;
+    consumed = consumed.filter((other) => isWithin(other.path, path));
+    if (current) {
+      yield* keepExisting(pair, current, later);
+    } else if (past.wasRestored && (consumed.length > 0 || isDistinctive(pair))) {
+      consumed.push(pair);
       later.consumedCount += 1;
-    } else if (!current) {
+    } else {
       if (past.deletedAt === undefined) later.ancestorCount += 1;
-      yield { ...pair, difference: { path, kind: 'missing', fields: [] } };
-    } else if (current.acl && isTemporaryAcl(current.acl)) {
-      // An interrupted restore has created this znode, and has yet to finish its counter and its ACL.
-      yield { ...pair, difference: { path, kind: 'changed', fields: ['acl'] } };
-    } else if (past.deletedAt !== undefined) {
-      const fields = differingFields(asPersistent(past), current);
-      if (fields.length > 0 || !current.data) addRecreated(later, { path, fields, deletedAt: past.deletedAt });
-      yield { ...pair, difference: undefined };
+      later.consumedCount -= consumed.length;
+      for (const missing of [...consumed.splice(0), pair])
+        yield { ...missing, difference: { path: missing.path, kind: 'missing', fields: [] } };
     }
   }
 }
 
-function addRecreated(later: LaterChanges, node: RecreatedNode): void {
-  later.recreatedCount += 1;
-  if (later.recreated.length < MAX_RECREATED) later.recreated.push(node);
+/** Applications create empty parents all the time, so finding one again does not show that it was restored. */
+const isDistinctive = ({ path, past }: NodePair): boolean => Boolean(past.data?.length) || impliedCounterOf(path) > 0;
+
+/** Records how an existing znode differs, and yields it if its counter or its temporary ACL may need work. */
+function* keepExisting(
+  pair: NodePair,
+  current: TreeRecord,
+  later: LaterChanges,
+): Generator<ComparedNode, void, undefined> {
+  const { path, past } = pair;
+  const { deletedAt } = past;
+  const fields = differingFields(asPersistent(past), { ...current, acl: current.acl && finalAclOf(current.acl) });
+  if (deletedAt !== undefined && (fields.length > 0 || !current.data)) {
+    later.recreatedCount += 1;
+    if (later.recreated.length < MAX_RECREATED) later.recreated.push({ path, fields, deletedAt });
+  }
+  // An interrupted restore has created this znode, and has yet to finish it.
+  if (current.acl && isTemporaryAcl(current.acl))
+    yield { ...pair, difference: { path, kind: 'changed', fields: ['acl'] } };
+  else if (deletedAt !== undefined && current.kind === 'persistent') yield { ...pair, difference: undefined };
 }
 
 async function* readCurrentNodes(

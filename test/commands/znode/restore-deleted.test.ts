@@ -124,6 +124,7 @@ describe('znode restore --deleted', () => {
     ['--deleted --prune --before 0x6', 2],
     ['--deleted --before 10m', 2],
     ['--since 10m', 2],
+    ['--no-recursive --prune --before 0x6', 2],
     ['--deleted --before 0x5', 3],
     ['--deleted --before 0x99', 12],
   ])('changes nothing with %s', async (flags, exitCode) => {
@@ -166,9 +167,60 @@ describe('znode restore --deleted', () => {
     const { stderr } = await tree.undo(zxid);
     expect([tree.znodes.text('/app/a'), tree.counterOf('/app/a'), tree.has('/app/a/b')]).toEqual(['new', 1, true]);
     tree.put('/app/a/b', 'later');
+    expect(stderr).toContain('/app/a --no-recursive --before');
     expect(await tree.follow(stderr)).toBe(2);
     expect([tree.znodes.text('/app/a'), tree.counterOf('/app/a')]).toEqual(['/app/a', 2]);
     expect(tree.znodes.text('/app/a/b')).toBe('later');
+  });
+
+  it('has a form that overwrites a znode, but not the descendants that it had then', async () => {
+    const tree = new LoggedTree('/app/a', '/app/a/epoch', '/app/a/entry');
+    const zxid = tree.remove('/app/a');
+    tree.put('/app/a/epoch', '8');
+    expect(await tree.restore(`/app/a --no-recursive --before ${zxid} --yes`)).toMatchObject({ exitCode: 0 });
+    expect(tree.pathsIn('/app/a').map((path) => tree.znodes.text(path))).toEqual(['/app/a', '8']);
+  });
+
+  it('raises the counter of a recreated queue that the restored entries would block', async () => {
+    const tree = new LoggedTree('/app/q/n-0000000000', '/app/q/n-0000000001');
+    tree.remove('/app/q/n-0000000000', app);
+    const zxid = tree.remove('/app/q');
+    tree.put('/app/q', '');
+    await tree.undo(zxid);
+    const session = await openFakeSession(tree.znodes);
+    expect(await session.create('/app/q/n-', Buffer.alloc(0), { mode: 'persistent-sequential' })).toBe(
+      '/app/q/n-0000000002',
+    );
+  });
+
+  it('leaves out the queue entries that the deleting session has consumed, and gives their command', async () => {
+    const paths = ['/app/q/n-0000000000', '/app/tree', '/app/q/n-0000000001'];
+    const tree = new LoggedTree(...paths);
+    const [first = '', , last = ''] = paths.map((path) => tree.remove(path));
+    const { stderr } = await tree.undo(first);
+    expect(paths.filter(tree.has)).toEqual(['/app/tree']);
+    await tree.undo(last);
+    expect(paths.filter(tree.has)).toEqual(paths.slice(1));
+    await tree.follow(stderr);
+    expect(paths.filter(tree.has)).toEqual(paths);
+  });
+
+  it('revives a znode that was restored and deleted again only as the parent of one that was not', async () => {
+    const tree = new LoggedTree('/app/a/task', '/app/a/parent', '/app/a/parent/child');
+    const zxid = tree.remove('/app/a');
+    for (const path of ['/app/a/task', '/app/a/parent']) {
+      tree.put(path, path);
+      tree.remove(path, app);
+    }
+    expect((await tree.undo(zxid)).stderr).toContain('not restored again: 1 znode');
+    expect(tree.pathsIn('/app/a')).toEqual(['/app/a', '/app/a/parent', '/app/a/parent/child']);
+  });
+
+  it('does not take a gap in the logs for the absence of a deletion', async () => {
+    const tree = new LoggedTree('/app/a');
+    tree.zxid += 1n;
+    tree.put('/app/b', '');
+    expect(await tree.restore('/app --deleted --dry-run')).toMatchObject({ exitCode: 12 });
   });
 
   it('keeps a znode that appears after the plan, even with --yes', async () => {
@@ -306,6 +358,6 @@ describe('a recursive delete among the writes, deletes and recreations of other 
       };
       expect(await read(new Scratch(2000))).toEqual(await read(new Scratch()));
     });
-    await fc.assert(property, { numRuns: 30 });
+    await fc.assert(property, { numRuns: 60 });
   });
 });

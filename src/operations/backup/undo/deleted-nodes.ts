@@ -8,31 +8,38 @@ export interface TrackedNode {
   readonly change: NodeChange;
   /** The delete that is to be undone. If the deletion has removed a path twice, the first znode is the original. */
   readonly deleted?: TransactionStamp;
-  /** The data with which a sequential znode of this name was last created after that delete. */
+  /** The data with which a znode of this name was last created after that delete. */
   readonly recreatedWith?: Buffer;
+  /** The highest sequence counter in the merged changes, even if a creation has reset it since. */
+  readonly maxCounter?: number;
 }
 
+const maxCounterOf = ({ maxCounter, change }: TrackedNode): number => maxCounter ?? change.record.nextSequence ?? 0;
+
 export const TRACKING_RULES: SortRules<TrackedNode> = {
-  write(writer, { change, deleted, recreatedWith }) {
+  write(writer, node) {
+    const { change, deleted, recreatedWith } = node;
     REPLAY_RULES.write(writer, change);
     writer.bool(deleted !== undefined);
     if (deleted) writer.long(deleted.zxid).long(BigInt(deleted.timeMs));
     writer.bool(recreatedWith !== undefined);
     if (recreatedWith) writer.buffer(recreatedWith);
+    writer.int(maxCounterOf(node));
   },
   read(reader) {
     const change = REPLAY_RULES.read(reader);
     const deleted = reader.bool() ? { zxid: reader.long(), timeMs: reader.number() } : undefined;
     const recreatedWith = reader.bool() ? reader.buffer() : undefined;
-    return { path: change.path, change, deleted, recreatedWith };
+    return { path: change.path, change, deleted, recreatedWith, maxCounter: reader.int() };
   },
   combine(earlier, later) {
     const { path } = earlier;
     // After the delete only the counter matters, so that no sequence number is used twice.
-    const change = earlier.deleted ? counterChange(path, later.change.record.nextSequence ?? 0) : later.change;
+    const change = earlier.deleted ? counterChange(path, maxCounterOf(later)) : later.change;
     return {
       path,
       change: REPLAY_RULES.combine(earlier.change, change),
+      maxCounter: Math.max(maxCounterOf(earlier), maxCounterOf(later)),
       deleted: earlier.deleted ?? later.deleted,
       recreatedWith: later.deleted ? later.recreatedWith : (later.recreatedWith ?? earlier.recreatedWith),
     };

@@ -4,7 +4,7 @@ import { isWithin, PathSorter, type Scratch } from '../../../znodes/index.js';
 import { changesOf, type LoggedChange, type Transaction } from '../../../zookeeper/files/index.js';
 import { copyData } from '../../../zookeeper/index.js';
 import { OP } from '../../../zookeeper/jute/index.js';
-import { hasSequenceNumber, MAX_PAUSE_MS } from '../deletions.js';
+import { MAX_PAUSE_MS } from '../deletions.js';
 import { isCounterChange } from '../history.js';
 import type { DataVisitor } from '../load-data.js';
 import type { TransactionStamp } from '../log-point.js';
@@ -102,7 +102,7 @@ export class DeletionReplay implements DataVisitor {
   #recordRecreation(change: LoggedChange): void {
     const { path } = change;
     if (change.type !== 'created' || change.owner !== null) return;
-    if (hasSequenceNumber(path) && isWithin(this.root, path))
+    if (isWithin(this.root, path))
       this.nodes.add({ path, change: noChange(path), recreatedWith: copyData(change.data) });
   }
 

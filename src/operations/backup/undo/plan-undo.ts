@@ -64,11 +64,17 @@ export function findDeletion(
   return step(context, stepName, async () => {
     const history = new History({ ...request, recursive: true });
     const trackedSource = withProgress(source, signal, (note) => observer.update(stepName, note));
-    const reading = history.read(trackedSource, ({ message }) =>
-      observer.warn(`The history is incomplete: ${message}`),
-    );
+    let hasGap = false;
+    const reading = history.read(trackedSource, ({ kind, message }) => {
+      hasGap ||= kind === 'loss';
+      observer.warn(kind === 'loss' ? `The history is incomplete: ${message}` : message);
+    });
     while (!(await reading.next()).done);
     const choice = chooseUndo(history.deletions);
+    if (!choice && hasGap)
+      throw new ZkdError('refused', 'The intact logs show no deletion, but it may be among the missing changes', {
+        suggestions: ['Use the files of another server, or restore the tree from a backup without --deleted'],
+      });
     if (!choice && history.startsBeforeLogs)
       observer.warn('The logs start after --since, so they may miss the deletion');
     if (choice?.deletion.mayStartEarlier)

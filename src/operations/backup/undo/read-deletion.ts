@@ -16,6 +16,7 @@ import { withProgress, type DataSource, type ReadContext } from '../sources/data
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import { DeletionReplay, type DeletionStart } from './deletion-replay.js';
 import { DeletionSummary } from './deletion-summary.js';
+import { QueueEntries } from './queue-entries.js';
 
 export interface DeletionRequest {
   /** The root of the tree, as the logs have it. */
@@ -31,6 +32,7 @@ export interface PastDeletion extends PastTree<DeletedRecord> {
   readonly start: DeletionStart | undefined;
   readonly summary: DeletionSummary;
   readonly ephemeralCount: number;
+  readonly omittedEntries?: QueueEntries;
 }
 
 /** The records of the result can be read as long as `scratch` is open, even after the source is closed. */
@@ -57,8 +59,13 @@ export async function readDeletion(
     await followLogs(trackedSource, state, onLoss);
     const { nodes, start, ephemeralCount } = state.visitor;
     const readNodes = await nodes.finish(signal);
-    const selection = await selectDeleted(readNodes(), root, { scratch, signal, onLoss });
-    return { ...selection, zxid: formatHex(state.zxid), start, ephemeralCount };
+    const facts = { zxid: formatHex(state.zxid), start, ephemeralCount };
+    const selectContext = { scratch, signal, onLoss };
+    const omittedEntries = new QueueEntries(root);
+    const selection = await selectDeleted(omittedEntries.omitFrom(readNodes()), root, selectContext);
+    if (selection.summary.nodeCount > 0) return { ...facts, ...selection, omittedEntries };
+    // If the deletion has nothing but queue entries, those are what the user wants back.
+    return { ...facts, ...(await selectDeleted(readNodes(), root, selectContext)) };
   });
 }
 

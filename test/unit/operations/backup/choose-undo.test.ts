@@ -54,6 +54,7 @@ describe('the suggested restore', () => {
     ['--since starts in the middle of it', ['here', ...START, 'since', ...REST]],
     ['the session deleted something an hour earlier', [admin.delete('/app/old'), HOUR, 'here', ...START, ...REST]],
     ['the tree was deleted and rebuilt before', [...START, ...REST, 61_000, ...build(), 'here', ...START, ...REST]],
+    ['--since excludes the deletion of another tree', [other.delete('/app/old'), 'since', 'here', ...START, ...REST]],
     ['a single znode is deleted', ['here', admin.delete('/app/jobs/a')]],
     [
       'a lock is released afterwards',
