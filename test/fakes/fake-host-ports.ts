@@ -2,7 +2,7 @@
 import net from 'node:net';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
-function refuseConnection(this: net.Socket): net.Socket {
+export function refuseConnection(this: net.Socket): net.Socket {
   return this.destroy(Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' }));
 }
 
