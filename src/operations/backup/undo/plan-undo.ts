@@ -4,6 +4,7 @@ import { step } from '../../../runtime/step-observer.js';
 import { absolutePath, planUndelete, type UndeletePlan } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { chooseUndo, type UndoChoice } from '../choose-undo.js';
+import type { LogFault } from '../formats/log-chain.js';
 import { History, type HistoryRequest } from '../history.js';
 import { readForRestore, type TreeRestoreContext, type TreeRestorePlan } from '../plan-tree-restore.js';
 import { withProgress, type DataSource, type ReadContext } from '../sources/data-source.js';
@@ -64,14 +65,14 @@ export function findDeletion(
   return step(context, stepName, async () => {
     const history = new History({ ...request, recursive: true });
     const trackedSource = withProgress(source, signal, (note) => observer.update(stepName, note));
-    let hasGap = false;
+    const faults = new Set<LogFault['kind']>();
     const reading = history.read(trackedSource, ({ kind, message }) => {
-      hasGap ||= kind === 'loss';
+      faults.add(kind);
       observer.warn(kind === 'loss' ? `The history is incomplete: ${message}` : message);
     });
     while (!(await reading.next()).done);
     const choice = chooseUndo(history.deletions);
-    if (!choice && hasGap)
+    if (!choice && faults.has('loss'))
       throw new ZkdError('refused', 'The intact logs show no deletion, but it may be among the missing changes', {
         suggestions: ['Use the files of another server, or restore the tree from a backup without --deleted'],
       });
