@@ -49,6 +49,8 @@ export class DeletionReplay implements DataVisitor {
     if (change.type === 'created' || change.type === 'deleted') this.#ephemerals.delete(change.path);
     // A znode that someone else deletes meanwhile may be needed as the parent of a restored one.
     if (change.type === 'deleted' && this.start) return;
+    // The parents of the root keep the ACLs that protected the tree when its deletion started.
+    if (this.start && !isWithin(this.root, change.path)) return;
     if (isRelated(this.root, change.path)) this.#add(toNodeChange(change));
   }
 
