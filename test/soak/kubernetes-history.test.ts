@@ -57,6 +57,7 @@ describe('a deletion on Kubernetes', { tags: ['kubernetes'] }, () => {
   it('is undone in the web UI after the name of the protected remote is typed', { tags: ['chromium'] }, async () => {
     await deleteTree('/web', CHROOTED, { env });
     const page = await openUi(['ui', '--cluster', 'vault', '--write', '--yes'], 'znodes?path=/web', env);
+    await press(page, 'Show history');
     await press(page, 'Undo deletion');
     await see(page, 'Restore 3 znodes');
     const dialog = page.getByRole('dialog');
