@@ -89,7 +89,7 @@ export interface UndoWarning {
 }
 
 export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): UndoWarning[] {
-  return [warnAboutRecreated, warnAboutQueues, warnAboutRequests]
+  return [warnAboutRecreated, warnAboutQueues, warnAboutRepeats, warnAboutRequests]
     .map((warn) => warn(plan, restore))
     .filter((one) => one !== undefined);
 }
@@ -117,6 +117,15 @@ function warnAboutQueues({ past }: UndoPlan, restore: RestoreArguments): UndoWar
   return {
     text: `The session also deleted ${formatNodeCount(count)} from queues, which zkd takes as consumed and leaves out. To restore those too:`,
     details: [...commands.slice(0, MAX_LISTED), ...mentionRest(queues.size)],
+  };
+}
+
+function warnAboutRepeats({ past, changeCount }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
+  const { firstRepeat } = past.summary;
+  if (firstRepeat === undefined || changeCount === 0) return undefined;
+  return {
+    text: 'The session deleted some znodes twice. They come back as they were the first time. For their later state:',
+    details: [undoPart(restore, '/', firstRepeat)],
   };
 }
 

@@ -180,6 +180,10 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const noTerminalError = unconfirmedUndoError(plan, request);
     const outcome = await this.executePlan(path, plan, flags, { explain, noTerminalError });
     if (outcome.counters.skipped > 0) this.output.suggestNext(undoCommand(request, zxid, '--keep-counters'));
+    else if (plan.later.consumedCount > 0)
+      this.#printNotes([
+        advice`To find the later deletion: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`,
+      ]);
     return this.#report(plan, outcome, deletionDocument(plan, path, owner));
   }
 

@@ -216,6 +216,17 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app/a')).toEqual(['/app/a', '/app/a/parent', '/app/a/parent/child']);
   });
 
+  it('warns if one session has deleted a tree twice, or has started before --since', async () => {
+    const tree = new LoggedTree('/app/a/b');
+    tree.remove('/app/a');
+    tree.put('/app/a/b', 'newer');
+    const second = tree.remove('/app/a');
+    const { stderr } = await tree.restore(`/app --deleted --since ${second} --dry-run`);
+    expect(stderr).toContain('started before --since');
+    await tree.follow(/twice.*\n.*/.exec(stderr)?.[0] ?? '');
+    expect(tree.znodes.text('/app/a/b')).toBe('newer');
+  });
+
   it('does not take a gap in the logs for the absence of a deletion', async () => {
     const tree = new LoggedTree('/app/a');
     tree.zxid += 1n;

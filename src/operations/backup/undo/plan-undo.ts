@@ -6,6 +6,7 @@ import { formatHex } from '../../../zookeeper/index.js';
 import { chooseUndo, type UndoChoice } from '../choose-undo.js';
 import type { LogFault } from '../formats/log-chain.js';
 import { History, type HistoryRequest } from '../history.js';
+import { compareToPoint } from '../log-point.js';
 import { readForRestore, type TreeRestoreContext, type TreeRestorePlan } from '../plan-tree-restore.js';
 import { withProgress, type DataSource, type ReadContext } from '../sources/data-source.js';
 import type { HistoryOrigin } from '../sources/open-data.js';
@@ -80,6 +81,8 @@ export function findDeletion(
       observer.warn('The logs start after --since, so they may miss the deletion');
     if (choice?.deletion.mayStartEarlier)
       observer.warn('The deletion may have started earlier, where the logs are missing');
+    if (choice && request.since && compareToPoint(choice.deletion.first, request.since) < 0)
+      observer.warn('The deletion started before --since. To undo only its later part, pass a zxid as --before');
     return choice;
   });
 }

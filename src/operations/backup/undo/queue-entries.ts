@@ -1,4 +1,4 @@
-/** Separates the queue entries that a session has consumed from the trees that it has deleted at the same time. Pure. */
+/** Separates the queue entries that a session has consumed from the trees that it has deleted meanwhile. Pure. */
 import { impliedCounterOf, isWithin, relativePath } from '../../../znodes/index.js';
 import { parentPath } from '../../../zookeeper/index.js';
 import type { TrackedNode } from './deleted-nodes.js';
@@ -11,8 +11,8 @@ export class QueueEntries {
   constructor(private readonly root: string) {}
 
   /**
-   * Yields the znodes, except for sequential ones that were deleted without their parent. The children of the root stay,
-   * because the user has named that queue. `nodes` must be in tree order.
+   * Yields the znodes, except for sequential ones that were deleted without their parent. The children of the root
+   * stay, because the user has named that queue. `nodes` must be in tree order.
    */
   async *omitFrom(nodes: AsyncIterable<TrackedNode>): AsyncGenerator<TrackedNode, void, undefined> {
     let tree: { readonly path: string; readonly queue: string | undefined } | undefined;

@@ -114,6 +114,7 @@ async function selectDeleted(
     if (!deleted) continue;
     for (const needed of branch.splice(0)) selected.add(needed);
     summary.add(path, change.createdMs, deleted);
+    if (node.repeatedAt !== undefined) summary.addRepeat(node.repeatedAt);
   }
   async function* readRecords(): AsyncGenerator<DeletedRecord, void, undefined> {
     for await (const node of selected) yield toRecord(root, node);
