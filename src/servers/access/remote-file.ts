@@ -73,8 +73,8 @@ echo $low`;
 
   /** Checks the rest of the file next to it, where GNU grep skips its holes. Returns false without a suitable grep. */
   async #hasOnlyZerosFrom(offset: number): Promise<boolean> {
-    const seek = `dd bs=${BLOCK_BYTES} skip=${Math.floor(offset / BLOCK_BYTES)} count=0`;
-    const script = `(${seek} && grep -acz -m 1 .; echo $?) 2>/dev/null <${this.#quotedPath}`;
+    const blocks = Math.floor(offset / BLOCK_BYTES);
+    const script = `(dd bs=${BLOCK_BYTES} skip=${blocks} count=0 && grep -acz -m 1 .; echo $?) 2>/dev/null <${this.#quotedPath}`;
     return (await this.#shell.readText(script)) === '0\n1\n';
   }
 
