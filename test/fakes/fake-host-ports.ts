@@ -1,8 +1,8 @@
 /** Fakes the host's ports for tests that must not open sockets. All ports are free unless a test occupies them. */
 import net from 'node:net';
-import { afterAll, beforeAll, beforeEach } from 'vitest';
+import { afterAll, beforeAll, beforeEach, vi } from 'vitest';
 
-export function refuseConnection(this: net.Socket): net.Socket {
+function refuseConnection(this: net.Socket): net.Socket {
   return this.destroy(Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' }));
 }
 
@@ -36,4 +36,12 @@ export function useFakeHostPorts(): Set<number> {
     net.Socket.prototype.connect = connect;
   });
   return taken;
+}
+
+/** Refuses every connection, as when a rollout tries the port of a container that has no health check. */
+export function useRefusedConnections(): void {
+  beforeEach(() => {
+    const connect = vi.spyOn(net.Socket.prototype, 'connect').mockImplementation(refuseConnection);
+    return () => connect.mockRestore();
+  });
 }

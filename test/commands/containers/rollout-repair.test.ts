@@ -1,15 +1,15 @@
 /** A rollout replaces the containers that are not in service, whatever else it is asked to do. */
-import { Socket } from 'node:net';
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { encodeName } from '../../../src/services/registry/index.js';
 import type { FakeContainer } from '../../fakes/fake-engine.js';
-import { refuseConnection } from '../../fakes/fake-host-ports.js';
+import { useRefusedConnections } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { startAgent } from '../../support/worlds/registry-agent.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 
 useQuickTime();
+useRefusedConnections();
 
 let world: RegistryWorld;
 let onStart: (container: FakeContainer) => void;
@@ -90,9 +90,6 @@ describe('an unhealthy replica with --health ignore', () => {
   beforeEach(async () => {
     onStart = ({ id }) => world.engine.setHealth(id, 'unhealthy');
     expect(await run('--health ignore --env A=old')).toMatchObject({ exitCode: 0 });
-    // Without a health check, a rollout tries the container's port.
-    const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(refuseConnection);
-    return () => connect.mockRestore();
   });
 
   it('is left alone by a rollout that has nothing to change', async () => {

@@ -1,11 +1,13 @@
 /** Rollouts that change settings or the number of replicas, and their undo. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { FakeContainer } from '../../fakes/fake-engine.js';
+import { useRefusedConnections } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { startAgent } from '../../support/worlds/registry-agent.js';
 import { createRegistryWorld, recordMutations, type RegistryWorld } from '../../support/worlds/registry-world.js';
 
 useQuickTime();
+useRefusedConnections();
 
 let world: RegistryWorld;
 let isBroken: (container: FakeContainer) => boolean;
