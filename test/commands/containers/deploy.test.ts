@@ -1,5 +1,6 @@
 /** Tests drains, the settings of a replacement, and the delivery of configuration to changing instances. */
-import { beforeEach, expect, it, vi } from 'vitest';
+import { setTimeout } from 'node:timers/promises';
+import { beforeEach, expect, it } from 'vitest';
 import type { Engine } from '../../../src/engine/index.js';
 import { RegistrationGate } from '../../../src/services/configuration/delivery/registration-gate.js';
 import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/services/registry/index.js';
@@ -9,9 +10,6 @@ import { createWorld } from '../../support/worlds/ensemble-world.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
 import { interceptEngine } from '../../fakes/intercepted-engine.js';
-import { useQuickTime } from '../../support/run/quick-time.js';
-
-useQuickTime();
 
 let world: RegistryWorld;
 beforeEach(async () => {
@@ -141,7 +139,7 @@ it('an instance that is stopped during its delivery stays stopped, and the next 
     const { files, state } = world.engine.container(first);
     if (method !== 'readClock' || !files.get('/app.env') || state !== 'running') return;
     // zkd ignores the events at the very start of that wait, because its own restart may have caused them.
-    vi.advanceTimersByTime(10);
+    await setTimeout(250);
     await world.engine.stopContainer(first);
   });
   const syncing = configOn(engine, 'sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');
