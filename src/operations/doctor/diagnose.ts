@@ -6,6 +6,7 @@ import { checkElections, checkSavedElections } from './checks/elections.js';
 import { checkExpiredSessions, checkSavedExpiries } from './checks/expired-sessions.js';
 import { checkSavedSettings, checkSettings } from './checks/settings.js';
 import * as ensemble from './checks/ensemble.js';
+import { checkQuorum } from './checks/quorum.js';
 import * as identity from './checks/identity.js';
 import { checkLog } from './checks/log.js';
 import * as machine from './checks/machine.js';
@@ -22,7 +23,7 @@ import type { Suggestion } from '../../runtime/text/suggestion.js';
 
 /** The checks by id. The ids must not change, because scripts rely on them. */
 const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
-  quorum: ensemble.checkQuorum,
+  quorum: checkQuorum,
   pods: checkPods,
   containers: checkContainers,
   log: checkLog,

@@ -7,7 +7,6 @@ import { joinLiveLogs } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { SLOW_WRITE_MS, type ServerFacts } from '../server-facts.js';
 import {
-  suggestChange,
   checkEachServer,
   fail,
   metricOf,
@@ -25,10 +24,8 @@ import {
 } from '../finding.js';
 import { explainOutage, type Explanation } from './log.js';
 import { explainPodOutage } from './pods.js';
-import { formatCount } from '../../../runtime/text/plural.js';
 
-const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s';
-const LIST_ALL_MEMBERS = 'Pass all members to --connect';
+export const LIST_ALL_MEMBERS = 'Pass all members to --connect';
 export const NEEDS_LEADER_METRICS = unknown('requires the metrics of the leader', LIST_ALL_MEMBERS);
 
 /** Lists each cause once, prefixed with the servers that have it. */
@@ -59,7 +56,7 @@ function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts):
 }
 
 /** Returns the cause that the probes found, refined with the server's pod, its log or its AdminServer. */
-function explainFailure(server: ServerFacts, facts: Facts): Explanation {
+export function explainFailure(server: ServerFacts, facts: Facts): Explanation {
   const podOutage = explainPodOutage(server, facts);
   if (podOutage) return podOutage;
   const probedCause = server.cause ?? 'no write succeeds';
@@ -71,7 +68,7 @@ function explainFailure(server: ServerFacts, facts: Facts): Explanation {
   return { ...logged, cause: `${state}, and its log shows that ${logged.cause}` };
 }
 
-function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
+export function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
   if (facts.statusFixes.length > 0) return facts.statusFixes;
   return uniqueSuggestions(servers.flatMap((server) => explainFailure(server, facts).fixes));
 }
@@ -79,45 +76,6 @@ function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly
 export const SAVE_LOGS = 'Save the logs of these servers, for example with kubectl logs, and pass them with --log';
 
 const suggestLog = ({ runtime }: ServerFacts): Suggestion => runtime?.logCommand ?? SAVE_LOGS;
-
-export const checkQuorum: Check = (facts) => {
-  const { servers } = facts;
-  const unavailable = servers
-    .filter(({ hasCommitted, isAtLimit }) => !hasCommitted && !isAtLimit)
-    .map((server) => ({ ...server, cause: explainFailure(server, facts).cause }));
-  const hasTimeouts = unavailable.some(
-    (server) => server.hasTimedOut && !explainOutage(server, facts) && !explainPodOutage(server, facts),
-  );
-  const fixes = [...(hasTimeouts ? [RAISE_TIMEOUT] : []), ...suggestRepairs(facts, unavailable)];
-  if (unavailable.length === servers.length)
-    return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${describeCauses(unavailable)}`, ...fixes);
-  if (unavailable.length > 0) return warn(describeCauses(unavailable), ...fixes);
-  return checkVoterCount(facts);
-};
-
-/** Checks that all voting members serve requests, and that there are enough of them to tolerate a failure. */
-function checkVoterCount({ servers, voters, identity }: Facts): Finding {
-  const synced = servers
-    .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
-    .map((followers) => followers + 1);
-  const committing = servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted);
-  const serving = Math.max(committing.length, ...synced);
-  const message = `${serving} of ${voters} voting members are confirmed to be serving requests`;
-  if (serving < voters) {
-    const report = synced.length > 0 ? warn : unknown;
-    return report(message, LIST_ALL_MEMBERS);
-  }
-  const isManaged = identity === undefined && servers.some(({ runtime }) => runtime?.ensemble !== undefined);
-  if (voters === 1 && isManaged)
-    return pass('the only voting member is serving requests (--size 1 tolerates no failure)');
-  const size = Math.max(voters + 1, 3);
-  const growth = { flags: ['--size', String(size), '--yes'], general: `Run ${size} voting members` };
-  const fixes = servers.slice(0, 1).map((server) => suggestChange(server, growth));
-  if (voters < 3)
-    return warn(`with ${formatCount(voters, 'voting member')}, the ensemble tolerates no failure`, ...fixes);
-  if (voters % 2 === 0) return warn(`${voters} voting members tolerate no more failures than ${voters - 1}`, ...fixes);
-  return pass(message);
-}
 
 export const checkNonMembers: Check = ({ servers, nonMembers }) => {
   if (nonMembers && nonMembers.count > 0) return warn(describeNonMembers(nonMembers), nonMembers.fix);
