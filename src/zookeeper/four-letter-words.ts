@@ -16,7 +16,7 @@ import {
   ServerDownError,
   setupMsOf,
 } from './server-socket.js';
-import { parseServerLine, type ServerList } from './server-line.js';
+import { parseServerList, type ServerList } from './server-line.js';
 
 /** The start of ClickHouse Keeper's response to `srvr`. */
 export const KEEPER_VERSION = /^ClickHouse Keeper version: /;
@@ -215,8 +215,7 @@ export interface ServerConfiguration extends ServerTicks {
 /** Parses the response to `conf`. A standalone server lists no servers. */
 export function parseServerConfiguration(text: string): ServerConfiguration {
   const serverId = /^serverId=(\d+)/m.exec(text)?.[1];
-  const lines = text.matchAll(/^server\.(\d+)=(\S+)/gm);
-  const servers = new Map(Array.from(lines, ([, id, line = '']) => [Number(id), parseServerLine(line)]));
+  const servers = parseServerList(text);
   const tick = /^tickTime=(\d+)/m.exec(text)?.[1];
   const snapshots = /^dataDirSize=(\d+)/m.exec(text)?.[1];
   const logs = /^dataLogSize=(\d+)/m.exec(text)?.[1];

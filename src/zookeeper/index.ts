@@ -18,6 +18,7 @@ export {
   type ServerStatus,
   type ServerTicks,
 } from './four-letter-words.js';
+export { countToleratedFailures, findIndispensable, isQuorum, quorumOf, type Membership } from './quorum.js';
 import { withDebugLog } from '../runtime/debug.js';
 import { formatServer } from './connect-string.js';
 import { sendFourLetterWord, type Address, type FourLetterProbe } from './four-letter-words.js';

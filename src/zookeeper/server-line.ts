@@ -14,6 +14,9 @@ export interface ListedServer {
   readonly clientPort: number | undefined;
   /** The line up to the client address, in the form that `reconfig` accepts. */
   readonly peerPart: string;
+  /** The member's group and the weight of its vote. They are set only if the configuration has groups. */
+  readonly group?: number;
+  readonly weight?: number;
 }
 
 /** The members by id. */
@@ -38,4 +41,22 @@ export function parseServerLine(line: string): ListedServer {
     clientPort: toPort(clientPort),
     peerPart,
   };
+}
+
+/** Parses the `server.N`, `group.N` and `weight.N` lines of a configuration. */
+export function parseServerList(text: string): ServerList {
+  const groups = [...readNumberedKeys(text, 'group')];
+  const weights = readNumberedKeys(text, 'weight');
+  const servers = new Map<number, ListedServer>();
+  for (const [id, line] of readNumberedKeys(text, 'server')) {
+    const [group] = groups.find(([, ids]) => ids.split(':').map(Number).includes(id)) ?? [];
+    const vote = group === undefined ? {} : { group, weight: Number(weights.get(id) ?? 1) };
+    servers.set(id, { ...parseServerLine(line), ...vote });
+  }
+  return servers;
+}
+
+function readNumberedKeys(text: string, prefix: string): Map<number, string> {
+  const lines = text.matchAll(new RegExp(String.raw`^${prefix}\.(\d+)=(\S+)`, 'gm'));
+  return new Map(Array.from(lines, ([, number, value = '']) => [Number(number), value]));
 }

@@ -30,7 +30,8 @@ export {
 } from './status-document.js';
 export { checkExternalServers } from './external/external-status.js';
 export { createProblem, TIMEOUT_PROBLEM, type CauseKind, type Problem } from './problems/problem.js';
-export { quorumOf, findLeader } from './leader.js';
+export { quorumOf } from '../../zookeeper/index.js';
+export { findLeader } from './leader.js';
 export {
   isServing,
   hasCountedMismatch,

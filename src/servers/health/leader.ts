@@ -1,11 +1,9 @@
 /**
  * Determines the leader. A paused or partitioned leader still claims that role after the others elect a new one. Pure.
  */
+import { quorumOf } from '../../zookeeper/index.js';
 import { effectiveEpoch } from './probes/probe-member.js';
 import { hasRoundTrip, isVoter, type ServerView } from './server-view.js';
-
-/** Returns the number of voting members that form a quorum. */
-export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /** Returns the member with the highest epoch among those that claim to be the leader. */
 export function findClaimedLeader<View extends ServerView>(members: readonly View[]): View | undefined {

@@ -1,6 +1,6 @@
 /** Defines the status document of any ensemble, and the fields that come from the servers' responses. Pure. */
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { formatHex, type Role } from '../../zookeeper/index.js';
+import { formatHex, type Role, type ServerList } from '../../zookeeper/index.js';
 import type { MemberCause, MemberEvaluation } from './evaluate.js';
 import { effectiveEpoch, lagBehind, type MemberHealth } from './probes/probe-member.js';
 import type { CauseKind } from './problems/problem.js';
@@ -79,6 +79,8 @@ export interface HealthCheck {
   readonly status: HealthStatus;
   /** The kind of each member's cause, by id, for the causes that have one. */
   readonly causeKinds: ReadonlyMap<number, CauseKind>;
+  /** The members that external servers are configured with, including their groups and weights, if that is known. */
+  readonly membership?: ServerList;
   readonly view: { readonly members: readonly ServerView[] };
 }
 

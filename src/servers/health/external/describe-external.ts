@@ -23,7 +23,7 @@ export function describeExternal(
   all: readonly ExternalMember[],
   ensemble: readonly ExternalMember[],
   identity: EnsembleIdentity,
-): Pick<HealthCheck, 'status' | 'causeKinds'> {
+): Pick<HealthCheck, 'status' | 'causeKinds' | 'membership'> {
   const views = ensemble.map(({ view }) => view);
   const { evaluations } = evaluateServers(views, ADDRESSES_ONLY);
   const leader = findLeader(views);
@@ -51,7 +51,8 @@ export function describeExternal(
   });
   const causes = members.flatMap(({ id, error }) => (error === null ? [] : [{ member: id, cause: error }]));
   const memberWithList = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
-  const listed = [...(memberWithList?.health.servers?.values() ?? members)];
+  const membership = memberWithList?.health.servers ?? undefined;
+  const listed = [...(membership?.values() ?? members)];
   const connect = connection.servers.map(formatServer).join();
   const status: HealthStatus = {
     cluster: {
@@ -70,5 +71,5 @@ export function describeExternal(
     causes,
     suggestions: causes.length === 0 ? [] : [cmd`zkd doctor`],
   };
-  return { status, causeKinds };
+  return { status, causeKinds, membership };
 }

@@ -64,11 +64,12 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const ensemble = selectEnsemble(members, identity);
   const nonMembers = await findNonMembers(ensemble, probe);
   const warnings = listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers });
-  const { status, causeKinds } = describeExternal(connection, members, ensemble, identity);
+  const { status, causeKinds, membership } = describeExternal(connection, members, ensemble, identity);
   return {
     view: { members: members.map(({ view }) => view), survey: { servers, foundAt, probed, identity } },
     status: { ...status, warnings },
     causeKinds,
+    membership,
   };
 }
 

@@ -2,7 +2,7 @@
  * Determines which members have the same data as the majority. Servers compare their digests only with the leader's, so
  * if the leader's data is wrong, the healthy members are the ones that count mismatches. Pure.
  */
-import { quorumOf } from '../leader.js';
+import { quorumOf } from '../../../zookeeper/index.js';
 import { isVoter, type ServerView } from '../server-view.js';
 import { createProblem, type Problem } from './problem.js';
 

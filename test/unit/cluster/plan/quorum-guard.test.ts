@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberHealth } from '../../../../src/servers/health/probes/probe-member.js';
-import { quorumOf } from '../../../../src/servers/health/leader.js';
+import { quorumOf } from '../../../../src/zookeeper/index.js';
 import { findQuorumLoss } from '../../../../src/cluster/plan/quorum-guard.js';
 import { evaluateReadiness } from '../../../../src/cluster/health/readiness.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';
