@@ -3,12 +3,15 @@ import { boolean, option, string } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
 import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
-import { renderChecks, renderSummary } from '../cli/render/doctor.js';
+import { renderChecks, renderConclusion, renderOutage, renderSummary } from '../cli/render/doctor.js';
 import { trackNodes } from '../cli/terminal/node-progress.js';
 import {
   examine,
   examineSavedLogs,
-  diagnoseSavedLogs,
+  createReport,
+  mapAdvice,
+  type Conclusion,
+  type Report,
   type CheckResult,
   type Facts,
 } from '../operations/doctor/index.js';
@@ -17,6 +20,7 @@ import type { ExitCodeName } from '../exit-codes.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 
 interface DoctorResult {
+  readonly conclusion: Conclusion<string>;
   readonly checks: readonly CheckResult<string>[];
 }
 
@@ -38,7 +42,7 @@ export default class Doctor extends SessionCommand<DoctorResult> {
     'refused',
   ];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
-  static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and suggests a fix for each finding. It changes no znode, and queries only the servers that you name. Exits with 10 if a check fails.
+  static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and reports the state, the cause and the next step. It changes no znode, and queries only the servers that you name. Exits with 10 if a check fails.
 A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect or --cluster.`;
   static override examples = [
     {
@@ -60,7 +64,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
       helpValue: 'FILE',
       summary: 'Read a saved log of a server or client, or - for stdin. Can be repeated.',
     }),
-    all: boolean({ summary: 'Show the details of passed checks on a terminal, too.' }),
+    all: boolean({ summary: 'Show every check and log message on a terminal.' }),
     strict: boolean({ summary: 'Exit with 10 for warnings, too.' }),
     output: option({
       options: ['text', 'prometheus'] as const,
@@ -79,19 +83,23 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const queriesServers = flags.log === undefined || ['connect', 'cluster', 'kube'].some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
-    const checks = diagnoseSavedLogs(savedLogs, facts).map((check) => ({
-      ...check,
-      cures: this.output.suggestions.render(check.cures),
-    }));
-    const isFolded = this.context.stdout.isTTY === true && !flags.all && queriesServers;
-    const render = isFolded ? renderSummary : renderChecks;
+    const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));
+    const { conclusion, checks } = report;
     // Servers that zkd could not query must not appear as down in the metrics.
     const servers = facts && !facts.portDenial ? facts.servers : [];
     if (flags.output === 'prometheus') this.output.print(renderMetrics(checks, servers, ensemble));
-    else this.output.printReport(render(checks, this.output.style.stdout));
+    else this.#printReport(report, flags, queriesServers);
     const hasFailed = checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
     if (hasFailed) this.setExitCode('negative');
-    return { checks };
+    return { conclusion, checks };
+  }
+
+  #printReport(report: Report<string>, { all }: DoctorFlags, queriesServers: boolean): void {
+    const style = this.output.style.stdout;
+    const isFolded = this.context.stdout.isTTY === true && !all;
+    const render = isFolded && queriesServers ? renderSummary : renderChecks;
+    const details = isFolded && report.urgentChecks ? renderOutage(report, style) : render(report.checks, style);
+    this.output.printReport([...renderConclusion(report.conclusion, style), '', ...details]);
   }
 
   #rejectServerFlags(): void {

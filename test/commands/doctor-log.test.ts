@@ -15,7 +15,7 @@ const withPrefix = (prefix: string, name: string): string =>
 it('names the cause in a saved log and exits with 10, whatever ensemble a variable selects', async () => {
   const options = { env: { ZKD_CLUSTER: 'zk' } };
   const { stdout, exitCode } = await runCommand('doctor', ['--log', sample('id-not-listed')], NO_ENGINE, options);
-  expect(stdout).toMatch(/^fail +log +.*peer list/);
+  expect(stdout).toMatch(/^fail +log +.*peer list/m);
   expect(exitCode).toBe(10);
 });
 
@@ -39,17 +39,17 @@ it('names the pod in a log of several on stdin, and ignores other programs', asy
 
 it("finds the cause in lines with Docker Desktop's prefix", async () => {
   const input = withPrefix('2024-07-04 19:23:21 ', 'port-in-use');
-  expect((await runCommand('doctor', ['--log', '-'], NO_ENGINE, { input })).stdout).toMatch(/^fail .*already in use/);
+  expect((await runCommand('doctor', ['--log', '-'], NO_ENGINE, { input })).stdout).toMatch(/^fail .*already in use/m);
 });
 
 it('does not pass logs of two servers that were joined without prefixes', async () => {
   const input = withPrefix('', 'id-not-listed') + withPrefix('', 'healthy.rolling-restart-1');
-  expect((await runCommand('doctor', ['--log', '-'], NO_ENGINE, { input })).stdout).toMatch(/^unknown .*ids 101, 1/);
+  expect((await runCommand('doctor', ['--log', '-'], NO_ENGINE, { input })).stdout).toMatch(/^unknown .*ids 101, 1/m);
 });
 
 it('names the cause when Java did not start', async () => {
   const { stdout } = await runCommand('doctor', ['--log', sample('java-options')], NO_ENGINE);
-  expect(stdout).toMatch(/^fail +log +Java does not start/);
+  expect(stdout).toMatch(/^fail +log +Java does not start/m);
 });
 
 const examine = (input: string, ...flags: string[]) =>
@@ -85,7 +85,7 @@ it('finds an exception after the prompt of zkCli.sh', async () => {
     '[zk: zk1:2181(CONNECTED) 0] Exception in thread "main" java.lang.OutOfMemoryError: Java heap space',
     '\tat org.apache.zookeeper.ZooKeeperMain.run(ZooKeeperMain.java:326)',
   ];
-  expect((await examine(log.join('\n'))).stdout).toMatch(/^fail +client-log +the client has run out of memory/);
+  expect((await examine(log.join('\n'))).stdout).toMatch(/^fail +client-log +the client has run out of memory/m);
 });
 
 /** Returns the log of a healthy server, followed by messages at the time of its last line. */
@@ -100,7 +100,7 @@ it('shows unknown messages with their count and root exception, without passing 
     'java.io.IOException: outer\n\tat a.B.c(B.java:1)\nCaused by: com.example.AuditException: no ledger';
   const log = healthyLogWith(...[1, 2, 3].map((id) => `Audit of request ${id} was lost\n${exceptions}`));
   const { stdout, exitCode } = await examine(log, '--strict');
-  expect(stdout).toMatch(/^unknown +log +.*does not know/);
+  expect(stdout).toMatch(/^unknown +log +.*does not know/m);
   expect(stdout).toMatch(
     /unknown +Audit of request 3 was lost\n +com.example.AuditException: no ledger\n +WARN, 3 times/,
   );
@@ -128,7 +128,7 @@ it('quotes the exception of a symptom', async () => {
 
 it('names a data file that cannot be opened, whatever the language of the system', async () => {
   const log = withPrefix('', 'permissions').replaceAll('Permission denied', 'Keine Berechtigung');
-  expect((await examine(log)).stdout).toMatch(/^fail +log +it cannot open a file .*Keine Berechtigung/);
+  expect((await examine(log)).stdout).toMatch(/^fail +log +it cannot open a file .*Keine Berechtigung/m);
 });
 
 it('does not blame the memory if a seccomp profile forbids threads', async () => {
@@ -184,13 +184,13 @@ it('quotes no secret and no control character', async () => {
 
 it("quotes the errors in another program's log, and concludes nothing", async () => {
   const { stdout, exitCode } = await examine('2026/01/05 10:00:00 [error] 7#7: upstream timed out\n');
-  expect(stdout).toMatch(/^unknown +log +nothing can be concluded[^]*upstream timed out/);
+  expect(stdout).toMatch(/^unknown +log +nothing can be concluded[^]*upstream timed out/m);
   expect(exitCode).toBe(0);
 });
 
 it('finds the pod whose start script has failed among healthy ones', async () => {
   const log = withPrefix('[pod/zk-0/zk] ', 'healthy.probes') + withPrefix('[pod/zk-1/zk] ', 'permissions.script');
-  expect((await examine(log)).stdout).toMatch(/^fail +log +zk-1/);
+  expect((await examine(log)).stdout).toMatch(/^fail +log +zk-1/m);
 });
 
 it('explains empty input, and exits with 2', async () => {

@@ -1,5 +1,6 @@
 /** The doctor's facts about a healthy ensemble of three, and helpers that vary them. */
 import type { Facts, TreeFacts } from '../../src/operations/doctor/facts.js';
+import { createReport } from '../../src/operations/doctor/index.js';
 import type { ServerFacts } from '../../src/operations/doctor/server-facts.js';
 import type { ServerRuntime } from '../../src/servers/access/index.js';
 import { measureInterval, Metrics, type ServerStatus } from '../../src/zookeeper/index.js';
@@ -169,3 +170,5 @@ export const factsWith = (first: Partial<ServerFacts>, more: Partial<Facts> = {}
   certificates: undefined,
   ...more,
 });
+
+export const diagnose = (facts: Facts) => createReport(facts).checks;

@@ -1,13 +1,45 @@
 /** Formats the doctor's findings for people. */
-import { STATUSES, type CheckResult } from '../../operations/doctor/index.js';
+import { STATUSES, type CheckResult, type Conclusion, type Report } from '../../operations/doctor/index.js';
 import type { Style } from '../terminal/style.js';
+import { describeCauses, STATE_LABELS } from './conclusion.js';
 import { renderMessageGroups } from './message-groups.js';
 
 const COLOURS = { fail: 'bad', warn: 'warning', unknown: 'faint', pass: 'good' } as const;
+const STATE_COLOURS = {
+  down: 'bad',
+  degraded: 'warning',
+  serving: 'warning',
+  recovered: 'warning',
+  healthy: 'good',
+  unknown: 'warning',
+} as const;
 const TOTAL_LABELS = { fail: 'failed', warn: 'with a warning', unknown: 'not checked', pass: 'passed' };
+const MAX_OUTAGE_GROUPS = 2;
 const STATUS_WIDTH = 'unknown'.length;
 
 type Check = CheckResult<string>;
+
+export const renderConclusion = (conclusion: Conclusion<string>, style: Style): string[] => [
+  `${style[STATE_COLOURS[conclusion.state]](`${STATE_LABELS[conclusion.state]}:`)} ${conclusion.summary}.`,
+  ...describeCauses(conclusion),
+  ...conclusion.nextSteps.map((step) => `Next: ${step}`),
+];
+
+/** Lists only the checks that matter during an outage. The messages of the logs follow if a cause is unknown. */
+export function renderOutage({ conclusion, checks, urgentChecks }: Report<string>, style: Style): string[] {
+  const printed = new Set(conclusion.nextSteps);
+  const urgent = STATUSES.flatMap((status) => withStatus(checks, status)).filter(({ id }) =>
+    urgentChecks?.includes(id),
+  );
+  const rows = urgent.map((check) => ({ ...check, cures: takeUnprinted(check.cures, printed) }));
+  const withMessages = conclusion.evidence.length > 0 ? checks : [];
+  return [
+    ...renderRows(rows, style),
+    ...withMessages.flatMap((check) => renderMessageGroups(withoutNoise(check), style, MAX_OUTAGE_GROUPS)),
+    '',
+    `${renderTotals(checks)} ${style.faint('(--all shows each check)')}`,
+  ];
+}
 
 /** Lists every check, the worst last. This format is also used for pipes. */
 export function renderChecks(checks: readonly Check[], style: Style): string[] {

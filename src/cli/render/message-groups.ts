@@ -11,7 +11,7 @@ const MAX_EARLIER_GROUPS = 5;
 const DATE_LENGTH = 'YYYY-MM-DD'.length;
 
 /** Returns a section for the recent groups of a check, and one for the earlier ones. */
-export function renderMessageGroups(check: CheckResult<string>, style: Style): string[] {
+export function renderMessageGroups(check: CheckResult<string>, style: Style, maxRecent = MAX_RECENT_GROUPS): string[] {
   const subject = check.id === 'log' ? 'the server log' : 'the client log';
   // The check's own row already has the most important explanations.
   const groups = (check.groups ?? []).map((group) =>
@@ -28,7 +28,7 @@ export function renderMessageGroups(check: CheckResult<string>, style: Style): s
   const recent = groups.filter(({ isRecent }) => isRecent);
   const earlier = groups.filter(({ isRecent }) => !isRecent);
   return [
-    ...renderSection(`Recent warnings and errors in ${subject}:`, recent, MAX_RECENT_GROUPS),
+    ...renderSection(`Recent warnings and errors in ${subject}:`, recent, maxRecent),
     ...renderSection(`Earlier warnings and errors in ${subject}:`, earlier, MAX_EARLIER_GROUPS),
   ];
 }

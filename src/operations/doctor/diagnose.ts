@@ -19,7 +19,7 @@ import * as operations from './checks/operations.js';
 import type { SavedLogs } from './examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { CheckFinding } from './conclusion/ranking.js';
 
 /** The checks by id. The ids must not change, because scripts rely on them. */
 const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
@@ -58,11 +58,7 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
 /** The checks that need no connection to the servers. */
 const PLATFORM_CHECKS = ['pods', 'log', 'disk', 'persistence', 'memory'];
 
-export interface CheckResult<Text = Suggestion> extends Finding<Text> {
-  readonly id: string;
-}
-
-export const diagnose = (facts: Facts): CheckResult[] =>
+const runChecks = (facts: Facts): CheckFinding[] =>
   Object.entries(CHECKS).flatMap(([id, check]) => {
     const finding = check(facts);
     if (!finding) return [];
@@ -82,8 +78,8 @@ const SAVED_LOG_CHECKS: Readonly<Record<string, SavedLogCheck>> = {
 };
 
 /** Checks saved logs, and the servers if they were queried. The logs replace what could not be read from those. */
-export function diagnoseSavedLogs(logs: SavedLogs, facts: Facts | undefined): CheckResult[] {
-  const results = new Map((facts ? diagnose(facts) : []).map((check) => [check.id, check]));
+export function runChecksWithLogs(logs: SavedLogs, facts: Facts | undefined): CheckFinding[] {
+  const results = new Map((facts ? runChecks(facts) : []).map((check) => [check.id, check]));
   for (const [id, check] of Object.entries(SAVED_LOG_CHECKS)) {
     const saved = check(logs, facts);
     if (!saved) continue;
@@ -92,10 +88,5 @@ export function diagnoseSavedLogs(logs: SavedLogs, facts: Facts | undefined): Ch
     const liveFindings = live && (live.status !== 'unknown' || live.groups?.length) ? [live] : [];
     results.set(id, { id, ...combineFindings([...liveFindings, saved]) });
   }
-  return logs.servers.length > 0 ? [...results.values()].map(referToSavedLogs) : [...results.values()];
+  return [...results.values()];
 }
-
-const referToSavedLogs = (check: CheckResult): CheckResult => ({
-  ...check,
-  cures: check.cures.map((fix) => (fix === ensemble.SAVE_LOGS ? 'See the check "log"' : fix)),
-});

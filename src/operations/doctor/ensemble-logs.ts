@@ -15,7 +15,7 @@ export interface EnsembleLogs {
 }
 
 /** The exit codes of a server that was asked to stop. Java exits with 143 after SIGTERM, and 130 after SIGINT. */
-const STOP_CODES = [0, 130, 143];
+export const STOP_CODES = [0, 130, 143];
 
 export function joinLiveLogs({ servers, nowMs: localNowMs }: Pick<Facts, 'servers' | 'nowMs'>): EnsembleLogs {
   const nowMs = findLatestTime(servers.flatMap(({ log }) => log ?? [])) ?? localNowMs;

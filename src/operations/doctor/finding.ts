@@ -9,7 +9,59 @@ import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/sugg
 /** The statuses of a check, the worst first. An unknown result never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
 
-export interface Finding<Text = Suggestion> {
+/**
+ * The ranks of warnings and failures, the highest first.
+ * - `data`: data is lost, damaged or different.
+ * - `fact`: the engine, Kubernetes, a file or a measurement shows a cause.
+ * - `log`: a log suggests a cause.
+ * - `symptom`: something is wrong, but the finding does not show why.
+ * - `hygiene`: nothing is wrong yet.
+ */
+export const RANKS = ['data', 'fact', 'log', 'symptom', 'hygiene'] as const;
+export type Rank = (typeof RANKS)[number];
+
+/** What a finding means for the conclusion. */
+export interface Significance {
+  /** The default depends on the check. */
+  readonly rank?: Rank;
+  /** The text for the conclusion. The default is the message. */
+  readonly cause?: string;
+  /** Whether `cause` already names the servers. */
+  readonly namesServers?: boolean;
+  /** A name for `explains` that is more specific than the id of the check, such as the kind of a log finding. */
+  readonly kind?: string;
+  /** The checks and kinds whose findings follow from this one, if they are ranked lower and concern its server. */
+  readonly explains?: readonly string[];
+  /** The name of the server. Without it, the finding concerns all servers. */
+  readonly server?: string;
+  /** The other servers whose faults would explain the finding. */
+  readonly peers?: readonly string[];
+}
+
+/** What follows from a server that is too slow. */
+export const STALL_SYMPTOMS = [
+  'writes',
+  'load',
+  'elections',
+  'catch-up',
+  'expired-sessions',
+  'sync-timeout',
+  'init-timeout',
+  'log-symptom',
+];
+/** What follows from a server that is down. */
+export const OUTAGE_SYMPTOMS = [
+  'quorum',
+  'containers',
+  'pods',
+  'log',
+  'elections',
+  'catch-up',
+  'writes',
+  'expired-sessions',
+];
+
+export interface Outcome<Text = Suggestion> {
   readonly status: (typeof STATUSES)[number];
   /** What the check has found, with the evidence. */
   readonly message: string;
@@ -18,6 +70,20 @@ export interface Finding<Text = Suggestion> {
   /** The warnings and errors of the logs. Only the checks of logs have them. */
   readonly groups?: readonly MessageGroup[];
 }
+
+export interface Finding extends Outcome {
+  readonly significance?: Significance;
+  /** The single findings of a combined one, without the names of their servers in the messages. */
+  readonly parts?: readonly Finding[];
+}
+
+export const partsOf = (finding: Finding): readonly Finding[] => finding.parts ?? [finding];
+
+/** Declares what a single finding means for the conclusion. */
+export const ranked = (finding: Finding, significance: Significance): Finding => ({
+  ...finding,
+  significance: { ...finding.significance, ...significance },
+});
 
 export type Check = (facts: Facts) => Finding;
 /** A check that returns undefined if it does not apply to these servers. */
@@ -50,6 +116,7 @@ export function combineFindings(findings: readonly Finding[]): Finding {
     status,
     message: [...new Set(relevant.map(({ message }) => message))].join('; '),
     cures: uniqueSuggestions(relevant.flatMap(({ cures }) => cures)),
+    parts: relevant.flatMap(partsOf),
     ...(hasGroups && { groups: findings.flatMap(({ groups = [] }) => groups) }),
   };
 }
@@ -59,10 +126,12 @@ export function combineFindings(findings: readonly Finding[]): Finding {
  * servers gets no prefix.
  */
 export function prefixServerNames(results: readonly { readonly name: string; readonly finding: Finding }[]): Finding[] {
-  return results.map(({ finding }) => {
+  return results.map(({ name: server, finding }) => {
     const names = results.filter((other) => other.finding.message === finding.message).map(({ name }) => name);
-    if (names.length === results.length) return finding;
-    return { ...finding, message: `${names.join(', ')}: ${finding.message}` };
+    const isCommon = names.length === results.length;
+    if (isCommon && isNoResponse(finding)) return finding;
+    const parts = partsOf(finding).map((part) => ranked(part, { server }));
+    return { ...finding, parts, message: isCommon ? finding.message : `${names.join(', ')}: ${finding.message}` };
   });
 }
 

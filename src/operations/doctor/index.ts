@@ -1,5 +1,6 @@
 /** Finds out what is wrong with any ZooKeeper. Commands import only from here. */
-export { diagnose, diagnoseSavedLogs, type CheckResult } from './diagnose.js';
+export type { Conclusion } from './conclusion/conclude.js';
+export { createReport, mapAdvice, type CheckResult, type Report } from './report.js';
 export { examine } from './examine.js';
 export { examineSavedLogs } from './examine-saved-logs.js';
 export type { Facts } from './facts.js';

@@ -1,6 +1,6 @@
 /** The feed for the doctor's findings. */
 import type { Member } from '../../servers/health/index.js';
-import { diagnose, examine } from '../../operations/doctor/index.js';
+import { createReport, examine, mapAdvice } from '../../operations/doctor/index.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { pollOnStatusChange, type FeedContext } from './feed.js';
@@ -41,9 +41,11 @@ export const doctor = {
         onTreeProgress: undefined,
       });
       const { cluster } = await monitor.status.read(signal);
+      const { conclusion, checks } = mapAdvice(createReport(facts), renderSuggestions);
       return {
         time: new Date(facts.nowMs).toISOString(),
-        checks: diagnose(facts).map((check) => ({ ...check, cures: renderSuggestions(check.cures) })),
+        conclusion,
+        checks,
         lateServers: findLateServers(facts.servers, cluster.members),
       };
     };

@@ -14,7 +14,7 @@ import { findWindowStart, groupMessages, type LogGroup } from '../../../servers/
 import type { LogEntry } from '../../../servers/server-log/index.js';
 import type { SavedLogs } from '../examine-saved-logs.js';
 import type { Facts } from '../facts.js';
-import { combineFindings, fail, pass, prefixServerNames, unknown, warn, type Finding } from '../finding.js';
+import { combineFindings, fail, pass, prefixServerNames, ranked, unknown, warn, type Finding } from '../finding.js';
 import { mergeGroups } from '../message-groups.js';
 import { evaluateGroups } from './log-groups.js';
 
@@ -75,7 +75,10 @@ function evaluateProblems(
   const serverSide = servers.length > 0 ? explainFromServers(problems, client, servers) : undefined;
   const message = [...problems.map(describeProblem), ...(serverSide?.texts ?? [])].join('; ');
   const report = problems.some((problem) => isOngoing(problem, client)) ? fail : warn;
-  return report(message, ...suggestFixes(problems, serverSide));
+  const isKnown =
+    serverSide?.showsEvent === true || problems.some(({ row }) => row.nature !== 'symptom' && row.fix !== undefined);
+  const cause = [...problems.slice(0, 1).map(describeProblem), ...(serverSide?.texts.slice(0, 1) ?? [])].join('; ');
+  return ranked(report(message, ...suggestFixes(problems, serverSide)), { rank: isKnown ? 'log' : 'symptom', cause });
 }
 
 /** A symptom gets no advice of its own if the log of the client or of a server shows a cause. */

@@ -3,6 +3,7 @@ import { formatDurationMs, formatSize } from '../../../runtime/text/quantities.j
 import { cmd } from '../../../runtime/text/suggestion.js';
 import {
   checkEachServer,
+  ranked,
   fail,
   metricOf,
   unknownWithoutTree,
@@ -41,16 +42,18 @@ export const checkConnections = checkEachServer((server) => {
     suggestSetting(server, 'maxClientCnxns', 2 * limit, 'ZOO_MAX_CLIENT_CNXNS'),
   ];
   if (limit > 0 && maxCount >= (5 / 6) * limit) {
-    const report = maxCount >= limit ? fail : warn;
-    return report(`${host} has ${maxCount} of ${limit} connections`, ...fixes);
+    const message = `${host} has ${maxCount} of ${limit} connections`;
+    if (maxCount < limit) return warn(message, ...fixes);
+    const cause = `${message} (maxClientCnxns), so its new connections are rejected`;
+    return ranked(fail(message, ...fixes), { cause, explains: ['connection-limit'] });
   }
   // If the doctor could not open a session, the rejected connections may be its own.
   const rejected = server.ownSession && server.interval?.increase('connection_rejected');
-  if (rejected)
-    return warn(
-      `it rejected ${formatCount(rejected, 'connection')} of other clients during the check`,
-      ...(limit > 0 ? fixes : ['Look for a client that does not close its sessions, or raise maxCnxns']),
-    );
+  if (rejected) {
+    const message = `it rejected ${formatCount(rejected, 'connection')} of other clients during the check`;
+    const steps = limit > 0 ? fixes : ['Look for a client that does not close its sessions, or raise maxCnxns'];
+    return ranked(warn(message, ...steps), { rank: 'symptom' });
+  }
   return pass(limit === 0 ? 'there is no connection limit per address' : `no address is near its limit of ${limit}`);
 });
 

@@ -9,6 +9,7 @@ import type { SavedLogs } from '../examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import {
   checkEachServer,
+  ranked,
   combineFindings,
   metricOf,
   numericSetting,
@@ -100,6 +101,8 @@ function reportElections(elections: readonly Election[], nowMs: number, fallback
     const message = `${subject}, because ${reason.cause}`;
     if (INTENDED_REASONS.includes(reason.kind)) return pass(message);
     const fixes = reason.fix === undefined ? fallbacks.forTimeout : [reason.fix];
-    return reason.kind === 'stop' ? unknown(message, ...fixes) : warn(message, ...fixes);
+    if (reason.kind === 'stop') return unknown(message, ...fixes);
+    if (reason.kind === 'timeout') return warn(message, ...fixes);
+    return ranked(warn(message, ...fixes), { rank: 'log', explains: ['sync-timeout', 'init-timeout', 'log-symptom'] });
   });
 }

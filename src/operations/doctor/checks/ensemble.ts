@@ -39,7 +39,7 @@ export function describeCauses(servers: readonly ServerFacts[]): string {
 }
 
 /** Explains why a server closes connections although its container or its AdminServer shows that it is running. */
-function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts): Explanation | undefined {
+export function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts): Explanation | undefined {
   if (!status && listensOnLoopback)
     return {
       cause: 'its client port listens only on the loopback address of its container',

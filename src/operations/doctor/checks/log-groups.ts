@@ -1,7 +1,7 @@
 /** Evaluates the groups of warnings and errors in one log. Pure. */
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { LogGroup } from '../../../servers/server-log/catalog/index.js';
-import { fail, unknown, warn, type Finding } from '../finding.js';
+import { fail, OUTAGE_SYMPTOMS, ranked, unknown, warn, type Finding } from '../finding.js';
 import { sortGroups } from '../message-groups.js';
 
 /** A check names this many causes or symptoms. Its groups list all of them. */
@@ -24,15 +24,17 @@ function evaluateSymptoms(symptoms: readonly LogGroup[]): Finding[] {
   return symptoms
     .filter((symptom) => symptom === symptoms.find(({ explanation }) => explanation === symptom.explanation))
     .slice(0, MAX_FINDINGS)
-    .map(({ explanation = '', exception }) => warn(exception ? `${explanation} ("${exception}")` : explanation));
+    .map(({ explanation = '', exception }) => warn(exception ? `${explanation} ("${exception}")` : explanation))
+    .map((finding) => ranked(finding, { kind: 'log-symptom' }));
 }
 
 function evaluateCauses(causes: readonly LogGroup[], hasFailed: boolean): Finding[] {
   const latestFirst = causes.toSorted((a, b) => b.lineIndex - a.lineIndex);
   return latestFirst
     .flatMap(({ explanation = '', fix }, index) => {
-      const report = hasFailed && index === 0 ? fail : warn;
-      return fix === undefined ? [] : [report(explanation, fix)];
+      if (fix === undefined) return [];
+      if (hasFailed && index === 0) return ranked(fail(explanation, fix), { rank: 'log', explains: OUTAGE_SYMPTOMS });
+      return ranked(warn(explanation, fix), { rank: 'log' });
     })
     .slice(0, MAX_FINDINGS);
 }

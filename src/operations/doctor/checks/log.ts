@@ -6,6 +6,7 @@ import { joinLiveLogs } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import {
   prefixServerNames,
+  ranked,
   fail,
   pass,
   appliesVariables,
@@ -20,6 +21,7 @@ import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';
 import { formatAgo } from './age.js';
 import { evaluateGroups } from './log-groups.js';
+import { relateToPeer, weighLogFinding } from './log-significance.js';
 import { explainTimeouts } from './symptoms.js';
 
 const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
@@ -27,6 +29,17 @@ const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
 
 export const reportsFullDisk = (server: ServerFacts): boolean => hasLogged(server, 'disk-full');
 export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(server, 'heap-full');
+
+/** The doctor's own attempts are at most this old when it reads the log. */
+const MAX_REJECTION_AGE_MS = 60_000;
+
+/** Returns whether a server that closes zkd's connections has just logged that it is at its connection limit. */
+export const rejectsConnections = ({ log, hasCommitted }: ServerFacts): boolean =>
+  !hasCommitted &&
+  log?.state !== 'stopped' &&
+  log?.state !== 'not-serving' &&
+  log?.findings.some(({ kind, ageMs = Infinity }) => kind === 'connection-limit' && ageMs < MAX_REJECTION_AGE_MS) ===
+    true;
 
 const NOTHING_FOUND = `no problem was logged in the last ${RECENT_LOG_MS / 60_000} minutes`;
 
@@ -42,9 +55,7 @@ export const checkLog: Check = (facts) => {
 
 function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts: Facts): Finding {
   if (!server.log) return unknownWithoutLog(server);
-  const fromPatterns = server.log.findings.map((logFinding) =>
-    evaluate(logFinding, suggestFixes(logFinding, server, facts)),
-  );
+  const fromPatterns = server.log.findings.map((logFinding) => evaluateLive(logFinding, server, facts));
   const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
   const fromGroups = knowsOutageCause(server.log) ? [] : evaluateGroups(groups, hasExited);
   // The fixes of `cluster status` take the other members into account.
@@ -56,6 +67,12 @@ function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts:
   if (findings.length > 0) return combineFindings(findings);
   const seemsHealthy = facts.portDenial ? server.runtime?.state === 'running' : server.hasCommitted;
   return seemsHealthy ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
+}
+
+function evaluateLive(fault: LogFinding, server: ServerFacts, facts: Facts): Finding {
+  const finding = evaluate(fault, suggestFixes(fault, server, facts));
+  if (fault.kind === 'connection-limit' && rejectsConnections(server)) return ranked(finding, { explains: ['quorum'] });
+  return fault.scope === 'peer' ? relateToPeer(finding, fault, server, facts) : finding;
 }
 
 /** Returns whether a pattern knows why the server is down. The other messages are then only its consequences. */
@@ -121,14 +138,18 @@ export interface Explanation {
  * reason.
  */
 export function explainOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
-  // A server that has run out of a resource may still report that it is serving.
-  const logFinding = server.log?.findings.find(
-    ({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !server.hasCommitted),
-  );
+  const logFinding = findOutageFault(server);
   return logFinding && { cause: logFinding.cause, fixes: suggestFixes(logFinding, server, facts) };
 }
 
-function evaluate({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {
+/** A server that has run out of a resource may still report that it is serving. */
+export const findOutageFault = ({ log, hasCommitted }: ServerFacts): LogFinding | undefined =>
+  log?.findings.find(({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !hasCommitted));
+
+const evaluate = (fault: LogFinding, fixes: readonly Suggestion[]): Finding =>
+  ranked(describeFault(fault, fixes), weighLogFinding(fault));
+
+function describeFault({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {
   if (explainsOutage) return fail(cause, ...fixes);
   if (ageMs === undefined) return warn(cause, ...fixes);
   const times = count > 1 ? `${count} times, last ` : '';

@@ -2,9 +2,13 @@
 import { findConfiguredHeap, findHeapOptionVariable, NON_HEAP_MEMORY_BYTES } from '../../../runtime/java-memory.js';
 import { formatSize } from '../../../runtime/text/quantities.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { LogFinding } from '../../../servers/server-log/index.js';
+import type { Facts } from '../facts.js';
 import type { ServerFacts } from '../server-facts.js';
 import {
   suggestChange,
+  ranked,
+  OUTAGE_SYMPTOMS,
   checkEachServer,
   fail,
   IN_POD_TEMPLATE,
@@ -18,7 +22,7 @@ import {
   warn,
   type Finding,
 } from '../finding.js';
-import { reportsFullDisk, reportsFullHeap } from './log.js';
+import { reportsFullDisk, reportsFullHeap, type Explanation } from './log.js';
 import { findRecentExit } from './pods.js';
 import { MIB } from '../../../runtime/bytes.js';
 
@@ -27,14 +31,14 @@ export const NO_DISKS = 'the disks of its data folders are unknown';
 function suggestFreeingSpace({ runsIn, runtime }: ServerFacts): Suggestion {
   if (runsIn === 'pod') return 'Free up space on the volume that holds the data, or expand its PersistentVolumeClaim';
   const general = 'Free up space on the disk that holds the data';
-  if (runtime?.ensemble === undefined) return general;
+  if (runtime?.ensemble === undefined) return `${general}, or enlarge it. Do not delete files in version-2 by hand`;
   return advice`${general}. To remove old snapshots and logs: ${cmd`zkd cluster purge ${runtime.ensemble}`}`;
 }
 
 export const checkDisk = checkEachServer((server) => {
   const freeSpaceFix = suggestFreeingSpace(server);
   if (!server.hasCommitted && reportsFullDisk(server))
-    return fail('its log says "No space left on device"', freeSpaceFix);
+    return ranked(fail('its log says "No space left on device"', freeSpaceFix), { rank: 'symptom' });
   if (!server.disks) return unknownWithoutAccess(server, NO_DISKS);
   const space = server.disks.map(({ folder, usedBytes, freeBytes }) => {
     const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
@@ -77,28 +81,60 @@ function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggesti
 function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes = DEFAULT_HEAP_BYTES): Suggestion {
   const mib = Math.ceil(Math.max(2 * limitBytes, 1.5 * heapBytes) / MIB);
   if (server.runsIn === 'pod') return `${IN_POD_TEMPLATE}, set resources.limits.memory to ${mib}Mi, or reduce the heap`;
+  const { runtime } = server;
+  if (runtime?.container && runtime.ensemble === undefined && limitBytes > 0)
+    return cmd`docker update --memory ${mib}m --memory-swap ${mib}m ${runtime.name}`;
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
     general: `Create the container with --memory ${mib}m, or with a smaller heap`,
   });
 }
 
+function findHeapBytes({ runtime, settings }: ServerFacts): number | undefined {
+  const configured = runtime?.pod ? runtime.pod.heap : findConfiguredHeap(runtime?.env ?? {});
+  return parseBytes(settings.get('heap')) ?? parseBytes(settings.get('os.memory.max')) ?? parseBytes(configured);
+}
+
+/** Returns the fix for a full disk or heap, which is more exact than the one that follows from the log alone. */
+export function suggestMoreResources(server: ServerFacts, kind: LogFinding['kind']): Suggestion | undefined {
+  if (kind === 'disk-full') return suggestFreeingSpace(server);
+  return kind === 'heap-full' ? suggestLargerHeap(server, findHeapBytes(server)) : undefined;
+}
+
+/** Explains the outage of a server that the kernel has killed for its use of memory. */
+export function explainMemoryKill(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const { runtime } = server;
+  const limit = runtime?.memoryLimitBytes ?? 0;
+  const heap = findHeapBytes(server);
+  if (findRecentExit(server, facts)?.isOutOfMemory) {
+    const { message, cures } = reportKilledPod(server, limit, heap);
+    return { cause: message, fixes: cures };
+  }
+  if (!runtime?.isOutOfMemory || runtime.state !== 'stopped') return undefined;
+  if (limit === 0)
+    return { cause: 'it was killed because its host ran out of memory', fixes: ['Free up memory on the host'] };
+  return {
+    cause: `it was killed at its memory limit of ${formatSize(limit)}`,
+    fixes: [suggestLargerLimit(server, limit, heap)],
+  };
+}
+
 export const checkMemory = checkEachServer((server, facts) => {
   const { runtime, settings } = server;
   const maxHeap = parseBytes(settings.get('os.memory.max'));
-  const configuredHeap = runtime?.pod ? runtime.pod.heap : findConfiguredHeap(runtime?.env ?? {});
-  const heap = parseBytes(settings.get('heap')) ?? maxHeap ?? parseBytes(configuredHeap);
+  const heap = findHeapBytes(server);
   const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
   const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
   const limit = runtime?.memoryLimitBytes ?? 0;
   const largerHeap = suggestLargerHeap(server, heap);
   const largerLimit = suggestLargerLimit(server, limit, heap);
-  if (findRecentExit(server, facts)?.isOutOfMemory) return reportKilledPod(server, limit, heap);
+  if (findRecentExit(server, facts)?.isOutOfMemory)
+    return ranked(reportKilledPod(server, limit, heap), { rank: 'fact', explains: OUTAGE_SYMPTOMS });
   if (runtime?.isOutOfMemory)
     return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
   if (reportsFullHeap(server)) {
     const report = server.hasCommitted ? warn : fail;
-    return report('its log shows an OutOfMemoryError', largerHeap);
+    return ranked(report('its log shows an OutOfMemoryError', largerHeap), { rank: 'symptom' });
   }
   if (maxHeap && usedHeap > 0.8 * maxHeap)
     return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);

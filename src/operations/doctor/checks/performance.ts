@@ -4,6 +4,8 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 import type { MetricsInterval } from '../../../zookeeper/index.js';
 import {
   checkEachServer,
+  ranked,
+  STALL_SYMPTOMS,
   fail,
   metricOf,
   unknownWithoutWord,
@@ -65,8 +67,11 @@ export const checkSlowDisk = checkEachServer((server) => {
 function reportSlowFsync(server: ServerFacts, message: string, durationMs: number): Finding {
   const exceedsLimit =
     server.status?.mode !== 'standalone' && durationMs >= (tickLimitMs(server, 'syncLimit') ?? Infinity);
-  if (exceedsLimit) return fail(`${message}, longer than the other members wait (syncLimit)`, USE_FASTER_DISK);
-  return warn(message, USE_FASTER_DISK);
+  const finding = exceedsLimit
+    ? fail(`${message}, longer than the other members wait (syncLimit)`, USE_FASTER_DISK)
+    : warn(message, USE_FASTER_DISK);
+  // The server's own timing also includes the time that it has waited for a CPU.
+  return ranked(finding, { rank: 'log', explains: STALL_SYMPTOMS });
 }
 
 export const checkLoad = checkEachServer((server) => {
@@ -76,7 +81,7 @@ export const checkLoad = checkEachServer((server) => {
   if (overload !== undefined)
     return warn(
       `${overload}${client}`,
-      'If the check "slow-disk" has no warning, give the server more CPU, or slow down its busiest clients:',
+      'Give the server more CPU, or slow down its busiest clients:',
       cmd`zkd cluster top`,
     );
   const pauseMs = findRecentPeak(server, 'jvm_pause_time_ms') ?? 0;

@@ -1,4 +1,5 @@
 /** The doctor's findings, and the reasons why checks were skipped. */
+import { describeCauses, STATE_LABELS } from '../../../cli/render/conclusion.js';
 import type { CheckResult, MessageGroup } from '../../../operations/doctor/index.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import type { DataOf } from '../../protocol.js';
@@ -58,6 +59,31 @@ function mergeByMessage(checks: readonly Check[]): Check[] {
   }
   return [...merged.values()];
 }
+
+const STATE_TONES = {
+  down: 'bad',
+  degraded: 'warn',
+  serving: 'warn',
+  recovered: 'warn',
+  healthy: 'good',
+  unknown: 'plain',
+} as const;
+
+export const Conclusion = ({ conclusion, time }: DataOf<'doctor'>) => (
+  <div class="finding">
+    <span>
+      <Badge tone={STATE_TONES[conclusion.state]}>{STATE_LABELS[conclusion.state]}</Badge>
+    </span>
+    <span class="faint">as of {formatTime(time)}</span>
+    <div>
+      <p>{conclusion.summary}.</p>
+      {describeCauses(conclusion).map((text) => (
+        <p>{text}</p>
+      ))}
+      <Suggestions texts={conclusion.nextSteps} />
+    </div>
+  </div>
+);
 
 export function Findings({ checks, lateServers, time }: DataOf<'doctor'>) {
   const withStatus = (status: Check['status']): Check[] => checks.filter((check) => check.status === status);

@@ -5,7 +5,7 @@ import { Badge, Card, Empty, Suggestions, type Tone } from '../components.js';
 import { Busiest } from './busiest.js';
 import { Chart, colourOf } from './chart.js';
 import { DeadlocksCard } from './deadlocks.js';
-import { Findings } from './doctor.js';
+import { Conclusion, Findings } from './doctor.js';
 import { Election } from './election.js';
 import { SecurityCard } from './security.js';
 
@@ -50,6 +50,9 @@ export function Overview() {
   const ids = status.data?.cluster.members.map(({ id }) => id) ?? [];
   return (
     <>
+      <Card title="Conclusion" feed={{ ...doctor, warnings: [] }}>
+        {(report) => <Conclusion {...report} />}
+      </Card>
       <Card title="Members" feed={{ ...status, warnings: status.data?.warnings ?? [] }}>
         {({ cluster, suggestions }) => (
           <>

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import type { Facts } from '../../../../src/operations/doctor/facts.js';
 import type { ServerFacts } from '../../../../src/operations/doctor/server-facts.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
-import { diagnose } from '../../../../src/operations/doctor/index.js';
 import { advice, cmd } from '../../../../src/runtime/text/suggestion.js';
 import {
+  diagnose,
   peakOf,
   clients,
   RUNTIME,

@@ -1,16 +1,20 @@
 /** The checks that connect the facts of several servers, on the logs of real ensembles. */
 import { describe, expect, it } from 'vitest';
 import type { Facts } from '../../../../src/operations/doctor/facts.js';
-import {
-  diagnose,
-  diagnoseSavedLogs,
-  type CheckResult,
-  type ServerFacts,
-} from '../../../../src/operations/doctor/index.js';
+import { createReport, type CheckResult, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import type { ContainerRun, ServerRuntime } from '../../../../src/servers/access/index.js';
 import { groupServerMessages } from '../../../../src/servers/server-log/catalog/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { DOWN, factsWith, HEALTHY, metricsWith, RUNTIME, settings, status } from '../../../support/doctor-facts.js';
+import {
+  diagnose,
+  DOWN,
+  factsWith,
+  HEALTHY,
+  metricsWith,
+  RUNTIME,
+  settings,
+  status,
+} from '../../../support/doctor-facts.js';
 import { analyzeMemberLog } from '../../../support/logs/ensembles.js';
 import { readSample } from '../../../support/logs/samples.js';
 
@@ -21,7 +25,7 @@ function summarize(checks: readonly CheckResult[], id: string): string | undefin
   return check && `${check.status}: ${[check.message, ...check.cures].join(' | ')}`;
 }
 
-function checkSaved(incident: string, ids = [1, 2, 3]): CheckResult[] {
+function checkSaved(incident: string, ids = [1, 2, 3]): readonly CheckResult[] {
   const servers = ids.map((id) => ({
     name: `zk${id}`,
     memberIds: [id],
@@ -29,7 +33,7 @@ function checkSaved(incident: string, ids = [1, 2, 3]): CheckResult[] {
     hasTimeZone: false,
     analysis: analyzeMemberLog(incident, id),
   }));
-  return diagnoseSavedLogs({ servers, clients: [] }, undefined);
+  return createReport(undefined, { servers, clients: [] }).checks;
 }
 
 const factsWithLogs = (incident: string, more: Partial<Facts> = {}): Facts => {

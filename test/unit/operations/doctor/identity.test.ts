@@ -7,8 +7,7 @@ import {
 import { confirmOrphans } from '../../../../src/operations/doctor/examine-sessions.js';
 import { NO_RESPONSE, pass } from '../../../../src/operations/doctor/finding.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
-import { factsWith, HEALTHY } from '../../../support/doctor-facts.js';
-import { diagnose } from '../../../../src/operations/doctor/diagnose.js';
+import { diagnose, factsWith, HEALTHY } from '../../../support/doctor-facts.js';
 
 describe('an ephemeral znode', () => {
   async function confirm(listed: readonly ('doctor' | 'holder')[], path = '/lock'): Promise<string[] | undefined> {

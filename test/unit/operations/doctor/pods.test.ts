@@ -1,13 +1,12 @@
 /** The checks on pods from a real Kubernetes. On running pods: test/soak/kubernetes-doctor.test.ts. */
 import { describe, expect, it } from 'vitest';
-import { diagnose } from '../../../../src/operations/doctor/index.js';
 import type { ServerFacts } from '../../../../src/operations/doctor/server-facts.js';
 import type { Container, ContainerStatus, KubeEvent, Pod } from '../../../../src/servers/kubernetes/objects.js';
 import { toPodRuntime, type PodReport } from '../../../../src/servers/kubernetes/pod-runtime.js';
 import { findHeap, findMemoryLimit } from '../../../../src/servers/kubernetes/pod-spec.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { DISK, DOWN, factsWith, HEALTHY, MB, metricsWith, settings } from '../../../support/doctor-facts.js';
+import { diagnose, DISK, DOWN, factsWith, HEALTHY, MB, metricsWith, settings } from '../../../support/doctor-facts.js';
 import { readCapturedPod } from '../../../support/pods/captured.js';
 
 const SERVER = { name: 'zk-zookeeper-0', container: 'zookeeper', port: 2181, dnsName: undefined };

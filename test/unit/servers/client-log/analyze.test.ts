@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CLIENT_ROWS } from '../../../../src/servers/client-log/classify.js';
-import { diagnoseSavedLogs } from '../../../../src/operations/doctor/diagnose.js';
+import { createReport } from '../../../../src/operations/doctor/index.js';
 import { factsWith } from '../../../support/doctor-facts.js';
 import {
   examineText,
@@ -86,7 +86,7 @@ it("compares a client's log with the logs of queried servers", async () => {
   const { servers, clients } = await examineText(readClientSample('handshake-closed.limit', 'kazoo', 'zk1'));
   const facts = factsWith({});
   const queried = facts.servers.slice(0, 1).map((server) => ({ ...server, log: servers[0]?.analysis }));
-  const checks = diagnoseSavedLogs({ servers: [], clients }, { ...facts, servers: queried });
+  const { checks } = createReport({ ...facts, servers: queried }, { servers: [], clients });
   expect(checks.find(({ id }) => id === 'client-log')?.message).toContain('maxClientCnxns');
 });
 

@@ -1,0 +1,44 @@
+/** Finds the mistakes in ids and addresses that keep members from reaching each other. Pure. */
+import { isLoopback } from '../../../runtime/loopback.js';
+import type { Explanation } from '../checks/log.js';
+import type { Facts } from '../facts.js';
+import { appliesVariables } from '../finding.js';
+import { findActualId, findExpectedId, labelOf, readMemberLines } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { suggestStart } from './container.js';
+
+export const explainConfiguration = (server: ServerFacts, facts: Facts): Explanation | undefined =>
+  explainWrongId(server, facts) ?? explainLoopback(server, facts);
+
+function explainWrongId(server: ServerFacts, { servers }: Facts): Explanation | undefined {
+  const actual = findActualId(server);
+  const expected = findExpectedId(server);
+  if (actual === undefined || expected === undefined || actual === expected) return undefined;
+  const twin = servers.find((other) => other !== server && findActualId(other) === actual);
+  if (server.hasCommitted && !twin) return undefined;
+  const env = server.runtime?.env ?? {};
+  const folder = server.settings.get('dataDir') ?? env['ZOO_DATA_DIR'] ?? 'dataDir';
+  const variable = env['ZOO_MY_ID'] === String(actual) ? `, and use ZOO_MY_ID=${expected} when you recreate it` : '';
+  return {
+    cause: `its myid is ${actual}${twin ? `, like that of ${labelOf(twin)}` : ''}, but its own line is server.${expected}`,
+    fixes: [`Write ${expected} to ${folder}/myid of ${labelOf(server)}${variable}`, ...suggestStart(server)],
+  };
+}
+
+function explainLoopback(server: ServerFacts, { servers }: Facts): Explanation | undefined {
+  if (!servers.some(({ isLooking }) => isLooking)) return undefined;
+  const id = findActualId(server);
+  const lines = readMemberLines(server);
+  const own = lines.find((line) => line.id === id);
+  if (!own || !server.settings.has(`loopback ${own.electionPort}`)) return undefined;
+  // Members on one host may reach each other on loopback under any name.
+  const hasRemotePeer = lines.some(
+    ({ host, electionPort }) => !isLoopback(host) && electionPort === own.electionPort && host !== own.host,
+  );
+  if (!hasRemotePeer) return undefined;
+  const host = isLoopback(own.host) ? own.host : 'a name that resolves to loopback';
+  const fix = appliesVariables(server, 'ZOO_SERVERS')
+    ? 'Use 0.0.0.0 as the host in its own entry of ZOO_SERVERS, and recreate the container with the same volumes'
+    : 'Use 0.0.0.0 as the host in its own server.N line, and restart it';
+  return { cause: `its own server.N line has ${host}, so the other members cannot reach it`, fixes: [fix] };
+}

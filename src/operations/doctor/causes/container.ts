@@ -1,0 +1,51 @@
+/** Explains an outage with what the engine knows about a server's container. Pure. */
+import { pluralize } from '../../../runtime/text/plural.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { formatAgo } from '../checks/age.js';
+import { explainOutage, type Explanation } from '../checks/log.js';
+import { STOP_CODES } from '../ensemble-logs.js';
+import type { Facts } from '../facts.js';
+import { labelOf } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+
+const KILL_CODE = 137;
+
+/** Suggests how to make a server pick up a repair. Kubernetes restarts a crashed server by itself. */
+export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
+  if (runtime?.pod) return [];
+  if (!runtime?.container) return [`Restart the server ${name}`];
+  const isStopped = runtime.state === 'stopped' && !runtime.container.isRestarting;
+  return [cmd`docker ${isStopped ? 'start' : 'restart'} ${runtime.name}`];
+}
+
+/** Returns what was done to a container from outside. A server that has failed by itself would only fail again. */
+function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stopped' | 'killed' | undefined {
+  const { runtime } = server;
+  if (!runtime?.container || runtime.state === 'running') return undefined;
+  if (runtime.state === 'paused') return 'paused';
+  if (runtime.container.isRestarting || runtime.isOutOfMemory || explainOutage(server, facts)) return undefined;
+  if (runtime.exitCode === KILL_CODE) return 'killed';
+  return STOP_CODES.includes(runtime.exitCode ?? 0) ? 'stopped' : undefined;
+}
+
+/** Returns one explanation for all containers that were paused, stopped or killed like this one. */
+export function explainIntervention(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const action = findIntervention(server, facts);
+  if (action === undefined) return undefined;
+  const affected = facts.servers.filter((other) => findIntervention(other, facts) === action);
+  const names = affected.map(labelOf);
+  const subject = `the ${pluralize(names.length, 'container')} ${new Intl.ListFormat('en-GB').format(names)}`;
+  const cause = `${subject} ${pluralize(names.length, 'was', 'were')} ${action}`;
+  if (action === 'paused') return { cause, fixes: [cmd`docker unpause ${names}`] };
+  return { cause: cause + describeExitTimes(affected, facts), fixes: [cmd`docker start ${names}`] };
+}
+
+function describeExitTimes(servers: readonly ServerFacts[], facts: Facts): string {
+  // The log has the clock of the engine.
+  const agesMs = servers.map(
+    ({ log, runtime }) => (log?.nowMs ?? facts.nowMs) - (runtime?.container?.finishedAtMs ?? NaN),
+  );
+  const lastMs = Math.min(...agesMs);
+  if (Number.isNaN(lastMs)) return '';
+  return Math.max(...agesMs) - lastMs > 60_000 ? `, the last one ${formatAgo(lastMs)}` : ` ${formatAgo(lastMs)}`;
+}

@@ -1,0 +1,84 @@
+/** Finds the best explanation for each server that is unavailable. Pure. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import { explainClosedPort, SAVE_LOGS } from '../checks/ensemble.js';
+import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
+import { explainMemoryKill, suggestMoreResources } from '../checks/machine.js';
+import { explainPodOutage } from '../checks/pods.js';
+import type { Facts } from '../facts.js';
+import { fail, OUTAGE_SYMPTOMS, ranked, type Finding, type Significance } from '../finding.js';
+import { isAvailable, isResponding } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { explainConfiguration } from './configuration.js';
+import { explainIntervention, suggestStart } from './container.js';
+
+const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
+const LOGGED: Significance = { rank: 'log', explains: [...OUTAGE_SYMPTOMS, 'memory', 'disk'] };
+
+const report = (explanation: Explanation | undefined, significance: Significance): Finding | undefined =>
+  explanation && ranked(fail(explanation.cause, ...explanation.fixes), significance);
+
+export function findOutageCauses(facts: Facts): Finding[] {
+  if (facts.portDenial || facts.servers.every(isAvailable)) return [];
+  return facts.servers.flatMap((server) => {
+    // A server that works can still keep another one out.
+    const finding = isAvailable(server)
+      ? report(explainConfiguration(server, facts), FACT)
+      : explainServer(server, facts);
+    if (!finding) return [];
+    // The fixes of `cluster status` take the other members into account.
+    const cures = facts.statusFixes.length > 0 ? facts.statusFixes : finding.cures;
+    return ranked({ ...finding, cures }, { server: server.name });
+  });
+}
+
+function explainServer(server: ServerFacts, facts: Facts): Finding {
+  return (
+    report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
+    report(withStart(explainMemoryKill(server, facts), server), FACT) ??
+    report(explainConfiguration(server, facts), FACT) ??
+    report(explainPodOutage(server, facts), FACT) ??
+    report(withStart(explainFatalFault(server, facts), server), LOGGED) ??
+    report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
+    describeSymptom(server, facts)
+  );
+}
+
+const withStart = (explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined =>
+  explanation && { ...explanation, fixes: [...explanation.fixes, ...suggestStart(server)] };
+
+function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const fault = findOutageFault(server);
+  if (fault?.scope !== 'fatal' || fault.kind === 'exception') return undefined;
+  const fix = suggestMoreResources(server, fault.kind);
+  return fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] };
+}
+
+function describeSymptom(server: ServerFacts, facts: Facts): Finding {
+  const { cause, fixes } = explainClosedPort(server) ?? {
+    cause: describeFailure(server),
+    fixes: suggestInspection(server),
+  };
+  const finding = fail(cause, ...fixes);
+  if (isResponding(server)) {
+    // Without a quorum, an intact server waits for the others.
+    const peers = facts.servers.some(isAvailable) ? [] : facts.servers.map(({ name }) => name);
+    return ranked(finding, { rank: 'symptom', peers });
+  }
+  const isDiagnosed =
+    server.causeKind !== undefined || (facts.statusFixes.length > 0 && !server.hasTimedOut && !server.runtime);
+  return ranked(finding, isDiagnosed ? FACT : { rank: 'symptom', explains: ['quorum', 'peer-unreachable'] });
+}
+
+function describeFailure(server: ServerFacts): string {
+  const { runtime, cause = 'no write succeeds' } = server;
+  const hasExited = runtime?.state === 'stopped' && runtime.exitCode !== undefined;
+  const state = hasExited ? `it exited with code ${runtime.exitCode}` : cause;
+  const fault = findOutageFault(server);
+  return fault ? `${state}, and ${fault.cause}` : state;
+}
+
+function suggestInspection(server: ServerFacts): Suggestion[] {
+  if (server.runtime) return [server.runtime.logCommand];
+  const steps = isResponding(server) ? [] : ['Check the address, and start the server if it is not running'];
+  return server.log ? steps : [...steps, SAVE_LOGS];
+}

@@ -1,0 +1,51 @@
+/** Decides what a finding in a log means for the conclusion. Pure. */
+import type { LogFinding } from '../../../servers/server-log/index.js';
+import type { Facts } from '../facts.js';
+import { OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
+import { findMember, isHostOf, isResponding, labelOf, readMemberLines } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+
+const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
+const PEER_SYMPTOMS = ['quorum', 'containers', ...STALL_SYMPTOMS];
+
+export function weighLogFinding({ kind, scope, explainsOutage }: LogFinding): Significance {
+  if (SYMPTOM_KINDS.includes(kind)) return { kind, rank: 'symptom' };
+  if (kind === 'slow-fsync' || kind === 'jvm-pause') return { kind, rank: 'log', explains: STALL_SYMPTOMS };
+  if (!explainsOutage) return { kind, rank: 'log' };
+  return { kind, rank: 'log', explains: scope === 'peer' ? PEER_SYMPTOMS : OUTAGE_SYMPTOMS };
+}
+
+/** Adds what zkd knows about the other member to a fault between two members. */
+export function relateToPeer(finding: Finding, fault: LogFinding, server: ServerFacts, facts: Facts): Finding {
+  const peer = fault.peer === undefined ? undefined : findMember(facts, fault.peer);
+  const suspects = peer ? [peer] : facts.servers.filter(({ hasCommitted }) => !hasCommitted);
+  const related = ranked(finding, { peers: suspects.map(({ name }) => name) });
+  if (!peer || !isResponding(peer) || facts.statusFixes.length > 0) return related;
+  const fix = suggestForRunningPeer(fault, server, peer);
+  if (fix === undefined) return related;
+  const cause = `${fault.cause}, although ${labelOf(peer)} is running`;
+  return ranked(
+    { ...related, cures: [fix] },
+    { rank: 'log', cause, explains: fault.explainsOutage ? PEER_SYMPTOMS : [] },
+  );
+}
+
+function suggestForRunningPeer(
+  { kind, peer: id }: LogFinding,
+  server: ServerFacts,
+  peer: ServerFacts,
+): string | undefined {
+  const line = readMemberLines(server).find((candidate) => candidate.id === id);
+  if (!line) return undefined;
+  const ownLine = readMemberLines(peer).find((candidate) => candidate.id === id);
+  const correct = `Correct server.${id} in the configuration of ${labelOf(server)}`;
+  if (kind === 'unresolved-name' && peer.runtime?.container && !isHostOf(peer, line.host))
+    return `${correct}: replace ${line.host} with ${labelOf(peer)}, and restart it with that configuration`;
+  if (kind !== 'peer-unreachable') return undefined;
+  if (ownLine && ownLine.electionPort !== line.electionPort)
+    return `${correct}: the election port of ${labelOf(peer)} is ${ownLine.electionPort}`;
+  const network = `Look for a firewall rule or a network fault between ${labelOf(server)} and the other members, on both ports of the server.N lines`;
+  return isHostOf(peer, line.host)
+    ? network
+    : `Check that ${line.host} in server.${id} is the address of ${labelOf(peer)}, and that no firewall blocks it`;
+}

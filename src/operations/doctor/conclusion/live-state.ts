@@ -1,0 +1,66 @@
+/** Describes the state of the running servers in one sentence. Pure. */
+import { formatCount, pluralize } from '../../../runtime/text/plural.js';
+import { rejectsConnections } from '../checks/log.js';
+import type { Facts } from '../facts.js';
+import { metricOf } from '../finding.js';
+import { isAvailable, isResponding } from '../members.js';
+import type { State } from './conclude.js';
+import type { CheckFinding, Problem } from './ranking.js';
+
+export function describeLiveState(facts: Facts, checks: readonly CheckFinding[], problems: readonly Problem[]): State {
+  const { servers, portDenial } = facts;
+  if (portDenial) return { state: 'unknown', summary: `querying the servers ${portDenial.reason}`, isOutage: false };
+  if (servers.length > 0 && servers.every(isAvailable)) return describeServing(facts, checks, problems);
+  if (servers.some(isAvailable))
+    return { state: 'degraded', summary: `${countServing(facts)}, and the ensemble has a quorum`, isOutage: true };
+  if (servers.some(rejectsConnections))
+    return { state: 'degraded', summary: 'new connections from this machine are rejected', isOutage: true };
+  return { state: 'down', summary: describeOutage(facts), isOutage: true };
+}
+
+const formatShare = (count: number, total: number, activity: string): string =>
+  `${count} of ${formatCount(total, 'server')} ${pluralize(count, 'is', 'are')} ${activity}`;
+
+function countServing({ servers, voters }: Facts): string {
+  const total = Math.max(servers.length, voters + servers.filter(({ isVoter }) => !isVoter).length);
+  if (total === 1) return 'the server is serving';
+  const count = servers.filter(isAvailable).length;
+  if (total === servers.length) return formatShare(count, total, 'serving');
+  return `${formatShare(count, total, 'serving')} (${total - servers.length} not checked)`;
+}
+
+function describeOutage(facts: Facts): string {
+  const { servers, voters } = facts;
+  const voting = servers.filter(({ isVoter }) => isVoter);
+  const running = voting.filter((server) => isResponding(server) || server.runtime?.state === 'running');
+  const isKnown = voting.every((server) => isResponding(server) || server.runtime !== undefined);
+  const activity = isKnown ? 'running' : 'responding';
+  if (servers.length === 1)
+    return running.length > 0 ? 'the server is running, but commits no write' : `the server is not ${activity}`;
+  const share = formatShare(running.length, voting.length, activity);
+  if (voting.length < voters) return `${share}, and none commits a write (${voters - voting.length} more not checked)`;
+  const needed = Math.floor(voters / 2) + 1;
+  return running.length < needed ? `${share}, and a quorum needs ${needed}` : `${share}, but none commits a write`;
+}
+
+function describeServing(facts: Facts, checks: readonly CheckFinding[], problems: readonly Problem[]): State {
+  const report = (state: State['state'], rest: string): State => ({
+    state,
+    summary: countServing(facts) + rest,
+    isOutage: false,
+  });
+  const urgent = problems.filter(({ rank }) => rank !== 'hygiene');
+  const isCurrent = urgent.some(({ hasFailed, rank }) => hasFailed || rank === 'data' || rank === 'fact');
+  if (isCurrent) return report('degraded', ', but there is a problem');
+  const [followers = Infinity] = facts.servers.flatMap((server) => metricOf(server, 'synced_followers') ?? []);
+  if (followers + 1 < facts.voters)
+    return report('degraded', `, but the leader has only ${followers} of ${facts.voters - 1} followers`);
+  if (urgent.length > 0) return report('serving', ', but there are signs of a recent problem');
+  const skipped = checks.filter(({ status }) => status === 'unknown').length;
+  const notes = [
+    problems.length > 0 ? '. No warning below is urgent' : '',
+    skipped > 0 ? `. ${formatCount(skipped, 'check')} could not be made` : '',
+  ];
+  const isVerified = facts.servers.filter(({ hasCommitted }) => hasCommitted).length >= facts.voters;
+  return report(isVerified ? 'healthy' : 'serving', notes.join(''));
+}

@@ -1,0 +1,42 @@
+/** Describes in one sentence the state that saved logs show. Pure. */
+import { pluralize } from '../../../runtime/text/plural.js';
+import type { SavedLogs } from '../examine-saved-logs.js';
+import type { State } from './conclude.js';
+import type { CheckFinding, Problem } from './ranking.js';
+
+export function describeSavedState(
+  logs: SavedLogs,
+  checks: readonly CheckFinding[],
+  problems: readonly Problem[],
+): State {
+  const { servers } = logs;
+  const end = `at the end of the ${pluralize(servers.length + logs.clients.length, 'log')}`;
+  const report = (state: State['state'], text: string): State => ({
+    state,
+    summary: `${text} ${end}`,
+    isOutage: false,
+  });
+  const hasFailed = (name: string): boolean =>
+    problems.some((problem) => problem.check === 'log' && problem.hasFailed && problem.server === name);
+  const down = servers.filter(
+    ({ name, analysis: { state } }) => hasFailed(name) || state === 'stopped' || state === 'not-serving',
+  );
+  const serving = servers.filter((log) => log.analysis.state === 'serving' && !down.includes(log));
+  const nameServers = (count: number): string =>
+    servers.length === 1
+      ? 'the server was'
+      : `${count} of ${servers.length} servers ${pluralize(count, 'was', 'were')}`;
+
+  if (down.length > 0)
+    return {
+      ...report(serving.length > 0 ? 'degraded' : 'down', `${nameServers(down.length)} not serving`),
+      isOutage: true,
+    };
+  if (problems.some((problem) => problem.hasFailed)) return report('down', 'a client had no connection');
+  const hasPassed = checks.every(({ status }) => status === 'pass');
+  if (serving.length > 0) return report(hasPassed ? 'healthy' : 'serving', `${nameServers(serving.length)} serving`);
+  if (servers.length > 0) return report('unknown', 'no line shows whether a server was serving');
+  if (hasPassed) return report('healthy', 'the client was connected');
+  if (problems.length === 0) return report('unknown', 'no line shows whether the client was connected');
+  return { state: 'degraded', summary: 'a client has logged problems with ZooKeeper', isOutage: false };
+}

@@ -1,0 +1,75 @@
+/** Builds the doctor's report: the conclusion, and the checks without the advice for explained symptoms. Pure. */
+import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { findOutageCauses } from './causes/outage.js';
+import { SAVE_LOGS } from './checks/ensemble.js';
+import { conclude, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
+import { describeLiveState } from './conclusion/live-state.js';
+import { isCause, rankFindings, type CheckFinding, type Problem } from './conclusion/ranking.js';
+import { describeSavedState } from './conclusion/saved-state.js';
+import { runChecksWithLogs } from './diagnose.js';
+import type { SavedLogs } from './examine-saved-logs.js';
+import type { Facts } from './facts.js';
+import type { Finding, Outcome } from './finding.js';
+import { labelOf } from './members.js';
+
+export interface CheckResult<Text = Suggestion> extends Outcome<Text> {
+  readonly id: string;
+}
+
+export interface Report<Text = Suggestion> {
+  readonly conclusion: Conclusion<Text>;
+  readonly checks: readonly CheckResult<Text>[];
+  /** During an outage, the ids of the checks that have found more than explained symptoms and hygiene. */
+  readonly urgentChecks: readonly string[] | undefined;
+}
+
+const NO_LOGS: SavedLogs = { servers: [], clients: [] };
+
+export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
+  const causes = facts ? findOutageCauses(facts) : [];
+  const checks = runChecksWithLogs(logs, facts).map((check) => withOutageCauses(check, causes));
+  const problems = rankFindings(checks);
+  const state = facts ? describeLiveState(facts, checks, problems) : describeSavedState(logs, checks, problems);
+  const urgent = problems.filter(({ isExplained, rank }) => !isExplained && rank !== 'hygiene');
+  const report = {
+    conclusion: conclude(state, problems, createLabels(facts, logs)),
+    checks: checks.map((check) => toResult(check, problems)),
+    urgentChecks: state.isOutage ? [...new Set(urgent.map(({ check }) => check))] : undefined,
+  };
+  if (logs.servers.length === 0) return report;
+  return mapAdvice(report, (fixes) => fixes.map((fix) => (fix === SAVE_LOGS ? 'See the check "log"' : fix)));
+}
+
+/** Replaces each list of suggestions in a report. */
+export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion[]) => readonly Text[]): Report<Text> {
+  return {
+    ...report,
+    conclusion: { ...report.conclusion, nextSteps: map(report.conclusion.nextSteps) },
+    checks: report.checks.map((check) => ({ ...check, cures: map(check.cures) })),
+  };
+}
+
+/** The check of the quorum lists the unavailable servers, so their causes become its parts. */
+function withOutageCauses(check: CheckFinding, causes: readonly Finding[]): CheckFinding {
+  if (check.id !== 'quorum' || causes.length === 0) return check;
+  return {
+    ...check,
+    parts: causes,
+    cures: uniqueSuggestions([...causes.flatMap(({ cures }) => cures), ...check.cures]),
+  };
+}
+
+/** An explained symptom keeps only the fixes that its cause has too. */
+function toResult({ id, status, message, cures, groups }: CheckFinding, problems: readonly Problem[]): CheckResult {
+  const result = { id, status, message, cures, ...(groups && { groups }) };
+  const isSettled = problems.some((problem) => problem.check === id && (problem.isExplained || isCause(problem)));
+  if (!isSettled) return result;
+  const valid = new Set(problems.flatMap(({ isExplained, fixes }) => (isExplained ? [] : fixes.map(String))));
+  return { ...result, cures: cures.filter((fix) => valid.has(String(fix))) };
+}
+
+function createLabels(facts: Facts | undefined, logs: SavedLogs): ServerLabel {
+  if (!facts && logs.servers.length + logs.clients.length === 1) return () => undefined;
+  const labels = new Map(facts?.servers.map((server) => [server.name, labelOf(server)]));
+  return (name) => labels.get(name) ?? name;
+}

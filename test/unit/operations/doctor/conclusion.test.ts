@@ -1,0 +1,165 @@
+import { describe, expect, it } from 'vitest';
+import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
+import type { Style } from '../../../../src/cli/terminal/style.js';
+import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
+import type { ServerRuntime } from '../../../../src/servers/access/index.js';
+import { analyzeLog } from '../../../../src/servers/server-log/index.js';
+import { clients, DOWN, factsWith, HEALTHY, MB, RUNTIME, settings } from '../../../support/doctor-facts.js';
+import { readSample } from '../../../support/logs/samples.js';
+
+type Server = Partial<ServerFacts>;
+
+const plain = { bad: String, warning: String, faint: String, good: String } as unknown as Style;
+const container = {
+  startedAtMs: 0,
+  finishedAtMs: factsWith({}).nowMs - 40_000,
+  isRestarting: false,
+  healthCheckOutput: '',
+};
+const LINES = { 'server.1': 'zoo1:2888:3888', 'server.2': 'zoo2:2888:3888', 'server.3': 'zoo3:2888:3888' };
+
+const down = (runtime: Partial<ServerRuntime>): Server => ({
+  ...DOWN,
+  runtime: { ...RUNTIME, state: 'stopped', ...runtime },
+});
+const STOPPED = down({ exitCode: 143 });
+const crashed = (sample: string): Server => ({
+  ...down({ exitCode: 1 }),
+  log: analyzeLog(readSample(sample), { state: 'stopped' }),
+});
+
+/** Returns a server without a quorum that has failed to connect to its peers. */
+function looking(
+  peers: readonly number[],
+  exception = 'ConnectException: Connection refused',
+  more: object = {},
+): Server {
+  const lines = peers.flatMap((id) => [
+    { line: `WARN - Cannot open channel to ${id} at election address zoo${id}/10.0.0.${id}:3888` },
+    { line: `java.net.${exception}` },
+  ]);
+  return {
+    ...DOWN,
+    ...settings({ ...LINES, ...more }),
+    isLooking: true,
+    log: analyzeLog(lines, { state: 'not-serving' }),
+  };
+}
+
+function reportOn(variants: readonly Server[], more: Partial<Facts> = {}) {
+  const servers = variants.map((variant, index) => ({
+    ...HEALTHY,
+    ...settings({ ...LINES, serverId: index + 1 }),
+    ...variant,
+    name: `127.0.0.1:218${index + 1}`,
+    runtime: { ...RUNTIME, container, ...variant.runtime, name: `zoo${index + 1}` },
+  }));
+  return mapAdvice(createReport(factsWith({}, { servers, ...more })), (fixes) => fixes.map(String));
+}
+
+const concludeFrom = (servers: readonly Server[], more?: Partial<Facts>): string =>
+  renderConclusion(reportOn(servers, more).conclusion, plain).join('\n');
+
+describe('with two of three containers stopped, the report', () => {
+  const servers = [looking([2, 3], undefined, { 'autopurge.purgeInterval': 0 }), STOPPED, STOPPED];
+
+  it('starts with the state, the cause and the command', () => {
+    expect(concludeFrom(servers).split('\n')).toEqual([
+      'Down: 1 of 3 servers is running, and a quorum needs 2.',
+      'Cause: the containers zoo2 and zoo3 were stopped 40 s ago.',
+      'Next: docker start zoo2 zoo3',
+    ]);
+  });
+
+  it('keeps the status of a symptom, but not its advice', () => {
+    const { checks } = reportOn(servers);
+    expect(checks.find(({ id }) => id === 'log')).toMatchObject({ status: 'fail', cures: [] });
+    expect(checks.flatMap(({ cures }) => cures).join()).not.toContain('firewall');
+  });
+
+  it('shows only the quorum on a terminal', () => {
+    expect(renderOutage(reportOn(servers), plain)).toEqual([
+      expect.stringMatching(/^fail +quorum/),
+      '',
+      expect.stringContaining('--all'),
+    ]);
+  });
+
+  it('gives the fixes of the status for a managed ensemble', () => {
+    expect(reportOn(servers, { statusFixes: ['zkd cluster start zk'] }).conclusion.nextSteps).toEqual([
+      'zkd cluster start zk',
+    ]);
+  });
+});
+
+describe('the conclusion', () => {
+  it.each<[string, Server[], RegExp]>([
+    [
+      'a paused container',
+      [{}, {}, down({ state: 'paused' })],
+      /^Degraded: 2 of 3.*\n.*paused.\nNext: docker unpause zoo3$/,
+    ],
+    [
+      'a kill at the memory limit',
+      [{}, {}, down({ exitCode: 137, isOutOfMemory: true, memoryLimitBytes: 64 * MB })],
+      /zoo3: .*limit of 64 MB.\nNext: docker update --memory .*\nNext: docker start zoo3$/,
+    ],
+    [
+      'two faults, and repairs before it starts',
+      [looking([2, 3]), STOPPED, crashed('disk-full')],
+      /zoo2 was stopped.*\nCause: zoo3: .*no space.*\nNext: Free up.*\nNext: docker start zoo2 zoo3$/,
+    ],
+    [
+      'the server that has the id of another',
+      [{}, {}, looking([], undefined, { serverId: 2 })],
+      /zoo3: its myid is 2, like that of zoo2.*\nNext: Write 3 .*\nNext: docker restart zoo3$/,
+    ],
+    [
+      'an own address on loopback',
+      [
+        looking([], undefined, { serverId: 1, 'server.1': '127.0.0.1:2888:3888', 'loopback 3888': 'yes' }),
+        looking([1]),
+        looking([1]),
+      ],
+      /zoo1: its own server.N line has 127.0.0.1.*\nNext: Use 0.0.0.0.*$/,
+    ],
+    [
+      'a misspelt peer',
+      [looking([2], 'UnknownHostException: zo2', { 'server.2': 'zo2:2888:3888' }), {}, {}],
+      /replace zo2 with zoo2.*$/,
+    ],
+    [
+      'a partition next to a stopped member',
+      [looking([2, 3], 'SocketTimeoutException: Connect timed out'), looking([3]), STOPPED],
+      /zoo3 was stopped.*\nCause: zoo1: .*although zoo2 is running.\nNext: .*firewall/,
+    ],
+    [
+      'the connection limit',
+      [clients(60), {}, {}],
+      /^Degraded.*\nCause: zoo1: .*maxClientCnxns.*\nNext: .*or: .*CNXNS=120$/,
+    ],
+    [
+      'differing data before a stopped member',
+      [{ causeKind: 'data-differs', cause: 'its data differs' }, {}, STOPPED],
+      /^.*\nCause: .*its data differs.\nCause: .*stopped/,
+    ],
+    [
+      'the evidence for an unknown cause, and no unrelated warning',
+      [{ log: analyzeLog(readSample('quota')) }, {}, down({ exitCode: 7 })],
+      /^.*\nCause: unknown. Best evidence: zoo3: it exited with code 7.\nNext: docker logs.*$/,
+    ],
+    [
+      'no cause if there is only hygiene',
+      [settings({ ...LINES, 'autopurge.purgeInterval': 0 }), {}, {}],
+      /^Healthy: 3 of 3.*$/,
+    ],
+    ['the members that it has not checked', [{}], /^Serving: .*2 not checked/],
+  ])('names %s', (_, servers, expected) => {
+    expect(concludeFrom(servers)).toMatch(expected);
+  });
+
+  it('has at most six lines if every server has another fault', () => {
+    const servers = ['disk-full', 'permissions', 'heap-full', 'myid-missing', 'invalid-config'].map(crashed);
+    expect(concludeFrom(servers, { voters: 5 }).split('\n')).toHaveLength(6);
+  });
+});
