@@ -49,7 +49,7 @@ const LAYERS = {
     'client-log|health|remotes|sessions',
     'connection',
     'kubernetes',
-    'server-log',
+    'copies|server-log',
     'access',
   ],
   'src/servers/health': ['external', 'checks', 'problems', 'probes'],

@@ -145,7 +145,7 @@ describe('a backup through ssh', { tags: ['sshd', 'root'] }, () => {
   });
 
   it('has every acknowledged write', async () => {
-    await backUpUnderWrites(ssh.connect, flags(ssh.execViaRoot));
+    await backUpUnderWrites(ssh.connect, flags(ssh.execViaSudo));
   });
 
   it("says which user the shell needs if it may not read the servers' files", async () => {

@@ -221,7 +221,7 @@ it(
     const vms = await startSshHosts(ensembles, { size: 1 });
     const [host] = vms.hosts;
     if (!host) throw new Error('There is no host');
-    const target = ['--connect', vms.connect, '--exec-via', vms.execViaRoot];
+    const target = ['--connect', vms.connect, '--exec-via', vms.execViaSudo];
     await host.stopServer();
     // As under systemd, stdout is not a file. The file of the earlier run must not be taken for the log.
     await docker('exec', '--detach', '--user=zookeeper', host.container, 'zkServer.sh', 'start-foreground');
@@ -239,7 +239,7 @@ it(
     // The first server keeps running, so only the port selects the process.
     await docker('exec', host.container, 'sed', '-i', 's|^dataDir=.*|dataDir=/tmp/second|', '/conf/zoo.cfg');
     await host.startServer();
-    const command = ['cluster', 'logs', '--connect', `${host.address}:2182`, '--exec-via', vms.execViaRoot];
+    const command = ['cluster', 'logs', '--connect', `${host.address}:2182`, '--exec-via', vms.execViaSudo];
     await expect.poll(async () => (await zkd(command)).stdout, POLL).toContain('INFO in the file');
   },
 );

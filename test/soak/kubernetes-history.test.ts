@@ -120,7 +120,7 @@ describe('a deletion on hosts with sshd', { tags: ['sshd', 'root'] }, () => {
   });
 
   it('is undone without a container engine', async () => {
-    expect(await deleteAndUndo('/app', targetWith(servers.execViaRoot), { env })).not.toMatch(/engine|are not read/);
+    expect(await deleteAndUndo('/app', targetWith(servers.execViaSudo), { env })).not.toMatch(/engine|are not read/);
   });
 
   it('cannot be read by another user, and the error says which user can', async () => {

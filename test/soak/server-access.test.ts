@@ -16,7 +16,7 @@ import { docker, useEnsembles } from '../support/scenario.js';
 const FOLDER = '/tmp/data files';
 const ensembles = useEnsembles();
 
-async function startHostServer(login: 'execVia' | 'execViaRoot'): Promise<ContractServer> {
+async function startHostServer(login: 'execVia' | 'execViaSudo'): Promise<ContractServer> {
   const ssh = await startSshHosts(ensembles, { size: 1 });
   const host = ssh.hosts[0] ?? expect.fail('There is no host');
   const run = async (script: string, input: string | Buffer): Promise<void> => {
@@ -41,7 +41,7 @@ async function startHostServer(login: 'execVia' | 'execViaRoot'): Promise<Contra
 
 describe.each([
   ['its own user', 'execVia'],
-  ['root', 'execViaRoot'],
+  ['a user of sudo', 'execViaSudo'],
 ] as const)('a server on a host, with an ssh login as %s', { tags: ['sshd', 'root'] }, (_, login) => {
   let server: ContractServer;
   beforeAll(async () => {

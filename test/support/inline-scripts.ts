@@ -13,7 +13,7 @@ export interface InlineScript {
 /** The functions that take shell code, with the position of that argument. */
 const RUNNERS: readonly (readonly [callee: RegExp, position: number, dialect: Dialect])[] = [
   [/[sS]hell\.(run|readText)$/, 0, 'sh'],
-  [/^toScriptCommand$/, 0, 'bash'],
+  [/^runInShell$/, 1, 'bash'],
   [/^runScript$/, 1, 'bash'],
   [/^runDataScript$/, 3, 'bash'],
 ];

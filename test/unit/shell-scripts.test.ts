@@ -21,6 +21,7 @@ const WITH_RUNNERS = [
   'cluster/apply/adopt-volumes.ts',
   'cluster/placement/copy-data.ts',
   'cluster/placement/data-scripts.ts',
+  'servers/access/find-server.ts',
   'servers/access/run-script.ts',
 ];
 

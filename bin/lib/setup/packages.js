@@ -12,6 +12,7 @@ const TEST_PACKAGES = {
   javac: 'default-jdk-headless',
   python3: 'python3',
   sshd: 'openssh-server',
+  sudo: 'sudo',
   zsh: 'zsh',
   shellcheck: 'shellcheck',
   curl: 'curl',

@@ -9,7 +9,7 @@ interface HelpTopic extends TopicHelp {
   readonly page: (catalogue: Catalogue) => Page;
 }
 
-const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command', 'exec-via', ...KUBE_SETTINGS];
+const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command', 'exec-via', 'server-config', ...KUBE_SETTINGS];
 
 function sectionOf({ name, group }: FlagHelp): string {
   if (group === 'ENGINE') return 'CONTAINER ENGINE';

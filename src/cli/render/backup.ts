@@ -1,12 +1,17 @@
 /** Formats backups for people. */
-import { describeBackupLoss, describeSkippedCheck, type BackupManifest } from '../../operations/backup/index.js';
+import {
+  describeBackupLoss,
+  describeSkippedCheck,
+  describeUnconfirmed,
+  type BackupManifest,
+} from '../../operations/backup/index.js';
 import { formatBytes, formatSize } from '../../runtime/text/quantities.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 /** Formats the contents of a backup, one field on each line. */
 export function renderBackup(backup: BackupManifest): string[] {
   const { cluster, createdAt, zookeeper, settings, zxid, lastChangeAt, znodes, digest, files, unacceptedLoss } = backup;
-  const { external } = backup;
+  const { external, unconfirmed } = backup;
   const members = `${formatCount(settings.size, 'voting member')}, ${formatCount(settings.observers, 'observer')}`;
   const withoutServer = external?.skippedCheck ? describeSkippedCheck(external.skippedCheck) : 'not verified';
   const verified =
@@ -19,6 +24,7 @@ export function renderBackup(backup: BackupManifest): string[] {
     ...(external ? [`settings:     ${formatDataSettings(settings)}`] : []),
     `content:      ${verified}`,
     ...(unacceptedLoss ? [`data loss:    the ensemble ${describeBackupLoss(unacceptedLoss)}`] : []),
+    ...(unconfirmed ? [`unconfirmed:  ${describeUnconfirmed(unconfirmed)}`] : []),
     ...files.map(
       ({ path, sizeBytes }, index) =>
         `${index === 0 ? 'files:' : ''.padEnd(6)}        ${path} (${formatSize(sizeBytes)})`,

@@ -10,6 +10,7 @@ export interface RemoteDocument {
   readonly via: string | null;
   readonly viaCommand: string | null;
   readonly execVia: string | null;
+  readonly serverConfig: string | null;
   readonly kube: string | null;
   readonly kubeContext: string | null;
   readonly kubeContainer: string | null;
@@ -30,6 +31,7 @@ export const remoteDocument = ({ name, connect, isProtected, access }: Remote): 
   via: access.via ?? null,
   viaCommand: access['via-command'] ?? null,
   execVia: access['exec-via'] ?? null,
+  serverConfig: access['server-config'] ?? null,
   kube: access.kube ?? null,
   kubeContext: access['kube-context'] ?? null,
   kubeContainer: access['kube-container'] ?? null,

@@ -17,9 +17,9 @@ export async function createPlatform(
   for (const { host } of connect.servers) checkHost(host);
   const { HostAccess } = await import('../../servers/access/index.js');
   return {
-    accessTo(server) {
+    accessTo(server, options) {
       checkHost(server.host);
-      return new HostAccess(expandCommand(execVia, server), server, env);
+      return new HostAccess(expandCommand(execVia, server), server, env, options);
     },
   };
 }

@@ -33,7 +33,8 @@ export async function resolveTarget(selection: Selection, context: TargetContext
   const kubeRequest = parseKubeRequest(access, side, tls !== undefined);
   const route = parseRoute(access, side);
   const execVia = access['exec-via'];
-  const common = { side, credentials, tls, route, execVia, isProtected: remote?.isProtected ?? false };
+  const serverConfig = access['server-config'];
+  const common = { side, credentials, tls, route, execVia, serverConfig, isProtected: remote?.isProtected ?? false };
   if (kubeRequest) {
     const pods = await context.findKubeServers(kubeRequest, selection.chroot);
     if (!remote) return { ...common, ...pods, kind: 'addresses', namedCluster: undefined };

@@ -19,13 +19,23 @@ export function rejectWithoutConnect(access: AccessSettings, side: Side): void {
   const addresses = "the servers' addresses at the far end of the tunnel";
   if (flag) throw new ZkdError('usage', `--${side}${flag} requires --${side}connect, with ${addresses}`);
   if (access['exec-via'] !== undefined) throw new ZkdError('usage', '--exec-via requires --connect');
+  if (access['server-config'] !== undefined)
+    throw new ZkdError('usage', '--server-config requires --connect or --kube');
 }
 
-/** Throws `usage` if the command of `--exec-via` would reach the same host for servers on different hosts. */
-export function checkExecVia({ 'exec-via': command }: AccessSettings, { servers }: ConnectTarget): void {
-  if (command === undefined || checkPlaceholders(command, '--exec-via').includes('%h')) return;
-  if (new Set(servers.map(({ host }) => host)).size === 1) return;
-  throw new ZkdError('usage', "--exec-via must contain %h for the server's host", {
-    suggestions: ["--exec-via 'ssh %h sudo -n -u zookeeper'"],
-  });
+/** Throws `usage` if `--exec-via` would reach the same host or the same files for different servers. */
+export function checkExecVia(access: AccessSettings, { servers }: ConnectTarget): void {
+  const { 'exec-via': command, 'server-config': file } = access;
+  if (command === undefined) return;
+  const placeholders = checkPlaceholders(command, '--exec-via');
+  const hostCount = new Set(servers.map(({ host }) => host)).size;
+  if (hostCount > 1 && !placeholders.includes('%h'))
+    throw new ZkdError('usage', "--exec-via must contain %h for the server's host", {
+      suggestions: ["--exec-via 'ssh %h sudo -n -u zookeeper'"],
+    });
+  const isSameFile = file !== undefined && !file.includes('%p') && !placeholders.includes('%p');
+  if (isSameFile && hostCount < servers.length)
+    throw new ZkdError('usage', '--server-config names one file for several servers on the same host', {
+      suggestions: ["Use %p for the server's port in the path, or pass only one of these servers"],
+    });
 }

@@ -19,6 +19,8 @@ interface CommonTarget {
   readonly route: Route | undefined;
   /** The command that runs a shell on each server, with its placeholders. */
   readonly execVia: string | undefined;
+  /** The path of the configuration file on each server, with its placeholders. */
+  readonly serverConfig?: string;
   /** Whether every change requires a confirmation. */
   readonly isProtected: boolean;
 }

@@ -199,7 +199,10 @@ export class Targets {
   async connect(target: Target, options: ConnectionOptions = {}): Promise<Connection> {
     const { timeoutMs, sessionTimeoutMs, mayBeReadOnly } = options;
     const access = await readTargetAccess(target, options, this.context);
-    return new Connection({ ...access, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, this.#options.context);
+    const { context, flags, interruption } = this.#options;
+    const timeout = flags['timeout'] as number | undefined;
+    const accessOptions = { configFile: target.serverConfig, timeoutMs: timeout, interruption };
+    return new Connection({ ...access, accessOptions, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, context);
   }
 
   /** Returns the error with what is known about the remotes. */

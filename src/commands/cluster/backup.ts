@@ -38,6 +38,7 @@ interface BackupResult extends BackupOutcome {
 interface SubjectFlags extends EngineFlagValues {
   readonly verify: boolean;
   readonly member?: number;
+  readonly 'allow-unconfirmed'?: boolean;
 }
 
 export default class ClusterBackup extends ClusterCommand<BackupResult> {
@@ -85,6 +86,9 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
     ...externalServerFlags,
     ...advanced({
       ...withoutVariables(memberFlag('Copy only this member.')),
+      'allow-unconfirmed': boolean({
+        summary: 'If servers that zkd does not manage have no quorum, save the most complete files that it can read.',
+      }),
       ...probeTimeoutFlag,
       ...ignoredYesFlag,
       ...verboseFlag,
@@ -113,10 +117,14 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
   }
 
   async #findSubject(file: string | undefined, flags: SubjectFlags): Promise<BackupSubject> {
-    const { verify, member } = flags;
+    const { verify, member, 'allow-unconfirmed': allowsUnconfirmed = false } = flags;
     const { connect, remote, access } = this.targets.selection;
     if ((connect ?? remote ?? access.kube) === undefined) await this.#warnIfEnsembleName(file, flags);
     const target = await this.targets.first();
+    if (target.kind === 'ensemble' && allowsUnconfirmed)
+      throw new ZkdError('usage', '--allow-unconfirmed requires --connect, --kube or a remote', {
+        suggestions: [advice`To bring the quorum back, see ${cmd`zkd cluster status ${target.cluster}`}`],
+      });
     if (target.kind === 'ensemble')
       return ensembleSubject({ name: target.cluster, verify, member }, await this.actionContext(flags));
     const signal = this.interruption();
@@ -126,7 +134,7 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
       loadExternalBackup(),
     ]);
     return externalSubject(
-      { connection, names: backupNamesOf(target), verify, member, timeoutMs: flags.timeout },
+      { connection, names: backupNamesOf(target), verify, member, allowsUnconfirmed, timeoutMs: flags.timeout },
       { probe: this.context.queryServer, openEngine: () => this.engine(flags), observer, signal },
     );
   }
@@ -190,7 +198,8 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
     const withoutServer = backup.external ? 'files checked' : 'not verified';
     const content = znodes === null ? withoutServer : `verified, ${formatCount(znodes, 'znode')}`;
     const lastChange = `last change ${lastChangeAt ?? 'unknown'} (${zxid})`;
-    const facts = [formatSize(sizeBytes), content, lastChange, formatDurationMs(tookMs)].join(', ');
+    const confirmation = backup.unconfirmed ? ['unconfirmed'] : [];
+    const facts = [formatSize(sizeBytes), ...confirmation, content, lastChange, formatDurationMs(tookMs)].join(', ');
     if (file === null) return this.output.printInfo(`Backup of ${backup.external?.name ?? backup.cluster}: ${facts}`);
     warnIfUnprotected(this.context.platform, file, (text) => this.output.printWarning(text));
     this.output.summarize(`${file}: ${facts}`);

@@ -6,6 +6,7 @@ import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { membersFlag } from '../../cli/flags/cluster/member.js';
+import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { lineDocuments, renderLines } from '../../cli/render/logs.js';
 import {
@@ -71,6 +72,7 @@ For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of 
       summary: 'Save logs, configuration and status in a folder.',
     }),
     ...advanced({ ...dryRunFlag, ...ignoredYesFlag }),
+    ...advanced(probeTimeoutFlag),
     ...externalServerFlags,
   };
 

@@ -3,6 +3,8 @@ import { LogsCommand } from '../../cli/base/logs-command.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderTraceEvent, TRACE_HEADER } from '../../cli/render/drill.js';
 import { traceEnsemble, traceFolder, traceServers } from '../../cluster/index.js';
@@ -58,6 +60,7 @@ For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of 
       exclusive: ['follow'],
       summary: 'Read a folder that "cluster logs --export" wrote.',
     }),
+    ...advanced(probeTimeoutFlag),
     ...externalServerFlags,
   };
   protected override isStream = true;

@@ -137,6 +137,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
     replace: boolean({ summary: 'Replace all settings of an existing remote.' }),
     ...advanced({
       'via-command': externalServerFlags['via-command'],
+      'server-config': externalServerFlags['server-config'],
       ...kubeDetailFlags,
       ...remoteTlsFlags,
       ...dryRunFlag,

@@ -3,7 +3,7 @@ import {
   chooseUndo,
   formatStamp,
   History,
-  openData,
+  openReachableLogs,
   withProgress,
   type DataOrigin,
   type DataSource,
@@ -52,7 +52,7 @@ export default class ZnodeHistory extends SessionCommand<Streamed> {
     'refused',
   ];
   static override summary = 'Show who created, changed and deleted a znode, and when.';
-  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. After a deletion, it ends with who deleted what, and the "znode restore" command that undoes it.
+  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. After a deletion, it ends with who deleted what, and the "znode restore" command that undoes it. Without a quorum, it reads the most complete logs that it can reach, and exits with 9.
 
 TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   static override examples = [
@@ -95,11 +95,12 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     };
     await withCleanUp(async (defer) => {
       const ownerWarnings = new Set<string>();
-      const [{ source }, owners] = await Promise.all([
-        openData(origin, ['datalog'], { ...context, defer }),
+      const [source, owners] = await Promise.all([
+        openReachableLogs(origin, { ...context, defer }),
         files ? undefined : this.#readOwners(flags, ownerWarnings),
       ]);
       (await this.output.progress()).close();
+      if (source.isUnconfirmed) this.setExitCode('partial');
       const deleters = new Map<string, Owner>();
       const describe = (entry: HistoryEntry): HistoryDocument => {
         const document = historyDocument(entry, flags.data, owners);

@@ -17,7 +17,8 @@ import { listMountPoints } from './podman.js';
 /** Type bits of a Go file mode. A regular file has none of them. */
 const NON_REGULAR_TYPE_BITS = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0000 | 0x0100_0000;
 
-const pathQuery = (path: string) => ({ path: posix.resolve('/', path) });
+/** Keeps a trailing slash, which makes the engine follow a symbolic link to a folder. */
+const pathQuery = (path: string) => ({ path: posix.join('/', path) });
 
 /**
  * Docker 20.10 was once seen to return this error for a container that had just been stopped, although its files

@@ -14,6 +14,10 @@ const EXTENSION = '.tar.gz';
 export const backupName = (cluster: string, time: Date): string =>
   `${cluster}-${time.toISOString().replace(/[-:]|\.\d+/g, '')}${EXTENSION}`;
 
+/** Returns a name that is part of no series, so that no release counts or removes the file for `--keep`. */
+export const unconfirmedBackupName = (cluster: string, time: Date): string =>
+  `${backupName(cluster, time).slice(0, -EXTENSION.length)}.unconfirmed${EXTENSION}`;
+
 /** Writes a backup to a file, which appears only when it is complete. Returns its size in bytes. */
 export async function writeBackupFile(file: string, bytes: Bytes): Promise<number> {
   await removeAbandonedParts(await resolveLinks(file));

@@ -12,6 +12,8 @@ export interface BackupSubject {
 export interface PreparedBackup {
   /** What is known before any file is copied. Only a managed ensemble knows whether it has lost writes. */
   readonly expected?: BackupManifest;
+  /** Whether no quorum will confirm the backup. It then replaces no other backup. */
+  readonly isUnconfirmed?: boolean;
   /** Predicts the backup without writing it. */
   preview(): Promise<BackupPreview>;
   backUp(request: CopyRequest): Promise<BackupManifest>;

@@ -3,7 +3,12 @@ export { backUp, ensembleSubject } from './backup.js';
 export type { BackupSubject } from './backup-subject.js';
 export { writeBackupFile } from './backup-file.js';
 export { backUpBeforeDowngrade, checkEnsembleLogs } from './downgrade.js';
-export { describeBackupLoss, describeSkippedCheck, type BackupManifest } from './formats/manifest.js';
+export {
+  describeBackupLoss,
+  describeSkippedCheck,
+  describeUnconfirmed,
+  type BackupManifest,
+} from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
 export { chooseUndo, isUnclear, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
@@ -12,7 +17,7 @@ export type { RestoreResult } from './restore-request.js';
 export { readBackup } from './sources/read-backup.js';
 export { formatPoint, formatStamp, parseLogPoint, type LogPoint } from './log-point.js';
 export type { NamedLocation } from './sources/find-data.js';
-export { openData, type DataOrigin, type HistoryOrigin } from './sources/open-data.js';
+export { openData, openReachableLogs, type DataOrigin, type HistoryOrigin } from './sources/open-data.js';
 export { withProgress, type DataSource } from './sources/data-source.js';
 export type { LogFault } from './formats/log-chain.js';
 export { planBackup, type BackupOutcome } from './plan-backup.js';

@@ -5,7 +5,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
+import { backupName, checkBackupFile, unconfirmedBackupName, writeBackupFile } from './backup-file.js';
 import type { BackupSubject, PreparedBackup } from './backup-subject.js';
 import type { BackupWriter } from './copy-server.js';
 import type { BackupManifest } from './formats/manifest.js';
@@ -53,13 +53,16 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
   const { subject, folder, keep } = options;
   const { series } = subject;
   if (folder !== undefined) await checkCreatable(folder).catch((error: unknown) => rejectFolder(folder, error));
-  const file = options.file === undefined ? resolve(folder ?? '.', backupName(series, new Date())) : options.file;
-  const createdAt = new Date().toISOString();
+  const startedAt = new Date();
+  const createdAt = startedAt.toISOString();
   const prepared = await subject.prepare();
-  const { expected } = prepared;
+  const { expected, isUnconfirmed = false } = prepared;
+  const name = isUnconfirmed ? unconfirmedBackupName(series, startedAt) : backupName(series, startedAt);
+  const file = options.file === undefined ? resolve(folder ?? '.', name) : options.file;
+  if (file !== null && isUnconfirmed) await rejectExistingFile(file);
   const replaced = file !== null && expected ? await findBackupToSetAside(file, expected) : undefined;
   const setAside = replaced ? [replaced] : [];
-  const hasLimit = file !== null && keep !== undefined;
+  const hasLimit = file !== null && keep !== undefined && !isUnconfirmed;
   return {
     async preview() {
       if (file !== null && folder === undefined) await checkBackupFile(file);
@@ -80,6 +83,14 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
       return { file, sizeBytes, backup, removed, kept: [...setAside, ...kept], suspectedLoss };
     },
   };
+}
+
+async function rejectExistingFile(file: string): Promise<void> {
+  const existing = await stat(file).catch(ignoreError('The backup file may not exist yet'));
+  if (!existing?.isFile() || existing.size === 0) return;
+  throw new ZkdError('refused', `An unconfirmed backup does not replace "${file}", which may have more data`, {
+    suggestions: ['Run the same command with another FILE'],
+  });
 }
 
 async function writeBackup(

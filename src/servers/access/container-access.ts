@@ -2,8 +2,10 @@
 import { describeState, type AttachedExec, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { AccessOptions } from './access-options.js';
 import { collectLog, createLogCursor } from './log-stream.js';
 import type {
+  ServerFolders,
   DataLocation,
   LogCursor,
   LogOptions,
@@ -33,7 +35,11 @@ export class ContainerAccess implements ServerAccess {
   readonly #details: ContainerDetails | undefined;
 
   /** `container` is an id, or the result of an inspection, which is then not repeated. */
-  constructor(engine: Engine, container: string | ContainerDetails) {
+  constructor(
+    engine: Engine,
+    container: string | ContainerDetails,
+    readonly options: AccessOptions = {},
+  ) {
     this.engine = engine;
     this.id = typeof container === 'string' ? container : container.id;
     this.#details = typeof container === 'string' ? undefined : container;
@@ -69,7 +75,7 @@ export class ContainerAccess implements ServerAccess {
     if (state !== 'running') return new Unavailable(`its container ${describeState(state)}`);
     try {
       const exec = await this.engine.attachExec(this.id, { command: ['sh'], env: { LC_ALL: 'C' }, hasInput: true });
-      return new Shell(toShellProcess(exec), scope);
+      return new Shell({ ...toShellProcess(exec), options: this.options }, scope);
     } catch (error) {
       return withoutContainer(error);
     }
@@ -77,6 +83,11 @@ export class ContainerAccess implements ServerAccess {
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
     return openFilesThroughShell(this, roots, scope);
+  }
+
+  async copyFolders(scope: Scope): Promise<ServerFolders | Unavailable> {
+    const { copyServerFolders } = await import('./container-files.js');
+    return copyServerFolders({ engine: this.engine, id: this.id }, this.options.configFile, scope);
   }
 }
 

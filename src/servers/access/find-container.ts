@@ -10,6 +10,7 @@ import {
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import type { Address } from '../../zookeeper/index.js';
 import { isLoopback } from '../../runtime/loopback.js';
+import type { AccessOptions } from './access-options.js';
 import { ContainerAccess } from './container-access.js';
 import type { ServerAccess } from './server-access.js';
 
@@ -21,27 +22,22 @@ export async function findContainerAccess(
   engine: Engine,
   server: Address,
   id: string | undefined,
+  options: AccessOptions,
 ): Promise<ServerAccess | undefined> {
   const container = await (id === undefined ? findServerContainer(engine, server) : engine.findContainer(id));
-  return container && new ContainerAccess(engine, container);
+  return container && new ContainerAccess(engine, container, options);
 }
 
 /**
  * Returns the container behind an address. A stopped container is found by the port that it would publish, if it is the
  * only ZooKeeper container with that port.
  */
-async function findServerContainer(
-  engine: Engine,
-  { host, port, name: configuredName = host }: Address,
-): Promise<ContainerDetails | undefined> {
+async function findServerContainer(engine: Engine, server: Address): Promise<ContainerDetails | undefined> {
+  const { host, port, name: configuredName = host } = server;
   const [containers, ownContainer] = await Promise.all([engine.listContainers({}), engine.findOwnContainer()]);
   const { remoteHost } = engine.endpoint;
   const ip = host === 'localhost' ? '127.0.0.1' : host;
-  const isThisMachine =
-    configuredName === hostname() ||
-    isLoopback(ip) ||
-    Object.values(networkInterfaces()).some((interfaces) => interfaces?.some(({ address }) => address === ip));
-  const isEngineHost = remoteHost === null ? isThisMachine && !ownContainer : configuredName === remoteHost;
+  const isEngineHost = remoteHost === null ? isOnThisMachine(server) && !ownContainer : configuredName === remoteHost;
   const publishesAddress = ({ hostAddress, hostPort }: PortBinding): boolean =>
     isEngineHost && hostPort === port && [ip, ...WILDCARDS].includes(hostAddress);
   const isOwnNetwork = (networkId: string): boolean =>
@@ -60,4 +56,9 @@ async function findServerContainer(
   const details = await Promise.all(stopped.map(({ id }) => pool.run(() => engine.findContainer(id))));
   const matches = details.filter((container) => container?.configuredPorts.some(publishesAddress));
   return matches.length === 1 ? matches[0] : undefined;
+}
+
+export function isOnThisMachine({ host, name = host }: Address): boolean {
+  if (name === hostname() || host === 'localhost' || isLoopback(host)) return true;
+  return Object.values(networkInterfaces()).some((interfaces) => interfaces?.some(({ address }) => address === host));
 }

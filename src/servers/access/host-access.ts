@@ -3,8 +3,9 @@ import type { ChildExit } from '../../runtime/process/child-socket.js';
 import { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import { lastLineOf } from '../../runtime/text/lines.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
+import { RAISE_TIMEOUT, shellStartLimitOf, type AccessOptions } from './access-options.js';
 import { readHostLog, streamHostLog } from './host-log.js';
-import { openProgramShell, SHELL_START_TIMEOUT_MS } from './program-shell.js';
+import { openProgramShell } from './program-shell.js';
 import type {
   DataLocation,
   LogCursor,
@@ -24,14 +25,19 @@ const CHECK_COMMAND =
 export class HostAccess implements ServerAccess {
   readonly kind = 'host';
   readonly clientPort: number;
-  readonly #host: string;
+  readonly host: string;
   readonly #command: string;
   readonly #env: NodeJS.ProcessEnv;
 
   /** `command` is a shell command that runs its arguments on the server. */
-  constructor(command: string, server: ServerAddress, env: NodeJS.ProcessEnv) {
+  constructor(
+    command: string,
+    server: ServerAddress,
+    env: NodeJS.ProcessEnv,
+    readonly options: AccessOptions = {},
+  ) {
     this.clientPort = server.port;
-    this.#host = server.host;
+    this.host = server.host;
     this.#command = command;
     this.#env = env;
   }
@@ -50,10 +56,11 @@ export class HostAccess implements ServerAccess {
 
   openShell(scope: Scope): Promise<Shell | Unavailable> {
     const program = new GuardedProcess(['/bin/sh', '-c', `${this.#command} sh`], { env: this.#env });
-    return openProgramShell(
-      { program, description: `the command of --exec-via for ${this.#host}`, explainFailure },
-      scope,
-    );
+    const { host, options } = this;
+    const description = `the command of --exec-via for ${host}`;
+    const explainFailure = (exit: ChildExit | undefined): Unavailable =>
+      exit ? explainExit(exit) : explainTimeout(options);
+    return openProgramShell({ program, description, options, explainFailure }, scope);
   }
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
@@ -62,10 +69,12 @@ export class HostAccess implements ServerAccess {
 }
 
 /** The reason does not show the command, which may contain a token. */
-function explainFailure(exit: ChildExit | undefined): Unavailable {
-  const options = { fix: CHECK_COMMAND };
-  if (!exit)
-    return new Unavailable(`--exec-via did not start a shell within ${SHELL_START_TIMEOUT_MS / 1000}s`, options);
+function explainExit(exit: ChildExit): Unavailable {
   const cause = lastLineOf(exit.stderr) ?? `it exited with code ${exit.status ?? 'unknown'} and no message`;
-  return new Unavailable(`--exec-via failed: ${cause}`, options);
+  return new Unavailable(`--exec-via failed: ${cause}`, { fix: CHECK_COMMAND });
+}
+
+function explainTimeout(options: AccessOptions): Unavailable {
+  const reason = `--exec-via did not start a shell within ${shellStartLimitOf(options) / 1000}s`;
+  return new Unavailable(reason, { fix: `${CHECK_COMMAND}. ${RAISE_TIMEOUT}` });
 }

@@ -1,61 +1,31 @@
-/** Reads the log file of a server through its shell. It polls the file, so that nothing keeps running on the host. */
-import type { LogLine } from '../../engine/index.js';
+/** Finds the log of a server on a host, which is a file or a unit in journald, and reads it through the shell. */
 import { messageOf } from '../../errors.js';
-import { pause } from '../../runtime/async/pause.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
-import { parseLogTime, TIMESTAMP, toLogTime } from '../../runtime/text/log-time.js';
-import { parsePairs } from '../../zookeeper/index.js';
 import FIND_LOG_SCRIPT from './find-log.sh';
-import FIND_SERVER_SCRIPT from './find-server.sh';
-import { collectLog, createLogCursor, decodeLines } from './log-stream.js';
-import { toScriptCommand } from './run-script.js';
-import type {
-  FilePosition,
-  LogCursor,
-  LogOptions,
-  LogStream,
-  LogStreamOptions,
-  ServerAccess,
-  ServerLog,
-} from './server-access.js';
+import { runNextToServer } from './find-server.js';
+import { readJournal } from './journal.js';
+import { LogFileReader } from './log-file.js';
+import { collectLog, createLogCursor } from './log-stream.js';
+import type { LogCursor, LogOptions, LogStream, LogStreamOptions, ServerAccess, ServerLog } from './server-access.js';
 import type { Shell } from './shell.js';
 import { Unavailable } from './unavailable.js';
-
-const POLL_INTERVAL_MS = 500;
-const LEADING_TIMESTAMP = new RegExp(String.raw`^\[?(${TIMESTAMP})`);
-/** The maximum number of lines at the start of a file that wait for the time of a later line. */
-const MAX_UNTIMED_LINES = 10_000;
-const NEWLINE = 10;
-
-interface LogFile {
-  readonly path: string;
-  /** The offset of the server's time zone, such as +0200. */
-  readonly zone: string;
-  /** How far the host's clock is ahead of this machine's. */
-  readonly clockOffsetMs: number;
-}
-
-interface FileStatus {
-  readonly inode: string;
-  readonly size: number;
-  readonly modifiedAtMs: number;
-}
 
 export async function readHostLog(server: ServerAccess, options: LogOptions): Promise<ServerLog | Unavailable> {
   const { signal = new AbortController().signal } = options;
   let clockOffsetMs = 0;
-  const stream = streamHostLog(server, createLogCursor(), { ...options, signal }, (file) => {
-    clockOffsetMs = file.clockOffsetMs;
+  const stream = streamHostLog(server, createLogCursor(), { ...options, signal }, (offsetMs) => {
+    clockOffsetMs = offsetMs;
   });
   const lines = await collectLog(stream);
   return lines instanceof Unavailable ? lines : { lines, readClock: async () => Date.now() + clockOffsetMs };
 }
 
+/** `onClock` is told how far the host's clock is ahead of this machine's. */
 export async function* streamHostLog(
   server: ServerAccess,
   cursor: LogCursor,
   options: LogStreamOptions,
-  onFound?: (file: LogFile) => void,
+  onClock?: (offsetMs: number) => void,
 ): LogStream {
   const finished = new AbortController();
   try {
@@ -65,13 +35,13 @@ export async function* streamHostLog(
       yield shell;
       return;
     }
-    const file = await findLogFile(shell, server.clientPort ?? 0, cursor.file?.path);
-    if (file instanceof Unavailable) {
-      yield file;
+    const found = await runNextToServer(shell, server, FIND_LOG_SCRIPT);
+    if (found instanceof Unavailable) {
+      yield found;
       return;
     }
-    onFound?.(file);
-    yield* new LogFileReader(shell, file, cursor).read(options);
+    onClock?.(1000 * Number(found.get('now')) - Date.now());
+    yield* readFoundLog(shell, found, cursor, options);
   } catch (error) {
     options.signal.throwIfAborted();
     yield new Unavailable(`its log is unavailable: ${messageOf(error)}`, { cause: error });
@@ -80,114 +50,31 @@ export async function* streamHostLog(
   }
 }
 
-/** `knownPath` is the file that was found earlier, which still applies while the server is down. */
-async function findLogFile(shell: Shell, port: number, knownPath: string | undefined): Promise<LogFile | Unavailable> {
-  const pairs = parsePairs(await shell.readText(toScriptCommand(FIND_SERVER_SCRIPT + FIND_LOG_SCRIPT, [String(port)])));
-  const zone = pairs.get('zone');
-  if (zone === undefined) return new Unavailable('finding its log requires bash');
-  const isRunning = pairs.has('process');
-  const path = isRunning ? pairs.get('log') : (knownPath ?? pairs.get('log'));
-  if (path !== undefined) return { path, zone, clockOffsetMs: 1000 * Number(pairs.get('now')) - Date.now() };
-  const unit = asShellWord(pairs.get('unit') ?? 'zookeeper');
-  const journal = `ssh HOST journalctl --unit ${unit} --lines 5000 --output short-iso | zkd doctor --log -`;
-  const reason = isRunning
+async function* readFoundLog(
+  shell: Shell,
+  found: ReadonlyMap<string, string>,
+  cursor: LogCursor,
+  options: LogStreamOptions,
+): LogStream {
+  // The file that was found earlier still applies while the server is down.
+  const path = found.has('pid') ? found.get('log') : (cursor.file?.path ?? found.get('log'));
+  const unit = found.get('journal');
+  if (path !== undefined)
+    yield* new LogFileReader(shell, { path, zone: found.get('zone') ?? 'Z' }, cursor).read(options);
+  else if (unit === undefined) yield explainMissingLog(found);
+  else yield* readJournal(shell, unit, cursor, options);
+}
+
+function explainMissingLog(found: ReadonlyMap<string, string>): Unavailable {
+  if (found.has('journal denied')) {
+    const unit = asShellWord(found.get('unit') ?? 'zookeeper');
+    const command = `ssh HOST sudo journalctl --unit ${unit} --lines 5000 --output short-iso | zkd doctor --log -`;
+    return new Unavailable('it has no log file, and its shell may not read the journal', {
+      fix: `Add the shell's user to the group systemd-journal, or run: ${command}`,
+    });
+  }
+  const reason = found.has('pid')
     ? 'it has no log file that this user can find'
-    : 'its process was not found, and neither was a log in the usual folders';
-  return new Unavailable(reason, { fix: `If it logs to journald, run: ${journal}` });
-}
-
-class LogFileReader {
-  constructor(
-    private readonly shell: Shell,
-    private readonly file: LogFile,
-    private readonly cursor: LogCursor,
-  ) {}
-
-  async *read({ tail, since = '', follow, signal }: LogStreamOptions): LogStream {
-    for (;;) {
-      const status = await this.#readStatus(this.file.path);
-      if (!status) {
-        yield new Unavailable(`its log ${this.file.path} cannot be read`);
-        return;
-      }
-      for await (const line of this.#readNewLines(status, tail)) if (line.time >= since) yield line;
-      if (!follow) return;
-      await pause(POLL_INTERVAL_MS, signal);
-    }
-  }
-
-  async #readStatus(path: string): Promise<FileStatus | undefined> {
-    const word = asShellWord(path);
-    const text = await this.shell.readText(`[ -r ${word} ] && stat -L -c '%i %s %Y' ${word}`);
-    const [, inode, size, seconds] = /^(\d+) (\d+) (\d+)$/m.exec(text) ?? [];
-    return inode === undefined ? undefined : { inode, size: Number(size), modifiedAtMs: 1000 * Number(seconds) };
-  }
-
-  async *#readNewLines(status: FileStatus, tail: number | undefined): AsyncGenerator<LogLine, void, undefined> {
-    const { path } = this.file;
-    const known = this.cursor.file;
-    if (known && known.inode !== status.inode) yield* this.#readRotatedFile(known);
-    const isContinued = known?.inode === status.inode && known.offset <= status.size;
-    const position = isContinued ? known : { path, inode: status.inode, offset: 0, time: undefined };
-    if (!known && tail !== undefined) position.offset = await this.#findTail(status, tail);
-    this.cursor.file = position;
-    yield* this.#readRange(path, position, status);
-  }
-
-  /** Reads the lines that were written just before the file was renamed. */
-  async *#readRotatedFile(position: FilePosition): AsyncGenerator<LogLine, void, undefined> {
-    const folder = `"$(dirname ${asShellWord(position.path)})"`;
-    const [path] = (await this.shell.readText(`find ${folder} -maxdepth 1 -inum ${position.inode}`)).split('\n');
-    const status = path ? await this.#readStatus(path) : undefined;
-    if (path && status) yield* this.#readRange(path, position, status);
-  }
-
-  /** Returns the offset of the last lines. */
-  async #findTail({ size }: FileStatus, count: number): Promise<number> {
-    const command = `head -c ${size} ${asShellWord(this.file.path)} | tail -n ${count} | wc -c`;
-    return size - Number(await this.shell.readText(command));
-  }
-
-  async *#readRange(
-    path: string,
-    position: FilePosition,
-    status: FileStatus,
-  ): AsyncGenerator<LogLine, void, undefined> {
-    if (position.offset >= status.size) return;
-    const command = `tail -c +${position.offset + 1} ${asShellWord(path)} | head -c ${status.size - position.offset}`;
-    // The first lines, such as those of the start script, get the time of the first line that has one.
-    const untimed: string[] = [];
-    const flush = (time: string): LogLine[] => untimed.splice(0).map((line) => ({ time, stream: 'stdout', line }));
-    const modifiedAt = toLogTime(status.modifiedAtMs);
-    for await (const line of decodeLines(takeCompleteLines(this.shell.run(command), position))) {
-      position.time = this.#parseTime(line) ?? position.time;
-      untimed.push(line);
-      if (position.time !== undefined || untimed.length >= MAX_UNTIMED_LINES) yield* flush(position.time ?? modifiedAt);
-    }
-    yield* flush(modifiedAt);
-  }
-
-  #parseTime(line: string): string | undefined {
-    const timestamp = LEADING_TIMESTAMP.exec(line)?.[1];
-    const parsed = parseLogTime(timestamp);
-    if (!parsed || parsed.hasZone) return parsed?.time;
-    return parseLogTime(`${timestamp}${this.file.zone}`)?.time;
-  }
-}
-
-/** Yields the bytes up to the last line end, and advances the position. The rest is still being written. */
-async function* takeCompleteLines(
-  chunks: AsyncIterable<Uint8Array>,
-  position: FilePosition,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const pending: Uint8Array[] = [];
-  for await (const chunk of chunks) {
-    const end = chunk.lastIndexOf(NEWLINE) + 1;
-    if (end > 0) {
-      const lines = Buffer.concat([...pending.splice(0), chunk.subarray(0, end)]);
-      position.offset += lines.length;
-      yield lines;
-    }
-    pending.push(chunk.subarray(end));
-  }
+    : 'its process was not found, and neither was its log in the usual places';
+  return new Unavailable(reason, { fix: 'To examine a log that is elsewhere, run: zkd doctor --log FILE' });
 }

@@ -2,11 +2,13 @@
  * Reaches a server beyond its client port: its log, its files, a shell and its runtime state. Other modules import only
  * from this file.
  */
+export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
 export { ContainerAccess } from './container-access.js';
-export { findContainerAccess } from './find-container.js';
+export { findContainerAccess, isOnThisMachine } from './find-container.js';
+export { RUN_AS_OWNER } from './find-server.js';
 export { HostAccess } from './host-access.js';
 export { collectLog, createLogCursor, decodeLines } from './log-stream.js';
-export { BEHIND_TUNNEL, NO_CONTAINER, withoutAccess } from './no-access.js';
+export { BEHIND_TUNNEL, NO_CONTAINER, ON_THIS_MACHINE, withoutAccess } from './no-access.js';
 export { withOpenShell } from './open-shell-access.js';
 export type { ClientPods, Platform, PodAtAddress } from './platform.js';
 export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } from './pod-state.js';
@@ -23,6 +25,7 @@ export type {
   LogStream,
   LogStreamOptions,
   ServerAccess,
+  ServerFolders,
   ServerLog,
   ServerRuntime,
 } from './server-access.js';

@@ -8,6 +8,9 @@ import { Unavailable } from './unavailable.js';
 /** Longer lines are split, so that a file without line ends cannot fill the memory. */
 const MAX_LINE_LENGTH = 1024 * 1024;
 
+/** The time between two reads of a log that is followed through a shell. */
+export const POLL_INTERVAL_MS = 500;
+
 export const createLogCursor = (): LogCursor => ({ position: new LogPosition() });
 
 /** Returns all lines of a stream that does not follow its log. */

@@ -29,6 +29,12 @@ export const NO_CONTAINER: ServerAccess = withoutPlatform(
   `To let zkd reach the server, ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
 );
 
+/** For a server at an address of this machine, whose container was not found. */
+export const ON_THIS_MACHINE: ServerAccess = withoutPlatform(
+  "requires access to the server's container or host",
+  `If the server runs on this machine, add --exec-via env. Otherwise ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
+);
+
 /** For a server behind a tunnel, whose address says nothing about the containers of the engine. */
 export const BEHIND_TUNNEL: ServerAccess = withoutPlatform(
   "requires access to the server's container or host, which a tunnel does not provide",

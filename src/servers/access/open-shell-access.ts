@@ -9,6 +9,8 @@ export function withOpenShell(server: ServerAccess, shell: Shell): ServerAccess 
   return {
     kind: server.kind,
     clientPort: server.clientPort,
+    host: server.host,
+    options: server.options,
     readRuntime: () => server.readRuntime(),
     readLog: (options) => server.readLog(options),
     streamLog: (cursor, options) => server.streamLog(cursor, options),

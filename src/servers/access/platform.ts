@@ -1,11 +1,12 @@
 /** The interface to the system that runs servers which zkd does not manage. */
 import type { ServerAddress } from '../../zookeeper/index.js';
+import type { AccessOptions } from './access-options.js';
 import type { ServerAccess } from './server-access.js';
 import type { Unavailable } from './unavailable.js';
 
 /** Kubernetes, or the hosts that `--exec-via` reaches. The containers of the engine need no platform. */
 export interface Platform {
-  accessTo(server: ServerAddress): ServerAccess;
+  accessTo(server: ServerAddress, options?: AccessOptions): ServerAccess;
   /** Finds the pods that have these IP addresses now. Only Kubernetes has this method. */
   findClientPods?(addresses: readonly string[]): Promise<ClientPods | Unavailable>;
 }

@@ -1,10 +1,9 @@
-/** Reads the settings, disks and sockets of a server's process through its shell. */
+/** Reads the settings, disks and sockets of a server through its shell, whether or not it is running. */
 import { posix } from 'node:path';
 import { KIB } from '../../runtime/bytes.js';
-import { parsePairs } from '../../zookeeper/index.js';
-import FIND_SERVER_SCRIPT from './find-server.sh';
+import { explainMissingFolders, runNextToServer } from './find-server.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
-import { runScript } from './run-script.js';
+import { withScriptShell } from './run-script.js';
 import type { ServerAccess } from './server-access.js';
 import { Unavailable } from './unavailable.js';
 
@@ -30,13 +29,9 @@ export interface Disk {
 }
 
 export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
-  const output = await runScript(server, FIND_SERVER_SCRIPT + READ_FACTS_SCRIPT, [String(server.clientPort ?? 0)]);
-  if (output instanceof Unavailable) return output;
-  const pairs = parsePairs(output);
-  if (!pairs.has('dataDir'))
-    return new Unavailable(
-      'requires bash, and a ZooKeeper process that listens on its port and has a readable zoo.cfg',
-    );
+  const pairs = await withScriptShell(server, (shell) => runNextToServer(shell, server, READ_FACTS_SCRIPT));
+  if (pairs instanceof Unavailable) return pairs;
+  if (!pairs.has('dataDir')) return explainMissingFolders(pairs, server);
   const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
   const hasAllDisks = disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0);
   return {
@@ -50,7 +45,7 @@ export async function readProcessFacts(server: ServerAccess): Promise<ProcessFac
 
 function findDataFolders(pairs: ReadonlyMap<string, string>): string[] {
   const folders = ['dataDir', 'dataLogDir'].flatMap((key) => pairs.get(key) ?? []);
-  return [...new Set(folders.map((folder) => posix.resolve(pairs.get('cwd') ?? '/', folder)))];
+  return [...new Set(folders.map((folder) => posix.resolve('/', folder)))];
 }
 
 /** Returns the pairs whose key starts with `prefix`, without that prefix. */

@@ -3,11 +3,9 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { ChildSocket, type ChildExit } from '../../runtime/process/child-socket.js';
 import type { GuardedProcess } from '../../runtime/process/guarded-process.js';
+import { shellStartLimitOf, type AccessOptions } from './access-options.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
-
-/** How long a program may take to log in and start the shell. */
-export const SHELL_START_TIMEOUT_MS = 20_000;
 
 const FIRST_COMMAND = 'export LC_ALL=C';
 /** Only a terminal echoes a command. */
@@ -20,13 +18,14 @@ export interface ShellProgram {
   readonly program: GuardedProcess;
   /** Names the shell in errors. */
   readonly description: string;
+  readonly options: AccessOptions;
   /** Explains why the shell has not started. `exit` is undefined if the program has not responded in time. */
   explainFailure(exit: ChildExit | undefined): Unavailable;
 }
 
 /** Returns the shell after it has run a first command, so that a failed login makes it unavailable. */
-export async function openProgramShell(options: ShellProgram, scope: Scope): Promise<Shell | Unavailable> {
-  const { program, description } = options;
+export async function openProgramShell(request: ShellProgram, scope: Scope): Promise<Shell | Unavailable> {
+  const { program, description, options } = request;
   let exit: ChildExit | undefined;
   const socket = new ChildSocket(program.child, (result) => {
     exit = result;
@@ -34,6 +33,7 @@ export async function openProgramShell(options: ShellProgram, scope: Scope): Pro
   });
   const shellProcess: ShellProcess = {
     description,
+    options,
     stdout: socket,
     write: (bytes) => new Promise((resolve) => socket.write(bytes, () => resolve())),
     close: () => void program.stop(),
@@ -41,14 +41,14 @@ export async function openProgramShell(options: ShellProgram, scope: Scope): Pro
   const shell = new Shell(shellProcess, scope);
   try {
     // This also discards what a login script has printed.
-    const output = await waitAtMost(SHELL_START_TIMEOUT_MS, shell.readText(FIRST_COMMAND));
+    const output = await waitAtMost(shellStartLimitOf(options), shell.readText(FIRST_COMMAND));
     if (output?.includes(FIRST_COMMAND)) return HAS_TERMINAL;
     if (output !== undefined) return shell;
   } catch (error) {
     scope.signal.throwIfAborted();
     logIgnoredError('The exit of the program explains why the shell has not started', error);
   }
-  const failure = options.explainFailure(exit);
+  const failure = request.explainFailure(exit);
   await program.stop();
   return failure;
 }

@@ -1,46 +1,68 @@
 /** Runs short scripts next to a server. */
 import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';
-import { SHELL_START_TIMEOUT_MS } from './program-shell.js';
+import { limitOf, RAISE_TIMEOUT, shellStartLimitOf, type AccessOptions } from './access-options.js';
 import type { ServerAccess } from './server-access.js';
+import type { Shell } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
-const TIMEOUT_SECONDS = 5;
-const NO_RESPONSE = new Unavailable(`its shell did not respond within ${TIMEOUT_SECONDS}s`);
+const SCRIPT_TIMEOUT_MS = 10_000;
+/** Lets the step with the better explanation reach its limit first. */
+const GRACE_MS = 1000;
+const MISSING_PROGRAM = /^zkd needs (\w+)\n/;
 
-/**
- * Runs a bash script and returns its stdout, which is empty if the server has no bash. The arguments start at `$0`. A
- * script that takes too long counts as unavailable.
- */
-export async function runScript(
+const noResponse = (limitMs: number): Unavailable =>
+  new Unavailable(`its shell did not respond within ${limitMs / 1000}s`, { fix: RAISE_TIMEOUT });
+
+/** Runs a bash script in a new shell, like {@link runInShell}. */
+export function runScript(
   server: ServerAccess,
   script: string,
   args: readonly string[] = [],
 ): Promise<string | Unavailable> {
-  const command = toScriptCommand(script, args);
+  return withScriptShell(server, (shell) => runInShell(shell, script, args, server.options));
+}
+
+/** Returns the stdout of a bash script, whose arguments start at `$0`. One that takes too long is unavailable. */
+export async function runInShell(
+  shell: Shell,
+  script: string,
+  args: readonly string[],
+  options: AccessOptions | undefined,
+): Promise<string | Unavailable> {
+  const limitMs = limitOf(options, SCRIPT_TIMEOUT_MS);
+  const seconds = Math.ceil((limitMs + GRACE_MS) / 1000);
+  const words = [script, ...args].map(inShellQuotes).join(' ');
+  // The script must not read the shell's input, which has the next commands.
+  const command = `timeout ${seconds} bash -c ${words} </dev/null ||
+for program in timeout bash; do command -v $program >/dev/null || echo "zkd needs $program"; done`;
+  const output = await waitAtMost(limitMs, shell.readText(command));
+  if (output === undefined) return noResponse(limitMs);
+  const [, program] = MISSING_PROGRAM.exec(output) ?? [];
+  return program === undefined ? output : new Unavailable(`the program ${program} is not installed there`);
+}
+
+/** Opens a shell for the length of `work`. Rejects only if the command is interrupted. */
+export async function withScriptShell<T>(
+  server: ServerAccess,
+  work: (shell: Shell) => Promise<T | Unavailable>,
+): Promise<T | Unavailable> {
   const finished = new AbortController();
+  const interruption = server.options?.interruption?.();
+  const signal = interruption ? AbortSignal.any([interruption, finished.signal]) : finished.signal;
+  const limitMs = shellStartLimitOf(server.options);
   try {
-    const work = runCommand(server, command, finished.signal);
-    return (await waitAtMost(SHELL_START_TIMEOUT_MS + 1000 * TIMEOUT_SECONDS, work)) ?? NO_RESPONSE;
+    return await withCleanUp(async (defer) => {
+      const opening = unlessAborted(server.openShell({ signal, defer }), signal);
+      const shell = (await waitAtMost(limitMs + GRACE_MS, opening)) ?? noResponse(limitMs);
+      return shell instanceof Unavailable ? shell : work(shell);
+    });
   } catch (error) {
+    interruption?.throwIfAborted();
     return new Unavailable('its shell does not start, or has exited', { cause: error });
   } finally {
     finished.abort();
   }
-}
-
-/** Returns the command that runs a bash script in an open shell. */
-export function toScriptCommand(script: string, args: readonly string[]): string {
-  const words = [script, ...args].map(inShellQuotes).join(' ');
-  // The script must not read the shell's input, which has the next commands.
-  return `timeout ${TIMEOUT_SECONDS} bash -c ${words} </dev/null`;
-}
-
-function runCommand(server: ServerAccess, command: string, signal: AbortSignal): Promise<string | Unavailable> {
-  return withCleanUp(async (defer) => {
-    const shell = await server.openShell({ signal, defer });
-    if (shell instanceof Unavailable) return shell;
-    return (await waitAtMost(1000 * TIMEOUT_SECONDS, shell.readText(command))) ?? NO_RESPONSE;
-  });
 }

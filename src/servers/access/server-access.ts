@@ -3,6 +3,7 @@ import type { LogLine } from '../../engine/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import type { LogPosition } from '../../runtime/text/log-position.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { AccessOptions } from './access-options.js';
 import type { PodState } from './pod-state.js';
 import type { RemoteFile } from './remote-file.js';
 import type { Scope, Shell } from './shell.js';
@@ -17,6 +18,9 @@ export interface ServerAccess {
   readonly kind?: 'pod' | 'host';
   /** The server's client port, which identifies its process if the shell sees several ZooKeeper servers. */
   readonly clientPort?: number;
+  /** The host in the server's address. It is set only if the shell may also see the files of other servers. */
+  readonly host?: string;
+  readonly options?: AccessOptions;
   readRuntime(): Promise<ServerRuntime | Unavailable>;
   readLog(options?: LogOptions): Promise<ServerLog | Unavailable>;
   /** Yields the lines that were not yet read with this cursor, without keeping them in memory. */
@@ -25,6 +29,16 @@ export interface ServerAccess {
   openShell(scope: Scope): Promise<Shell | Unavailable>;
   /** Lists ZooKeeper's data files below `roots`, and possibly other files. A root that does not exist is empty. */
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable>;
+  /** Copies the two folders of a server that has no shell, such as a stopped container. */
+  copyFolders?(scope: Scope): Promise<ServerFolders | Unavailable>;
+}
+
+export interface ServerFolders {
+  /** The settings in the server's configuration file. They may have passwords. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** `dataDir`, and `dataLogDir` if that is another folder. */
+  readonly dataFolders: readonly string[];
+  readonly location: DataLocation;
 }
 
 /** What the system that runs a server knows about it. */
@@ -94,6 +108,8 @@ export interface LogCursor {
   /** The position in a log whose lines were timed when they were collected. */
   readonly position: LogPosition;
   file?: FilePosition;
+  /** The cursor of the last entry that was read from journald. */
+  journal?: string;
 }
 
 export interface FilePosition {

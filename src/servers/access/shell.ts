@@ -5,15 +5,17 @@
 import { randomBytes } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
+import { limitOf, type AccessOptions } from './access-options.js';
 
 const END_MARKER_BYTES = 32;
 /** If a host is lost, ssh and kubectl may wait for hours. */
-const STALL_TIMEOUT_SECONDS = 60;
+const STALL_TIMEOUT_MS = 60_000;
 
 /** A running `sh` with `LC_ALL=C`, which reads its commands from stdin. */
 export interface ShellProcess {
   /** Names the shell in errors, for example as "the shell in the container". */
   readonly description: string;
+  readonly options?: AccessOptions;
   readonly stdout: AsyncIterable<Buffer>;
   write(bytes: Uint8Array): Promise<void>;
   /** Closes stdin and stdout. It may be called more than once. */
@@ -69,11 +71,12 @@ export class Shell {
 
   /** Uses a plain timer, because the abort signal of `waitAtMost` is too slow for thousands of chunks. */
   #nextOutput(): Promise<IteratorResult<Buffer>> {
+    const limitMs = limitOf(this.#process.options, STALL_TIMEOUT_MS);
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(this.#readError(`has sent nothing for ${STALL_TIMEOUT_SECONDS}s`));
+        reject(this.#readError(`has sent nothing for ${limitMs / 1000}s`));
         this.#process.close();
-      }, 1000 * STALL_TIMEOUT_SECONDS);
+      }, limitMs);
       this.#output
         .next()
         .finally(() => clearTimeout(timer))

@@ -22,7 +22,7 @@ import {
   type ZooKeeperSession,
   type Address,
 } from '../../zookeeper/index.js';
-import type { Platform } from '../access/index.js';
+import type { AccessOptions, Platform } from '../access/index.js';
 import type { DistinctServer } from './find-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
@@ -31,6 +31,7 @@ import type { IdentifiedServer, IdentityQuery } from './identify-servers.js';
 export interface Access extends Omit<SessionOptions, 'signal' | 'onOutage'> {
   /** The system that runs the servers. Without it, zkd searches the engine for their containers. */
   readonly platform?: Platform;
+  readonly accessOptions?: AccessOptions;
   /** The name of servers whose addresses mean nothing outside their tunnel. */
   readonly name?: string;
 }
@@ -82,6 +83,10 @@ export class Connection {
 
   get platform(): Platform | undefined {
     return this.#access.platform;
+  }
+
+  get accessOptions(): AccessOptions {
+    return this.#access.accessOptions ?? {};
   }
 
   get chroot(): string | undefined {

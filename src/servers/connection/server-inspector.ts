@@ -6,9 +6,12 @@ import {
   BEHIND_TUNNEL,
   findContainerAccess,
   ifAvailable,
+  isOnThisMachine,
   NO_CONTAINER,
+  ON_THIS_MACHINE,
   readProcessFacts,
   runScript,
+  type AccessOptions,
   type ProcessFacts,
   type ServerAccess,
   type Unavailable,
@@ -23,7 +26,7 @@ import {
 import { AdminServer } from './admin-server.js';
 import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
 import type { Connection } from './connection.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 
 export interface InspectorOptions {
   /** The URLs of the AdminServers. They are matched to the servers by host, or else by order. */
@@ -38,6 +41,7 @@ interface ServerLocation {
   readonly containerId?: string | null;
 }
 
+const CONF_TIMEOUT_MS = 2000;
 const HTTP_GET_SCRIPT = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
 
 export class ServerInspector {
@@ -93,12 +97,29 @@ export class ServerInspector {
   accessTo(server: ServerAddress, { containerId }: ServerLocation = {}): Promise<ServerAccess> {
     return memoize(this.#accesses, server, async () => {
       const { platform } = this.connection;
-      if (platform) return platform.accessTo(server);
+      const options = this.#accessOptionsOf(server);
+      if (platform) return platform.accessTo(server, options);
       const access = await this.options.queryEngine((engine) =>
-        findContainerAccess(engine, server, containerId ?? undefined),
+        findContainerAccess(engine, server, containerId ?? undefined, options),
       );
-      return access ?? this.#noAccess;
+      const isLocal = !this.connection.tunnel && isOnThisMachine(server);
+      return access ?? (isLocal ? ON_THIS_MACHINE : this.#noAccess);
     });
+  }
+
+  #accessOptionsOf(server: ServerAddress): AccessOptions {
+    const options = this.connection.accessOptions;
+    const configFile = options.configFile?.replaceAll('%h', server.host).replaceAll('%p', String(server.port));
+    return { ...options, configFile, readConf: () => this.#readConf(server, options.interruption?.()) };
+  }
+
+  async #readConf(server: ServerAddress, signal: AbortSignal | undefined): Promise<string | undefined> {
+    try {
+      return await this.connection.probe(server, 'conf', { timeoutMs: CONF_TIMEOUT_MS, signal });
+    } catch (error) {
+      logIgnoredError('The folders of a server can also be found without its response', error);
+      return hasReason(error, 'not-whitelisted') ? '' : undefined;
+    }
   }
 
   /** Records that the container at this address, if any, is not the server. For example, it may be a balancer. */

@@ -10,9 +10,9 @@ export function createKubePlatform(kubectl: Kubectl, workload: Workload): Platfo
   const clientPods = new ClientPodFinder(kubectl);
   const reader = new PodReader(kubectl, workload);
   return {
-    accessTo({ host }) {
+    accessTo({ host }, options) {
       const pod = findPodOfHost(workload, host);
-      if (pod) return new PodAccess(kubectl, pod, reader);
+      if (pod) return new PodAccess(kubectl, pod, reader, options);
       return withoutAccess(new Unavailable(`it is not a pod of ${workload.namespace}/${workload.name}`));
     },
     findClientPods: (addresses) => clientPods.find(addresses),

@@ -3,9 +3,11 @@ import type { ChildExit } from '../../runtime/process/child-socket.js';
 import {
   collectLog,
   createLogCursor,
+  limitOf,
   openFilesThroughShell,
   openProgramShell,
   Unavailable,
+  type AccessOptions,
   type DataLocation,
   type LogCursor,
   type LogOptions,
@@ -26,7 +28,7 @@ import { toUnavailable } from './unavailable.js';
 import type { ServerPod } from './workload.js';
 
 /** The node of a pod may be unreachable. */
-const LOG_TIMEOUT_SECONDS = 30;
+const LOG_TIMEOUT_MS = 30_000;
 
 export class PodAccess implements ServerAccess {
   readonly kind = 'pod';
@@ -36,6 +38,7 @@ export class PodAccess implements ServerAccess {
     private readonly kubectl: Kubectl,
     private readonly pod: ServerPod,
     private readonly reader: PodReader,
+    readonly options: AccessOptions = {},
   ) {
     this.clientPort = pod.port;
   }
@@ -46,14 +49,15 @@ export class PodAccess implements ServerAccess {
   }
 
   async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
-    const timeout = AbortSignal.timeout(1000 * LOG_TIMEOUT_SECONDS);
+    const limitMs = limitOf(this.options, LOG_TIMEOUT_MS);
+    const timeout = AbortSignal.timeout(limitMs);
     const signal = AbortSignal.any([timeout, ...(options.signal ? [options.signal] : [])]);
     try {
       const lines = await collectLog(this.streamLog(createLogCursor(), { ...options, signal }));
       return lines instanceof Unavailable ? lines : { lines, readClock: async () => Date.now() };
     } catch (error) {
       if (!timeout.aborted) throw error;
-      return new Unavailable(`its log did not arrive within ${LOG_TIMEOUT_SECONDS}s`);
+      return new Unavailable(`its log did not arrive within ${limitMs / 1000}s`);
     }
   }
 
@@ -68,7 +72,8 @@ export class PodAccess implements ServerAccess {
     const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
     const explainFailure = (exit: ChildExit | undefined): Unavailable =>
       exit ? toUnavailable(this.kubectl.toError(exit)) : new Unavailable('kubectl exec did not respond');
-    return openProgramShell({ program, description: `the shell in pod ${name}`, explainFailure }, scope);
+    const description = `the shell in pod ${name}`;
+    return openProgramShell({ program, description, options: this.options, explainFailure }, scope);
   }
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {

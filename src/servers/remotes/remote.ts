@@ -13,6 +13,7 @@ export const ACCESS_SETTINGS = [
   'via',
   'via-command',
   'exec-via',
+  'server-config',
   ...KUBE_SETTINGS,
 ] as const;
 

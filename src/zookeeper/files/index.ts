@@ -41,6 +41,6 @@ export { TreeDigest } from './tree-digest.js';
 export { stripDigests } from './strip-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
-export { maxZxid, NO_FILES, readInventory, zxidsOf, type Inventory } from './inventory.js';
+export { maxZxid, NO_FILES, rangesOf, readInventory, zxidsOf, type Inventory } from './inventory.js';
 export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy, type Source } from './stock.js';
 export { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';

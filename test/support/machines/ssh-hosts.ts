@@ -18,6 +18,9 @@ const CLIENT_PORT = 2181;
 const BOOT = `set -e
 echo sshd:x:990:65534::/run/sshd:/usr/sbin/nologin >>/etc/passwd
 echo guest:x:1500:65534::/tmp:/bin/sh >>/etc/passwd
+echo operator1:x:1501:65534::/tmp:/bin/sh >>/etc/passwd
+install --mode=440 <(echo 'operator1 ALL=(ALL) NOPASSWD: ALL') /etc/sudoers
+install -D --mode=644 <(printf '%s required pam_permit.so\\n' auth account session) /etc/pam.d/sudo
 install --directory /run/sshd
 install --directory --owner=zookeeper --mode=700 /home/zookeeper ${DATA_FOLDER} ${LOG_FOLDER}
 /usr/sbin/sshd -D -e -f /ssh/sshd_config &
@@ -37,8 +40,8 @@ export interface SshHosts {
   readonly connect: string;
   /** The value of `--exec-via` that logs in as `zookeeper`, the user of the servers. */
   readonly execVia: string;
-  /** The same for a login as root that then changes the user, as `sudo -n -u zookeeper` does. */
-  readonly execViaRoot: string;
+  /** The same for a login as another user, who then runs `sudo -n -u zookeeper`. */
+  readonly execViaSudo: string;
   /** The same for a user who may not read the servers' files. */
   readonly execViaGuest: string;
   readonly dataFolder: string;
@@ -80,7 +83,7 @@ export async function startSshHosts(
     hosts,
     connect: hosts.map(({ address }) => `${address}:${CLIENT_PORT}`).join(','),
     execVia: `${ssh} %h`,
-    execViaRoot: `${ssh} root@%h setpriv --reuid=zookeeper --regid=zookeeper --clear-groups`,
+    execViaSudo: `${ssh} operator1@%h sudo -n -u zookeeper`,
     execViaGuest: `${ssh} guest@%h`,
     dataFolder: DATA_FOLDER,
     logFolder: LOG_FOLDER,

@@ -17,7 +17,8 @@ export const timeoutFlag = (options: { readonly default: string }) => ({
 /** The `--timeout` of commands that probe members, but wait for nothing else. */
 export const probeTimeoutFlag = {
   timeout: durationFlag({
-    summary: 'Time to wait for each response, up to 20s. [default: 2s, 4s with TLS, 5s for a write]',
+    summary:
+      'Time to wait for each response. For the client port, at most 20s counts. [default: 2s, 4s with TLS, 5s for a write]',
     label: 'Timeout',
   }),
 };

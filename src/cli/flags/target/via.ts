@@ -1,7 +1,7 @@
 /** Flags for reaching ZooKeeper servers through a tunnel, and their hosts through a command. */
 import { string } from '@oclif/core/flags';
 import { checkPlaceholders, parseCommandRoute, parseSshRoute } from '../../../servers/connection/index.js';
-import { ZkdError } from '../../../errors.js';
+import { invalidValue, ZkdError } from '../../../errors.js';
 
 const GROUP = 'ZOOKEEPER';
 
@@ -27,6 +27,11 @@ async function parseExecVia(input: string): Promise<string> {
   return input.trim();
 }
 
+async function parseServerConfig(input: string): Promise<string> {
+  if (/^\/.+$/.test(input)) return input;
+  throw invalidValue('--server-config', input, 'an absolute path on the servers, such as /etc/zookeeper/conf/zoo.cfg');
+}
+
 export const viaFlags = {
   via: sshFlag('via', 'Connect through this ssh host, which also resolves the host names in --connect.'),
   'via-command': commandFlag(
@@ -37,6 +42,12 @@ export const viaFlags = {
     parse: parseExecVia,
     helpValue: 'COMMAND',
     summary: "Run a shell on each server with this command, such as 'ssh %h', to read its files and log.",
+    helpGroup: GROUP,
+  }),
+  'server-config': string({
+    parse: parseServerConfig,
+    helpValue: 'PATH',
+    summary: "Path of zoo.cfg on each server, if zkd does not find the server's files by itself.",
     helpGroup: GROUP,
   }),
 };

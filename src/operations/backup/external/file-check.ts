@@ -22,7 +22,7 @@ import { OldestCreations } from './oldest-creations.js';
 
 export class FileCheck implements CopyInspector {
   readonly requirements = new DataRequirements();
-  readonly #session: bigint;
+  readonly #session: bigint | undefined;
   readonly #readsAllChanges: boolean;
   #hasSeenSession = false;
   #creations = new OldestCreations();
@@ -33,9 +33,9 @@ export class FileCheck implements CopyInspector {
    * `session` is that of the test write, which a quorum has committed after the start of the backup. Without
    * `readsAllChanges`, most transactions are not decoded, so `requirements` may miss some names and sizes.
    */
-  constructor(session: bigint, { readsAllChanges }: { readonly readsAllChanges: boolean }) {
+  constructor(session: bigint | undefined, { readsAllChanges }: { readonly readsAllChanges: boolean }) {
     this.#readsAllChanges = readsAllChanges;
-    this.#session = BigInt.asUintN(64, session);
+    this.#session = session && BigInt.asUintN(64, session);
   }
 
   get oldestCreations(): string[] {

@@ -2,7 +2,6 @@
 import { CHARSET_PROPERTY, DEFAULT_SETTINGS, type Settings } from '../../../cluster/index.js';
 import { GIB, MIB } from '../../../runtime/bytes.js';
 import { parseBytes } from '../../../runtime/text/quantities.js';
-import type { ServerStatus } from '../../../zookeeper/index.js';
 
 const SWITCH = /^(true|false)$/i;
 const NUMBER = /^(\d+|0x[\da-f]+)$/i;
@@ -25,14 +24,14 @@ const USUAL_HEAP_BYTES = GIB;
 const MAX_HEAP_BYTES = 64 * GIB;
 
 /** `configured` has the settings of the server's process. */
-export function toEnsembleSettings(configured: ReadonlyMap<string, string>, { mode }: ServerStatus): Settings {
+export function toEnsembleSettings(configured: ReadonlyMap<string, string>, isStandalone: boolean): Settings {
   const pairs = [...configured].filter(
     ([key, value]) => Object.hasOwn(DATA_SETTINGS, key) && DATA_SETTINGS[key]?.test(value),
   );
   const charset = configured.get(CHARSET_PROPERTY) ?? '';
   return {
     ...DEFAULT_SETTINGS,
-    size: mode === 'standalone' ? 1 : DEFAULT_SETTINGS.size,
+    size: isStandalone ? 1 : DEFAULT_SETTINGS.size,
     heapBytes: toHeapBytes(configured.get('heap') ?? ''),
     set: Object.fromEntries(pairs),
     javaOptions: NAME.test(charset) ? `-D${CHARSET_PROPERTY}=${charset}` : null,

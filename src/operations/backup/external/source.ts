@@ -3,17 +3,20 @@ import type { Settings } from '../../../cluster/index.js';
 import type { ServerInspector } from '../../../servers/connection/index.js';
 import { hasCode, ZkdError } from '../../../errors.js';
 import { Unavailable, type Scope } from '../../../servers/access/index.js';
+import { findServerFolders } from '../../../servers/copies/index.js';
 import { formatServer, type Address, type ServerStatus } from '../../../zookeeper/index.js';
 import type { DataCopy } from '../archive.js';
 import type { BackupSource, OpenedSource, SourceFacts } from '../copy-server.js';
-import type { SkippedCheck } from '../formats/manifest.js';
+import type { SkippedCheck, Unconfirmed } from '../formats/manifest.js';
 import { findMissingSettings } from '../required-settings.js';
-import { findServerProcess } from '../sources/member-files.js';
+import type { BestCopy } from '../sources/best-copy.js';
+import { listServedFiles } from '../sources/member-files.js';
 import { unloadableError, VerificationServer, type LoadedData } from '../verification-server.js';
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
 import { toEnsembleSettings } from './server-settings.js';
 import { sendTestWrite, type WriteOptions } from './test-write.js';
+import { selectLoadableFiles } from './unconfirmed-files.js';
 import { verifierFor, type Verifier } from './verifier.js';
 import { removeAbandonedContainers } from '../../../cluster/index.js';
 
@@ -34,9 +37,10 @@ export interface SourceOptions extends WriteOptions {
 }
 
 interface CopiedServer {
-  readonly address: Address;
+  readonly name: string;
   readonly names: ExternalNames;
-  readonly status: ServerStatus;
+  readonly status: Pick<ServerStatus, 'version' | 'nodeCount'>;
+  readonly unconfirmed?: Unconfirmed;
   readonly settings: Settings;
   readonly check: FileCheck;
   readonly verifier: Verifier | SkippedCheck;
@@ -47,21 +51,52 @@ export function externalSource(address: Address, options: SourceOptions): Backup
 }
 
 async function openSource(address: Address, options: SourceOptions, scope: Scope): Promise<OpenedSource> {
-  const { names, inspector, isPreview, signal } = options;
-  const opening = inspector.accessTo(address).then((access) => findServerProcess(access, scope));
+  const { names, inspector } = options;
+  const opening = inspector.accessTo(address).then((access) => findServerFolders(access, scope));
   const writing = sendTestWrite(address, options);
   // Even if the write fails, the shell must not open after the end of its scope.
   await Promise.allSettled([writing, opening]);
   const { status, session } = await writing;
   const server = requireFiles(await opening);
   const verifier = verifierFor(status.version, await options.verifier);
-  const settings = toEnsembleSettings(server.facts.settings, status);
+  const settings = toEnsembleSettings(server.settings, status.mode === 'standalone');
   // The names matter only if a temporary server finds a wrong digest.
   const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
   return {
-    files: requireFiles(await server.listFiles()),
+    files: requireFiles(await listServedFiles(server)),
     // If the server has started a snapshot since the test write, only an older log has that write.
     since: status.zxid ?? undefined,
+    checkCopy: (copy) => check.finish(copy),
+    ...verifyAndDescribe({ name: formatServer(address), names, status, settings, check, verifier }, options),
+  };
+}
+
+/** Makes files that no quorum has confirmed the source of a backup. A server without a quorum reports no version. */
+export function unconfirmedSource({ copy, unconfirmed }: BestCopy, options: SourceOptions): BackupSource {
+  const { name, state } = copy;
+  const open = async (): Promise<OpenedSource> => {
+    const verifier = await options.verifier;
+    const isStandalone = ![...copy.settings.keys()].some((key) => /server\.\d+$|^dynamicConfigFile$/.test(key));
+    const settings = toEnsembleSettings(copy.settings, isStandalone);
+    const check = new FileCheck(undefined, { readsAllChanges: true });
+    const status = { version: null, nodeCount: null };
+    return {
+      files: selectLoadableFiles(copy),
+      checkCopy({ zxid }) {
+        if (zxid < state.zxid) throw new ZkdError('failure', 'Its files have changed since zkd compared them');
+      },
+      ...verifyAndDescribe({ name, names: options.names, status, settings, check, verifier, unconfirmed }, options),
+    };
+  };
+  return { name: `server ${name}`, open };
+}
+
+function verifyAndDescribe(
+  server: CopiedServer,
+  { isPreview, signal }: SourceOptions,
+): Pick<OpenedSource, 'inspector' | 'createVerifier' | 'describe'> {
+  const { names, settings, check, verifier } = server;
+  return {
     inspector: check,
     async createVerifier() {
       if ('check' in verifier || isPreview) return undefined;
@@ -69,8 +104,7 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
       await removeAbandonedContainers(engine);
       return VerificationServer.create(engine, { cluster: copyNameOf(names.label), image, settings, signal });
     },
-    checkCopy: (copy) => check.finish(copy),
-    describe: (copy, loaded) => describeBackup({ address, names, status, settings, check, verifier }, copy, loaded),
+    describe: (copy, loaded) => describeBackup(server, copy, loaded),
   };
 }
 
@@ -83,7 +117,7 @@ function requireFiles<T>(part: T | Unavailable): T {
 }
 
 function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData | undefined): SourceFacts {
-  const { address, names, status, check } = server;
+  const { name, names, status, check, unconfirmed } = server;
   const skippedCheck = findSkippedCheck(server, loaded);
   const verified = skippedCheck ? undefined : loaded;
   if (verified?.inconsistency) throw unloadableError(verified.inconsistency);
@@ -91,11 +125,12 @@ function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData
     cluster: copyNameOf(names.label),
     external: {
       name: names.description,
-      server: formatServer(address),
+      server: name,
       userZnodes: status.nodeCount === null ? null : Math.max(status.nodeCount - BUILT_IN_ZNODES, 0),
       oldestCreations: check.oldestCreations,
       skippedCheck,
     },
+    unconfirmed,
     zookeeper: status.version,
     settings: withRequiredSettings(server, copy),
     znodes: verified?.znodes ?? null,

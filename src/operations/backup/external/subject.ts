@@ -2,20 +2,24 @@
 import type { ActionContext } from '../../../action-context.js';
 import { loadServerInspector, type Connection, type ServerInspector } from '../../../servers/connection/index.js';
 import type { Engine } from '../../../engine/index.js';
-import { hasCode, ZkdError } from '../../../errors.js';
+import { hasCode, hasReason, ZkdError } from '../../../errors.js';
+import { withCleanUp, type Defer } from '../../../runtime/async/clean-up.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { Address } from '../../../zookeeper/index.js';
 import type { BackupSubject, PreparedBackup } from '../backup-subject.js';
-import { copyFirstUsable, type CopyRequest, type SourceFailure } from '../copy-server.js';
+import { copyFirstUsable, type BackupSource, type CopyRequest, type SourceFailure } from '../copy-server.js';
 import type { BackupManifest } from '../formats/manifest.js';
+import { findBestCopy } from '../sources/best-copy.js';
+import { accessEach } from '../sources/external-servers.js';
 import { isUnloadable } from '../verification-server.js';
 import { seriesOf, type ExternalNames } from './names.js';
-import { externalSource } from './source.js';
-import { sendTestWrite, type WriteOptions } from './test-write.js';
+import { externalSource, unconfirmedSource } from './source.js';
+import { sendTestWrite, type TestWrite, type WriteOptions } from './test-write.js';
 import { findVerifier, skipLoading } from './verifier.js';
 
+const ALLOW_UNCONFIRMED = 'To save the most complete files anyway, run the same command with --allow-unconfirmed';
 const SKIP_LOADING = 'To keep a copy that only zkd has checked, run the same command with --no-verify';
 
 interface ExternalRequest extends Pick<WriteOptions, 'connection' | 'timeoutMs'> {
@@ -24,6 +28,8 @@ interface ExternalRequest extends Pick<WriteOptions, 'connection' | 'timeoutMs'>
   readonly verify: boolean;
   /** The id of the only member that may be copied. */
   readonly member: number | undefined;
+  /** Whether to save the best reachable files if no server gets a write committed. */
+  readonly allowsUnconfirmed: boolean;
 }
 
 interface ExternalContext extends Omit<ActionContext, 'engine'> {
@@ -46,13 +52,21 @@ async function prepare(request: ExternalRequest, context: ExternalContext): Prom
   verifier.catch(ignoreError('The error is reported when a server is opened'));
   const options = { ...request, ...context, verifier, inspector: await createInspector(connection, context) };
   const all = await connection.resolveAddresses();
-  const addresses = member === undefined ? all : [await findMember(all, member, options)];
-  const backUp = async (copyRequest: CopyRequest, isPreview: boolean): Promise<BackupManifest> => {
-    const sources = addresses.map((address) => externalSource(address, { ...options, isPreview }));
-    const toError = (failures: readonly SourceFailure[]): ZkdError => noSourceError(names, failures);
-    return (await copyFirstUsable({ sources, toError }, copyRequest, context)).manifest;
+  const isUnconfirmed = request.allowsUnconfirmed && !(await hasQuorum(all, options));
+  const addresses = member === undefined || isUnconfirmed ? all : [await findMember(all, member, options)];
+  const findSources = async (isPreview: boolean, defer: Defer): Promise<BackupSource[]> => {
+    if (!isUnconfirmed) return addresses.map((address) => externalSource(address, { ...options, isPreview }));
+    const best = await findBestCopy(await accessEach(addresses, options.inspector), member, { ...context, defer });
+    return [unconfirmedSource(best, { ...options, isPreview })];
   };
+  const toError = (failures: readonly SourceFailure[]): ZkdError => noSourceError(names, failures);
+  const backUp = (copyRequest: CopyRequest, isPreview: boolean): Promise<BackupManifest> =>
+    withCleanUp(async (defer) => {
+      const sources = await findSources(isPreview, defer);
+      return (await copyFirstUsable({ sources, toError }, copyRequest, context)).manifest;
+    });
   return {
+    isUnconfirmed,
     backUp: (copyRequest) => backUp(copyRequest, false),
     // Only the data shows whether the older backups are expendable, so a preview reads it too.
     async preview() {
@@ -80,12 +94,22 @@ async function createInspector(connection: Connection, context: ExternalContext)
   });
 }
 
+/** A broken tunnel says nothing about the servers. */
+const isOutage = (error: unknown): boolean =>
+  hasCode(error, 'zookeeper-unavailable') && !hasReason(error, 'tunnel-failed');
+
+const tryTestWrite = (address: Address, options: WriteOptions): Promise<TestWrite | undefined> =>
+  sendTestWrite(address, options).catch(ignoreError('Another server may be part of a quorum', { only: isOutage }));
+
+async function hasQuorum(addresses: readonly Address[], options: WriteOptions): Promise<boolean> {
+  for (const address of addresses) if (await tryTestWrite(address, options)) return true;
+  return false;
+}
+
 async function findMember(addresses: readonly Address[], id: number, options: WriteOptions): Promise<Address> {
   let hasUnknownIds = false;
   for (const address of addresses) {
-    const write = await sendTestWrite(address, options).catch(
-      ignoreError('Another server may be the member', { only: (error) => hasCode(error, 'zookeeper-unavailable') }),
-    );
+    const write = await tryTestWrite(address, options);
     if (write?.memberId === id) return address;
     hasUnknownIds ||= !write;
   }
@@ -94,8 +118,6 @@ async function findMember(addresses: readonly Address[], id: number, options: Wr
     suggestions: ['Run the same command without --member', cmd`zkd cluster status`],
   });
 }
-
-const COPY_FOLDERS = 'To save the files anyway, copy the data folder of each server with kubectl cp, docker cp or scp';
 
 function noSourceError({ description }: ExternalNames, failures: readonly SourceFailure[]): ZkdError {
   const lines = failures.map(({ source, error }) => `  ${source.name}: ${error.message}`);
@@ -110,6 +132,6 @@ function noSourceError({ description }: ExternalNames, failures: readonly Source
     });
   const summary = `No server of ${description} got a write committed, so zkd cannot know which one has all acknowledged writes`;
   return new ZkdError('zookeeper-unavailable', [summary, ...lines].join('\n'), {
-    suggestions: [...suggestions, cmd`zkd doctor`, COPY_FOLDERS],
+    suggestions: [...suggestions, ALLOW_UNCONFIRMED, cmd`zkd doctor`],
   });
 }

@@ -30,6 +30,13 @@ export interface ExternalOrigin {
   readonly skippedCheck: SkippedCheck | null;
 }
 
+/** What may be missing from files that were read without a quorum. */
+export interface Unconfirmed {
+  readonly unread: readonly { readonly server: string; readonly reason: string }[];
+  /** The servers whose files have writes that these are missing, after a gap or in another history. */
+  readonly withOtherWrites: readonly string[];
+}
+
 export interface SkippedCheck {
   /** `load` is the start of a temporary server with the data, and `digest` is its comparison of the digests. */
   readonly check: 'load' | 'digest';
@@ -48,6 +55,8 @@ export interface BackupManifest {
   readonly ensembleId?: string;
   /** Set if the ensemble had lost writes, so that an older backup may have data that is missing from this one. */
   readonly unacceptedLoss?: UnacceptedLoss;
+  /** Set if no quorum has confirmed that the backup has all acknowledged writes. */
+  readonly unconfirmed?: Unconfirmed;
   /** The version of ZooKeeper that wrote the data; null if unknown. */
   readonly zookeeper: string | null;
   /** The ensemble's settings, which contain no secrets. */
@@ -71,6 +80,15 @@ export interface BackupManifest {
 /** Describes the loss in a backup. The text continues a sentence that starts with the ensemble. */
 export const describeBackupLoss = ({ committedZxid, recordedAt }: UnacceptedLoss): string =>
   `had lost writes that it had committed by ${recordedAt} (up to ${committedZxid})`;
+
+export function describeUnconfirmed({ unread, withOtherWrites }: Unconfirmed): string {
+  const sentences = ['No quorum has confirmed this data, so its last changes may never have been acknowledged'];
+  const unreadNames = unread.map(({ server }) => server).join(', ');
+  if (unread.length > 0) sentences.push(`Later writes may be on ${unreadNames}, which zkd could not read`);
+  if (withOtherWrites.length > 0)
+    sentences.push(`It is missing writes that are in the files of ${withOtherWrites.join(', ')}`);
+  return sentences.join('. ');
+}
 
 export function describeSkippedCheck({ check, reason }: SkippedCheck): string {
   const omission = check === 'load' ? 'did not load them in a temporary server' : 'could not compare their digests';

@@ -18,6 +18,8 @@ export interface DataSource {
   readonly isForRestore?: boolean;
   /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
+  /** Whether these are a server's current files, which no quorum has confirmed. */
+  readonly isUnconfirmed?: boolean;
   /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
   readonly endsAt?: bigint;
   /** The highest zxid in the files of all servers that these files were compared with. */

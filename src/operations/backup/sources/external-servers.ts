@@ -1,12 +1,15 @@
-/** Opens the files of running servers that zkd does not manage. */
+/** Opens the files of servers that zkd does not manage. */
 import {
   loadServerInspector,
   PASS_EACH_SERVER,
   type Connection,
   type InspectorOptions,
+  type ServerInspector as Inspector,
 } from '../../../servers/connection/index.js';
 import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { Unavailable } from '../../../servers/access/index.js';
+import type { NamedServer } from '../../../servers/copies/index.js';
+import { formatServer, type Address } from '../../../zookeeper/index.js';
 import { logsSince } from '../../../zookeeper/files/index.js';
 import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
@@ -66,6 +69,16 @@ export async function openExternalServers(
     { unread: describeUnread(unread, survey), warn: (text) => observer.warn(text) },
   );
 }
+
+export async function listExternalServers({ connection, inspectorOptions }: ExternalServers): Promise<NamedServer[]> {
+  const { ServerInspector } = await loadServerInspector();
+  return accessEach(await connection.resolveAddresses(), new ServerInspector(connection, inspectorOptions));
+}
+
+export const accessEach = (addresses: readonly Address[], inspector: Inspector): Promise<NamedServer[]> =>
+  Promise.all(
+    addresses.map(async (address) => ({ name: formatServer(address), access: await inspector.accessTo(address) })),
+  );
 
 /** Returns the files if their logs have the marker. Otherwise a restore could import another ZooKeeper's data. */
 async function verifyOrigin(

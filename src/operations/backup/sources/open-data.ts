@@ -1,14 +1,23 @@
 /** Opens the data that a command names. */
-import { findBackupMembers, firstPort, memberIds, type BackupMember } from '../../../cluster/index.js';
+import {
+  findBackupMembers,
+  firstPort,
+  memberIds,
+  parseContainerName,
+  type BackupMember,
+} from '../../../cluster/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
-import type { Scope } from '../../../servers/access/index.js';
+import { hasCode, hasReason } from '../../../errors.js';
+import { ContainerAccess, type Scope } from '../../../servers/access/index.js';
+import type { NamedServer } from '../../../servers/copies/index.js';
 import type { Folder } from '../../../zookeeper/files/index.js';
-import type { BackupManifest } from '../formats/manifest.js';
+import { describeUnconfirmed, type BackupManifest } from '../formats/manifest.js';
+import { openBestCopy } from './best-copy.js';
 import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
-import { openExternalServers, type ExternalServers } from './external-servers.js';
+import { listExternalServers, openExternalServers, type ExternalServers } from './external-servers.js';
 import { findData, type NamedLocation } from './find-data.js';
 import { openSnapshotFile } from './local-files.js';
 import { copyIfPipe } from './piped-file.js';
@@ -49,6 +58,28 @@ export async function openData(
   return { ...opened, source: { ...opened.source, isForRestore: requiredFolders.includes('data') } };
 }
 
+/** Opens the logs like {@link openData}. Without a quorum, it returns the best files that the servers have. */
+export async function openReachableLogs(from: HistoryOrigin, context: SourceContext): Promise<DataSource> {
+  try {
+    return (await openData(from, ['datalog'], context)).source;
+  } catch (error) {
+    if (!hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'tunnel-failed')) throw error;
+    if ('connection' in from) return openBestCopy(await listExternalServers(from), context);
+    if (!('cluster' in from)) throw error;
+    const members = await listMemberContainers(from.cluster, context);
+    if (members.length === 0) throw error;
+    return openBestCopy(members, context);
+  }
+}
+
+async function listMemberContainers(cluster: string, context: SourceContext): Promise<NamedServer[]> {
+  const engine = await context.openEngine();
+  const containers = await engine.listContainers({ 'zkd.cluster': cluster });
+  return containers
+    .filter(({ name }) => parseContainerName(name)?.cluster === cluster)
+    .map(({ id, name }) => ({ name, access: new ContainerAccess(engine, id) }));
+}
+
 async function openOrigin(
   from: HistoryOrigin,
   requiredFolders: readonly Folder[],
@@ -66,6 +97,8 @@ async function openOrigin(
   const snapshot = !copy && (await openSnapshotFile(from.file));
   if (snapshot) return { source: snapshot };
   const backup = await readBackup(from.file, copy);
+  if (backup.unconfirmed)
+    context.observer.warn(`The backup is unconfirmed. ${describeUnconfirmed(backup.unconfirmed)}`);
   return { source: backupSource(from.file, backup, copy), ensemble: backup, backup };
 }
 

@@ -38,7 +38,8 @@ export async function readBackup(file: string, copy?: FileCopy): Promise<BackupM
   throw unreadableError(file, `${damaged.path} ${reason}`);
 }
 
-export function backupSource(file: string, { files, createdAt, zxid }: BackupManifest, copy?: FileCopy): DataSource {
+export function backupSource(file: string, backup: BackupManifest, copy?: FileCopy): DataSource {
+  const { files, createdAt, lastChangeAt, zxid, unconfirmed } = backup;
   async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const entry of readEntries(file, copy)) {
       if (entry.name !== path) continue;
@@ -56,7 +57,8 @@ export function backupSource(file: string, { files, createdAt, zxid }: BackupMan
       location: { folders: new Map([[path, new Map(sizes)]]), read: (name) => withReadErrors(file, read(name)) },
     };
   };
-  const completeUntil = { timeMs: Date.parse(createdAt), zxid: BigInt(zxid) };
+  const completeAt = unconfirmed ? lastChangeAt : createdAt;
+  const completeUntil = { timeMs: completeAt === null ? 0 : Date.parse(completeAt), zxid: BigInt(zxid) };
   return { ...sourceOf({ data: locateFolder('data'), datalog: locateFolder('datalog') }), completeUntil };
 }
 

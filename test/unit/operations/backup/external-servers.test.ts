@@ -35,8 +35,8 @@ function accessTo({ logs, deniesLogs }: Server, onLogin: () => void): ServerAcce
   for (const [name, content] of Object.entries(logs))
     files.put({ path: `${LOG_FOLDER}/${name}`, content, mode: 0o600, uid: 0, gid: 0 });
   const runOther = async (command: string): Promise<Buffer | undefined> => {
-    if (command.startsWith('[ -r')) return deniesLogs ? Buffer.from('denied\n') : undefined;
-    return Buffer.from('cwd=/opt\ndataDir=data\ndataLogDir=/wal\n');
+    if (command.startsWith('set --')) return deniesLogs ? Buffer.from('denied log.1\n') : undefined;
+    return Buffer.from('dataDir=/opt/data\ndataLogDir=/wal\n');
   };
   return {
     ...NO_CONTAINER,

@@ -18,7 +18,14 @@ async function createHost(content: string | undefined) {
   const folder = await mkdtemp(join(tmpdir(), 'zkdtest-host-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const path = join(folder, "the server's.log");
-  const facts = ['process=found', 'unit=zk.service', 'now=0', 'zone=+0200', content === undefined ? '' : `log=${path}`];
+  const facts = [
+    'pid=1',
+    'journal denied=yes',
+    'unit=zk.service',
+    'now=0',
+    'zone=+0200',
+    content === undefined ? '' : `log=${path}`,
+  ];
   await writeFile(join(folder, 'timeout'), `#!/bin/sh\ncat <<"EOF"\n${facts.join('\n')}\nEOF\n`, { mode: 0o755 });
   await writeFile(path, content ?? '');
   const server = new HostAccess('env', { host: 'zk1', port: 2181 }, { PATH: `${folder}:/usr/bin:/bin` });

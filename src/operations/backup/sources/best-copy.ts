@@ -1,0 +1,77 @@
+/** Chooses the most complete files of servers that have no quorum to confirm them. */
+import { ZkdError } from '../../../errors.js';
+import { step } from '../../../runtime/step-observer.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import type { Scope } from '../../../servers/access/index.js';
+import { compareServers, type Comparison, type NamedServer, type ServerCopy } from '../../../servers/copies/index.js';
+import { describeCopy, type Copy, type LoadableCopy } from '../../../zookeeper/files/index.js';
+import { describeUnconfirmed, type Unconfirmed } from '../formats/manifest.js';
+import type { DataSource, ReadContext } from './data-source.js';
+import { toDataSource } from './member-files.js';
+import { TransferCache } from './transfer-cache.js';
+
+export interface BestCopy {
+  readonly copy: LoadableCopy<ServerCopy>;
+  readonly unconfirmed: Unconfirmed;
+}
+
+/**
+ * Reads the servers, and reports what each has and which one is used. `member` is the id of the only server that may be
+ * used. Rejects with `zookeeper-unavailable` if none has data that can be loaded.
+ */
+export async function findBestCopy(
+  servers: readonly NamedServer[],
+  member: number | undefined,
+  context: ReadContext & Scope,
+): Promise<BestCopy> {
+  const comparison = await step(context, 'compare the data of the servers', () => compareServers(servers, context));
+  const { stock } = comparison;
+  const candidates = stock.copies.filter(
+    ({ settings }) => member === undefined || settings.get('myid') === String(member),
+  );
+  const [copy] = stock.findBest(candidates);
+  if (!copy) throw noCopyError(comparison, member);
+  const unread = [...listUnread(comparison), ...listOmittedMembers(copy, comparison)];
+  const hasOtherWrites = (other: Copy<ServerCopy>): boolean => stock.findMissingChange(copy.state, other) !== undefined;
+  const withOtherWrites = stock.copies.filter(hasOtherWrites).map(({ name }) => name);
+  const unconfirmed = { unread, withOtherWrites };
+  const heading = `zkd uses the files of ${copy.name}. ${describeUnconfirmed(unconfirmed)}`;
+  context.observer.warn([heading, ...describeServers(comparison)].join('\n'));
+  return { copy, unconfirmed };
+}
+
+/** Opens all files of the server with the best copy. */
+export async function openBestCopy(servers: readonly NamedServer[], context: ReadContext & Scope): Promise<DataSource> {
+  const { copy } = await findBestCopy(servers, undefined, context);
+  return { ...new TransferCache(context.defer).wrap(toDataSource(copy)), isUnconfirmed: true };
+}
+
+const listUnread = ({ unread }: Comparison): Unconfirmed['unread'] =>
+  Array.from(unread, ([server, { reason }]) => ({ server, reason }));
+
+/** Lists the members in a server's configuration that were not read, if zkd was given fewer servers than those. */
+function listOmittedMembers({ settings }: ServerCopy, { stock, unread }: Comparison): Unconfirmed['unread'] {
+  const ids = [...settings.keys()].flatMap((key) => /^(?:configured )?server\.(\d+)$/.exec(key)?.[1] ?? []);
+  if (ids.length <= stock.copies.length + unread.size) return [];
+  return ids
+    .filter((id) => !stock.copies.some((copy) => copy.settings.get('myid') === id))
+    .map((id) => ({ server: `member ${id}`, reason: 'it is not among the servers that were read' }));
+}
+
+function describeServers(comparison: Comparison): string[] {
+  const describe = (copy: Copy<ServerCopy>): string => {
+    const id = copy.settings.get('myid');
+    return `  ${copy.name}${id ? ` (member ${id})` : ''}: ${describeCopy(copy)}`;
+  };
+  const unread = listUnread(comparison).map(({ server, reason }) => `  ${server}: not read: ${reason}`);
+  return [...comparison.stock.copies.map(describe), ...unread];
+}
+
+function noCopyError(comparison: Comparison, member: number | undefined): ZkdError {
+  const owner = member === undefined ? 'any server' : `member ${member}`;
+  const summary = `zkd cannot reach a server that is part of a quorum, or read usable files of ${owner}`;
+  const fixes = new Set([...comparison.unread.values()].flatMap(({ fix }) => fix ?? []));
+  return new ZkdError('zookeeper-unavailable', [summary, ...describeServers(comparison)].join('\n'), {
+    suggestions: [...fixes, cmd`zkd doctor`],
+  });
+}

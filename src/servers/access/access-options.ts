@@ -1,0 +1,23 @@
+/** What a command tells the access to a server: where to look, and how long to wait. */
+
+export interface AccessOptions {
+  /** The path of the server's configuration file, if the user has named it. */
+  readonly configFile?: string;
+  /** The command's `--timeout`. It raises each limit that is lower. */
+  readonly timeoutMs?: number;
+  /** Returns the signal that ends scripts. */
+  readonly interruption?: () => AbortSignal;
+  /** Sends `conf` to the client port. The result is empty if the word is not allowed, and undefined without a response. */
+  readonly readConf?: () => Promise<string | undefined>;
+}
+
+export const RAISE_TIMEOUT = 'If the server is only slow, run the same command with a higher --timeout';
+
+const SHELL_START_TIMEOUT_MS = 20_000;
+
+export const limitOf = (options: AccessOptions | undefined, defaultMs: number): number =>
+  Math.max(defaultMs, options?.timeoutMs ?? 0);
+
+/** Returns how long it may take to log in and start a shell. */
+export const shellStartLimitOf = (options: AccessOptions | undefined): number =>
+  limitOf(options, SHELL_START_TIMEOUT_MS);

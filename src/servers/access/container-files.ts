@@ -1,0 +1,81 @@
+/** Copies files out of a container through the engine, which needs neither a shell nor a running container. */
+import { posix } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Engine } from '../../engine/index.js';
+import { messageOf } from '../../errors.js';
+import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
+import { isAnyDataFile, VERSION_FOLDER } from '../../zookeeper/files/index.js';
+import { IMAGE_CONFIGS, NAME_CONFIG } from './find-server.js';
+import type { ServerFolders, DataLocation } from './server-access.js';
+import type { Scope } from './shell.js';
+import { Unavailable } from './unavailable.js';
+
+interface SourceContainer {
+  readonly engine: Engine;
+  readonly id: string;
+  /** Is called before each data file is copied. */
+  readonly onCopy?: (path: string) => void;
+}
+
+const cannotCopy = (error: unknown): Unavailable =>
+  new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
+
+/** Copies the snapshots and logs below `roots` to a temporary file. */
+export async function copyDataFiles(
+  { engine, id, onCopy }: SourceContainer,
+  roots: readonly string[],
+  { signal, defer }: Scope,
+): Promise<DataLocation | Unavailable> {
+  try {
+    const store = await TemporaryStore.open(defer);
+    for (const root of roots) {
+      for await (const { path, content } of engine.streamFiles(id, root)) {
+        signal.throwIfAborted();
+        if (!isAnyDataFile(posix.basename(path))) continue;
+        onCopy?.(path);
+        await store.add(path, content);
+      }
+    }
+    return store;
+  } catch (error) {
+    return cannotCopy(error);
+  }
+}
+
+/** Copies the folders that the named configuration file sets, or else the one in the usual place. */
+export async function copyServerFolders(
+  container: SourceContainer,
+  configFile: string | undefined,
+  scope: Scope,
+): Promise<ServerFolders | Unavailable> {
+  const settings = await findSettings(container, configFile).catch(cannotCopy);
+  if (settings instanceof Unavailable) return settings;
+  const dataFolders = [...new Set(['dataDir', 'dataLogDir'].flatMap((key) => settings.get(key) ?? []))];
+  // With the slash, the engine follows a symbolic link.
+  const roots = dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER, '/'));
+  const location = await copyDataFiles(container, roots, scope);
+  return location instanceof Unavailable ? location : { settings, dataFolders, location };
+}
+
+async function findSettings(
+  container: SourceContainer,
+  configFile: string | undefined,
+): Promise<ReadonlyMap<string, string> | Unavailable> {
+  for (const path of configFile === undefined ? IMAGE_CONFIGS : [configFile]) {
+    const lines = (await readText(container, path)).matchAll(/^[ \t]*([\w.]+)[ \t]*[=:][ \t]*(.*\S)/gm);
+    const settings = new Map(Array.from(lines, ([, key = '', value = '']) => [key, value]));
+    const dataDir = settings.get('dataDir');
+    if (dataDir?.startsWith('/')) return settings.set('myid', (await readText(container, `${dataDir}/myid`)).trim());
+  }
+  const place = configFile ?? 'the usual places';
+  return new Unavailable(`its container has no configuration with an absolute dataDir in ${place}`, {
+    fix: NAME_CONFIG,
+  });
+}
+
+/** A file that does not exist is empty. */
+async function readText({ engine, id }: SourceContainer, path: string): Promise<string> {
+  for await (const file of engine.streamFiles(id, path))
+    return file.path === posix.normalize(path) ? await text(file.content) : '';
+  return '';
+}
