@@ -86,13 +86,7 @@ export function describeMemberCopy(copy: MemberCopy): string {
 
 /** Returns the copies, each with the logs of another one if those take its snapshot further than its own. */
 export const withBestLogs = ({ members }: EnsembleStock, copies: readonly MemberCopy[]): MemberCopy[] =>
-  copies.map((copy) => {
-    const combinations = copies.flatMap((other) => {
-      const combined = members.combine(copy, other);
-      return combined ? [{ ...combined, logsFrom: other.id }] : [];
-    });
-    return members.findBest(combinations)[0] ?? copy;
-  });
+  members.withBestLogs(copies, ({ id }) => ({ logsFrom: id }));
 
 export const listStock = ({ members }: EnsembleStock): string[] =>
   members.copies.map((copy) => `member ${copy.id}${copy.isVoter ? '' : ' (observer)'}: ${describeMemberCopy(copy)}`);

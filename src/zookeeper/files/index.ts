@@ -42,5 +42,14 @@ export { stripDigests } from './strip-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
 export { maxZxid, NO_FILES, rangesOf, readInventory, zxidsOf, type Inventory } from './inventory.js';
-export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy, type Source } from './stock.js';
+export {
+  hasLaterSnapshot,
+  isLoadable,
+  Stock,
+  type Copy,
+  type DataState,
+  type LoadableCopy,
+  type Source,
+} from './stock.js';
 export { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
+export { areUnrelated } from './timeline.js';

@@ -26,6 +26,8 @@ export interface LoggedRange {
   readonly last: bigint;
   /** The last transaction that has changed a znode, or 0 if there is none. */
   readonly lastChange: bigint;
+  /** The time of the first transaction, if zkd has read the log itself. */
+  readonly firstTimeMs?: number;
   /** The time of the last transaction. */
   readonly timeMs: number;
   /** The offset in the file at which the last transaction ends. */
@@ -80,7 +82,8 @@ function addTransaction(ranges: LoggedRange[], transaction: Transaction): void {
   const { zxid, timeMs, end } = transaction;
   const continued = ranges.at(-1)?.last === zxid - 1n ? ranges.pop() : undefined;
   const lastChange = changesZnodes(transaction) ? zxid : (continued?.lastChange ?? 0n);
-  ranges.push({ first: continued?.first ?? zxid, last: zxid, lastChange, timeMs, end });
+  const firstTimeMs = continued?.firstTimeMs ?? timeMs;
+  ranges.push({ first: continued?.first ?? zxid, last: zxid, lastChange, firstTimeMs, timeMs, end });
 }
 
 /** Returns false for transactions that leave the users' data as it is, such as health checks. Sessions end anyway. */

@@ -4,6 +4,7 @@ import { counterOf, epochOf } from '../four-letter-words.js';
 import { checkContinuity } from './continuity.js';
 import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry } from './inventory.js';
 import { Lineage, type KnownHistory } from './lineage.js';
+import { areUnrelated, timelineOf, type Timeline } from './timeline.js';
 
 /** A server or a location that has files. */
 export interface Source {
@@ -29,6 +30,7 @@ export interface DataState {
   readonly isExact: boolean;
   /** The last change to a znode in each part of the state. */
   readonly changes: readonly bigint[];
+  readonly timeline: Timeline;
 }
 
 /** A source with the best state that can be loaded from it, if any. */
@@ -51,11 +53,13 @@ const byHistory = (a: DataState, b: DataState): number =>
 export class Stock<S extends Source = Source> {
   /** The sources, in their original order. */
   readonly copies: readonly Copy<S>[];
-  readonly #lineage: Lineage;
+  readonly #inventories: readonly Inventory[];
+  readonly #known: KnownHistory;
+  readonly #lineages = new Map<Timeline, Lineage>();
 
   constructor(sources: readonly S[], known: KnownHistory = { committed: [] }) {
-    const inventories = sources.map(({ inventory }) => inventory);
-    this.#lineage = new Lineage(inventories, known);
+    this.#inventories = sources.map(({ inventory }) => inventory);
+    this.#known = known;
     this.copies = sources.map((source) => ({ ...source, state: this.#chooseState(source) }));
   }
 
@@ -73,6 +77,7 @@ export class Stock<S extends Source = Source> {
    */
   combine(withSnapshots: Copy<S>, withLogs: Copy<S>): LoadableCopy<S> | undefined {
     if (!withSnapshots.state?.snapshot || withSnapshots.state.hasOwnGap || withLogs.isSuspect) return undefined;
+    if (areUnrelated(withSnapshots.state.timeline, timelineOf(withLogs.inventory))) return undefined;
     const inventory = { snapshots: withSnapshots.inventory.snapshots, logs: withLogs.inventory.logs };
     const state = this.#chooseState({ inventory });
     const alone = maxZxid([withSnapshots.state.zxid, withLogs.state?.zxid ?? 0n]);
@@ -82,28 +87,52 @@ export class Stock<S extends Source = Source> {
     return state && isContinued && state.zxid > alone ? { ...withSnapshots, inventory, state } : undefined;
   }
 
+  /**
+   * Returns the copies, each with the logs of another one if those take its snapshot further than its own. `markOrigin`
+   * returns the fields that say whose logs these are.
+   */
+  withBestLogs(copies: readonly Copy<S>[], markOrigin: (withLogs: Copy<S>) => Partial<S>): Copy<S>[] {
+    return copies.map((copy) => {
+      const combinations = copies.flatMap((other) => {
+        const combined = this.combine(copy, other);
+        return combined ? [{ ...combined, ...markOrigin(other) }] : [];
+      });
+      return this.findBest(combinations)[0] ?? copy;
+    });
+  }
+
+  /** Returns the lineage of one history. The zxids of unrelated histories say nothing about it. */
+  #lineageOf(timeline: Timeline): Lineage {
+    const isRelated = (inventory: Inventory): boolean => !areUnrelated(timeline, timelineOf(inventory));
+    const lineage = this.#lineages.get(timeline) ?? new Lineage(this.#inventories.filter(isRelated), this.#known);
+    this.#lineages.set(timeline, lineage);
+    return lineage;
+  }
+
   /** Returns whether a state includes a transaction. */
-  includes({ zxid: tip, hasOwnGap, intactUntil }: DataState, zxid: bigint): boolean {
-    return this.#lineage.includes(tip, zxid) && (!hasOwnGap || zxid <= intactUntil);
+  includes({ zxid: tip, hasOwnGap, intactUntil, timeline }: DataState, zxid: bigint): boolean {
+    return this.#lineageOf(timeline).includes(tip, zxid) && (!hasOwnGap || zxid <= intactUntil);
   }
 
   /** Returns the last change in the files of a source that is missing from a state, or undefined if none is. */
   findMissingChange(state: DataState | undefined, { inventory, state: own }: Copy<S>): bigint | undefined {
     const all = [...inventory.snapshots, ...rangesOf(inventory)].map(({ lastChange }) => lastChange);
     const changes = all.filter((zxid) => zxid > 0n);
-    const missing = state ? this.#selectMissing(state, changes, own?.hasOwnGap ?? false) : changes;
+    const other = { changes, hasOwnGap: own?.hasOwnGap ?? false, timeline: timelineOf(inventory) };
+    const missing = state ? this.#selectMissing(state, other) : changes;
     return missing.length > 0 ? maxZxid(missing) : undefined;
   }
 
-  #selectMissing(state: DataState, changes: readonly bigint[], haveGap: boolean): bigint[] {
+  #selectMissing(state: DataState, other: Pick<DataState, 'changes' | 'hasOwnGap' | 'timeline'>): readonly bigint[] {
+    if (areUnrelated(state.timeline, other.timeline)) return other.changes;
     // Two copies that each have a gap can be compared only by their zxids.
-    const compared = haveGap ? { ...state, hasOwnGap: false } : state;
-    return changes.filter((zxid) => !this.includes(compared, zxid));
+    const compared = other.hasOwnGap ? { ...state, hasOwnGap: false } : state;
+    return other.changes.filter((zxid) => !this.includes(compared, zxid));
   }
 
   #findBest<Candidate extends { readonly state: DataState }>(candidates: readonly Candidate[]): Candidate[] {
     const covers = ({ state }: Candidate, { state: other }: Candidate): boolean =>
-      this.#selectMissing(state, other.changes, other.hasOwnGap).length === 0;
+      this.#selectMissing(state, other).length === 0;
     const ranked = candidates.toSorted((a, b) => byHistory(a.state, b.state));
     const complete = ranked.find((candidate) => ranked.every((other) => covers(candidate, other)));
     if (complete) return [complete];
@@ -115,12 +144,18 @@ export class Stock<S extends Source = Source> {
     const { inventory } = source;
     const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
     const bases = snapshots.length === 0 && hasFirstTransaction(inventory) ? [undefined] : snapshots;
-    const states = bases.map((snapshot) => ({ state: this.#replay(source, snapshot) }));
+    const timeline = timelineOf(inventory);
+    const states = bases.map((snapshot) => ({ state: this.#replay(source, snapshot, timeline) }));
     return this.#findBest(states)[0]?.state;
   }
 
   /** Follows the logs after a snapshot, up to the first gap or damage. */
-  #replay({ inventory, isServed, isSuspect }: Source, snapshot: SnapshotEntry | undefined): DataState {
+  #replay(
+    { inventory, isServed, isSuspect }: Source,
+    snapshot: SnapshotEntry | undefined,
+    timeline: Timeline,
+  ): DataState {
+    const lineage = this.#lineageOf(timeline);
     let zxid = snapshot?.zxid ?? 0n;
     let timeMs: number | undefined;
     let gapAt = isSuspect ? 0n : undefined;
@@ -130,7 +165,7 @@ export class Stock<S extends Source = Source> {
       const hasReceivedSnapshot =
         range.first > zxid + 1n &&
         inventory.snapshots.some((other) => other.isIntact && other.zxid > zxid && other.zxid < range.first);
-      const evidence = { reached: this.#lineage.reachedBy(range.first), isLogIntact: !range.followsDamage };
+      const evidence = { reached: lineage.reachedBy(range.first), isLogIntact: !range.followsDamage };
       const isGap = checkContinuity(zxid, range.first, evidence) !== 'continuous';
       if (hasReceivedSnapshot || (isGap && !isServed)) break;
       if (isGap) gapAt ??= zxid;
@@ -143,10 +178,11 @@ export class Stock<S extends Source = Source> {
       snapshot,
       zxid,
       timeMs,
-      intactUntil: this.#lineage.intactUntil(gapAt ?? zxid),
+      intactUntil: lineage.intactUntil(gapAt ?? zxid),
       hasOwnGap: gapAt !== undefined,
       isExact: zxid >= (snapshot?.maxZxid ?? 0n),
       changes: [inSnapshot < zxid ? inSnapshot : zxid, ...changes].filter((change) => change > 0n),
+      timeline,
     };
   }
 }
