@@ -47,7 +47,7 @@ it.each(examples)('%s: %s', async (id, text) => {
       ? join(folder, word)
       : word.replace(/^make$/, 'true'),
   );
-  const isOfBackup = /^cluster:(backup|restore)/.test(id);
+  const isOfBackup = /^cluster:(backup|restore|unpack)/.test(id);
   const world = isOfBackup ? await createBackupWorld() : createWorld();
   const name = argv.find((word, index) => !word.startsWith('-') && !argv[index - 1]?.startsWith('-')) ?? 'zk';
   const isThere = isOfBackup || ['cluster:up', 'cluster:run', 'cluster:ls'].includes(id) || argv.includes('gone');

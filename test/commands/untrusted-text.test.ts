@@ -228,6 +228,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'cluster:backup': { argv: [backup, '--no-verify'] },
     'cluster:backup:inspect': { argv: [SAMPLE_BACKUP] },
     'cluster:restore': { argv: [SAMPLE_BACKUP, 'copy'] },
+    'cluster:unpack': { argv: [SAMPLE_BACKUP, '--data-dir', `${backup}-${name}`, '--dry-run'] },
     'cluster:trace': { argv: ['zk'] },
     'cluster:fault': { argv: ['pause', '1', '--cluster', 'zk'] },
     'cluster:heal': { argv: ['zk'] },

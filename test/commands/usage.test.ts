@@ -24,7 +24,7 @@ afterAll(() => rm(folder, { recursive: true }));
 /** Commands that run a child report in their last line that the exit code is zkd's own. */
 const CHILD_COMMANDS = ['cluster:exec', 'cluster:shell'];
 const OWN_CODE = "zkd: exit code 2 is zkd's own, not the command's\n";
-const NAMELESS = ['cluster:ls', 'cluster:backup:inspect'];
+const NAMELESS = ['cluster:ls', 'cluster:backup:inspect', 'cluster:unpack'];
 /** The arguments before the name of the ensemble. */
 const FIRST: Readonly<Record<string, readonly string[]>> = {
   'cluster:restore': ['zk.tar.gz'],

@@ -29,12 +29,21 @@ type DowngradeRequest = Pick<UpRequest, 'name' | 'acceptDataLoss'> & Pick<Downgr
 export async function checkRestoredImage(
   image: string | undefined,
   { data, backup }: { readonly data: DataSource; readonly backup: EnsembleFacts },
-  { allowDowngrade = false }: Pick<RestoreRequest, 'allowDowngrade'>,
+  request: Pick<RestoreRequest, 'allowDowngrade'>,
   { engine, signal }: ActionContext,
 ): Promise<void> {
   const to = image === undefined ? null : imageVersion(await engine.findImage(image));
-  if (to === null) return;
-  if (backup.zookeeper !== null) checkDowngrade('The backup', { from: backup.zookeeper, to }, allowDowngrade);
+  if (to !== null) await checkRestoredVersion(data, { from: backup.zookeeper, to }, request, signal);
+}
+
+/** Rejects with `refused` if the release `to` must not get the data. `from` has written it, and is null if unknown. */
+export async function checkRestoredVersion(
+  data: DataSource,
+  { from, to }: { readonly from: string | null; readonly to: string },
+  { allowDowngrade = false }: Pick<RestoreRequest, 'allowDowngrade'>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (from !== null) checkDowngrade('The backup', { from, to }, allowDowngrade);
   if (!skipsCreate2(to)) return;
   const zxid = await findCreate2InMulti(data, signal);
   if (zxid !== undefined) throw skippedTransactionError(to, zxid);

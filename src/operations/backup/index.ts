@@ -14,6 +14,8 @@ export { chooseUndo, isUnclear, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
 export { restore } from './restore.js';
 export type { RestoreResult } from './restore-request.js';
+export { planUnpack } from './unpack/plan-unpack.js';
+export type { DataSummary, UnpackOrigin } from './unpack/prepare-data.js';
 export { readBackup } from './sources/read-backup.js';
 export { formatPoint, formatStamp, parseLogPoint, type LogPoint } from './log-point.js';
 export type { NamedLocation } from './sources/find-data.js';

@@ -8,11 +8,9 @@ import {
   SETTING_KEYS,
   SETTINGS,
   mergeSettings,
-  valueOfSetting,
   type ExplicitSettings,
   type MembersPlan,
   type RestoreTarget,
-  type Settings,
 } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
@@ -23,7 +21,7 @@ import { adaptToTarget, verifyRestoredData, type RestoredData, type VerifiedData
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../../zookeeper/files/index.js';
 import { describeBackupLoss, type BackupFile, type BackupManifest } from './formats/manifest.js';
 import { loadData, type LoadedState } from './load-data.js';
-import { DataRequirements, findMissingSettings } from './required-settings.js';
+import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
@@ -100,10 +98,7 @@ async function planWithNewestSnapshot(
   const { source, backup, ensemble = { cluster: name, zookeeper: null, settings: DEFAULT_SETTINGS } } = opened;
   const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
   const image = chosen.image ?? target.image;
-  if (backup?.unacceptedLoss)
-    context.observer.warn(
-      `When this backup was made, ensemble "${backup.cluster}" ${describeBackupLoss(backup.unacceptedLoss)}. An older backup may have them`,
-    );
+  if (backup) warnAboutBackup(backup, context.observer);
   const state = await loadData(source, request, () => new DataRequirements(), context);
   await checkRestoredImage(image, { data: state.source, backup: ensemble }, request, context);
   // Containers stay with the ensemble of their name. The registry is loaded only for data that may have drains.
@@ -157,30 +152,21 @@ function describeState(ensemble: EnsembleFacts, state: LoadedState, files: reado
   };
 }
 
-interface TargetServers {
-  readonly settings: Settings;
-  /** The settings that the user has passed. */
-  readonly explicit: ExplicitSettings;
-  /** The release of ZooKeeper, or null if it is unknown. */
-  readonly version: string | null;
+/** Warns if the backup is known to be missing writes. */
+export function warnAboutBackup({ cluster, unacceptedLoss }: BackupManifest, observer: StepObserver): void {
+  if (!unacceptedLoss) return;
+  const loss = describeBackupLoss(unacceptedLoss);
+  observer.warn(`When this backup was made, ensemble "${cluster}" ${loss}. An older backup may have them`);
 }
 
-/** Adds the settings that the data requires. Throws `refused` if the user has explicitly set other values. */
+/** Adds the settings that the data requires. */
 function withRequiredSettings(
   explicitSettings: ExplicitSettings,
-  { visitor, largestBytes, hasLegacyTtl }: LoadedState<DataRequirements>,
-  { settings, explicit, version }: TargetServers,
+  state: LoadedState<DataRequirements>,
+  servers: TargetServers,
   observer: StepObserver,
 ): ExplicitSettings {
-  const { hasTtl, largestZnodeBytes } = visitor;
-  const missing = findMissingSettings({ hasTtl, hasLegacyTtl, largestBytes, largestZnodeBytes }, settings, version);
-  const isExplicit = (key: string): boolean => valueOfSetting(explicit, key) !== undefined;
-  const required = missing.filter(({ key, isOptional }) => !(isOptional && isExplicit(key)));
-  const additions = required.map(({ key, value, reason }) => {
-    if (isExplicit(key))
-      throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
-        suggestions: [`--set ${key}=${value}`],
-      });
+  const additions = requireSettings(state, servers).map(({ key, value, reason }) => {
     observer.warn(`The data contains ${reason}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });

@@ -1,9 +1,10 @@
 /** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
 import { isSwitchedOn, valueOfSetting, type ExplicitSettings } from '../../cluster/index.js';
+import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
-import type { DataVisitor } from './load-data.js';
+import type { DataVisitor, LoadedState } from './load-data.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
 const DEFAULT_BUFFER_LIMIT = 0xfffff;
@@ -43,6 +44,32 @@ export interface RequiredSetting {
   readonly reason: string;
   /** Set if servers load the data without the setting, but would not let clients write it again. */
   readonly isOptional?: boolean;
+}
+
+export interface TargetServers {
+  readonly settings: ExplicitSettings;
+  /** The settings that the user has passed. */
+  readonly explicit: ExplicitSettings;
+  /** The release of ZooKeeper, or null if it is unknown. */
+  readonly version: string | null;
+}
+
+/** Returns the settings that the servers still need. Throws `refused` if the user has explicitly set other values. */
+export function requireSettings(
+  { visitor, largestBytes, hasLegacyTtl }: LoadedState<DataRequirements>,
+  { settings, explicit, version }: TargetServers,
+): RequiredSetting[] {
+  const { hasTtl, largestZnodeBytes } = visitor;
+  const missing = findMissingSettings({ hasTtl, hasLegacyTtl, largestBytes, largestZnodeBytes }, settings, version);
+  const isExplicit = ({ key }: RequiredSetting): boolean => valueOfSetting(explicit, key) !== undefined;
+  const required = missing.filter((setting) => !(setting.isOptional && isExplicit(setting)));
+  const conflict = required.find(isExplicit);
+  if (!conflict) return required;
+  const { key, value, reason } = conflict;
+  throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
+    suggestions: [`--set ${key}=${value}`],
+    details: { setting: `${key}=${value}` },
+  });
 }
 
 /** Returns the settings that the data needs. `version` is the release of the servers, or null if it is unknown. */

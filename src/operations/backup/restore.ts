@@ -223,10 +223,14 @@ async function applyRestore(
 
 /** Returns an epoch that is higher than any that the data's original ensemble can have reached. */
 function epochAfterData({ state, source, backup }: WritePlan): number {
-  const fileZxids = FOLDERS.flatMap((folder) => [...source.files[folder].keys()]).map(zxidIn);
-  const knownZxids = [state.zxid, source.completeUntil?.zxid ?? 0n, source.knownZxid ?? 0n, ...fileZxids];
   const ageMs = Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt);
-  return epochAfter(Math.max(...knownZxids.map(epochOf)), ageMs);
+  return epochAfter(Math.max(epochOf(state.zxid), lastEpochIn(source)), ageMs);
+}
+
+/** Returns the highest epoch that a source shows without reading its files. */
+export function lastEpochIn({ files, completeUntil, knownZxid = 0n }: DataSource): number {
+  const fileZxids = FOLDERS.flatMap((folder) => [...files[folder].keys()]).map(zxidIn);
+  return Math.max(...[completeUntil?.zxid ?? 0n, knownZxid, ...fileZxids].map(epochOf));
 }
 
 async function findImageOf(engine: Engine, [firstId]: readonly string[]): Promise<string | undefined> {

@@ -6,8 +6,9 @@ import type { ActionContext } from '../../action-context.js';
 import { CHARSET_PROPERTY, isSwitchedOn, valueOfSetting, type Settings } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { step } from '../../runtime/step-observer.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
 import { DataCopy } from './archive.js';
-import { stripDigests } from '../../zookeeper/files/index.js';
+import { stripDigests, type Folder } from '../../zookeeper/files/index.js';
 import { incompleteDataError, type LoadedState } from './load-data.js';
 import type { DataRequirements } from './required-settings.js';
 import { sourceOf, takeBytes, type DataSource } from './sources/data-source.js';
@@ -130,14 +131,23 @@ export async function adaptToTarget(
   const { data, state } = restored;
   return step(context, 'adapt the data to the settings of the ensemble', async () => {
     const location = await TemporaryStore.open(context.defer);
-    for (const name of data.files.data.keys())
-      await location.add(`data/${name}`, takeBytes(data.read('data', name), state.treeBytes));
-    for (const name of data.files.datalog.keys()) {
+    for (const { folder, name, content } of listWithoutDigests(data, state)) {
       context.signal.throwIfAborted();
-      await location.add(`datalog/${name}`, stripDigests(name, data.read('datalog', name)));
+      await location.add(`${folder}/${name}`, content);
     }
     return sourceOf({ data: { location, path: 'data' }, datalog: { location, path: 'datalog' } });
   });
+}
+
+/** Lists the files of a loaded state in the form that servers with any settings can read. */
+export function* listWithoutDigests(
+  data: DataSource,
+  { treeBytes }: LoadedState,
+): Generator<{ readonly folder: Folder; readonly name: string; readonly content: Bytes }> {
+  for (const name of data.files.data.keys())
+    yield { folder: 'data', name, content: takeBytes(data.read('data', name), treeBytes) };
+  for (const name of data.files.datalog.keys())
+    yield { folder: 'datalog', name, content: stripDigests(name, data.read('datalog', name)) };
 }
 
 function canKeepDigests(restored: RestoredData, verified: VerifiedData | undefined): boolean {

@@ -10,7 +10,7 @@ useFakeHostPorts();
 
 /** All commands of the topic, so that new ones are covered automatically. */
 const ids = [...(await loadCommands()).keys()].filter(
-  (id) => id.startsWith('cluster:') && !['cluster:ls', 'cluster:backup:inspect'].includes(id),
+  (id) => id.startsWith('cluster:') && !['cluster:ls', 'cluster:backup:inspect', 'cluster:unpack'].includes(id),
 );
 
 /** The arguments that a command needs in addition to the name. */

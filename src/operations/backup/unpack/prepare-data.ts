@@ -1,0 +1,142 @@
+/** Prepares a backup, or the best of several copies, for servers that zkd does not manage. Changes nothing. */
+import type { ExplicitSettings } from '../../../cluster/index.js';
+import { describeCopy, epochAfter, maxZxid, zxidsOf, type Copy, type Stock } from '../../../zookeeper/files/index.js';
+import { epochOf, formatHex } from '../../../zookeeper/index.js';
+import { checkRestoredVersion } from '../downgrade.js';
+import type { BackupManifest } from '../formats/manifest.js';
+import { incompleteDataError, loadData, type LoadedState, type LoadRequest } from '../load-data.js';
+import { warnAboutBackup } from '../plan-restore.js';
+import { DataRequirements, requireSettings } from '../required-settings.js';
+import { lastEpochIn } from '../restore.js';
+import type { DataSource } from '../sources/data-source.js';
+import type { SourceContext } from '../sources/engine-locations.js';
+import { openData } from '../sources/open-data.js';
+import { compareCopies } from '../sources/take-stock.js';
+import { chooseCopy, listLosses, mayBeIncomplete, trimToState, type ComparedServer } from './choose-copy.js';
+import { openCopiedServers, type CopiedServer } from './server-copies.js';
+
+/** A backup, or the copies of servers. `choice` is the folder of the copy that the user has chosen. */
+export type UnpackOrigin =
+  | { readonly file: string }
+  | { readonly folders: readonly string[]; readonly choice?: string };
+
+export interface PreparationRequest extends LoadRequest {
+  readonly from: UnpackOrigin;
+  /** The copies of the servers that get the data. They count for the epoch and the losses, but are never chosen. */
+  readonly replaces: readonly string[];
+  /** The release of the servers that get the data, or null if it is unknown. */
+  readonly version: string | null;
+  /** Their settings, as far as they are known. */
+  readonly settings: ExplicitSettings;
+  readonly allowDowngrade: boolean;
+}
+
+export interface DataSummary {
+  /** The backup or the folder that the data comes from. */
+  readonly source: string;
+  /** The folder of another server whose logs continue the snapshot of the source. */
+  readonly logsFrom: string | null;
+  readonly zxid: string;
+  readonly lastChangeAt: string | null;
+  readonly epoch: number;
+  readonly closedSessions: number;
+  readonly copies: readonly ComparedCopy[];
+  readonly losses: readonly string[];
+  /** The settings that the servers need, and are not known to have. */
+  readonly requiredSettings: readonly string[];
+}
+
+interface ComparedCopy {
+  readonly folder: string;
+  readonly content: string;
+}
+
+export interface PreparedData {
+  readonly state: LoadedState;
+  readonly summary: DataSummary;
+}
+
+interface SelectedData {
+  readonly stock: Stock<ComparedServer>;
+  readonly chosen: Copy<ComparedServer>;
+  /** The copies of all servers, without the backup. */
+  readonly copies: readonly Copy<ComparedServer>[];
+  readonly source: DataSource;
+  readonly backup?: BackupManifest;
+}
+
+/** Rejects with `refused` if the data is incomplete, or if the servers could not load it. */
+export async function prepareData(request: PreparationRequest, context: SourceContext): Promise<PreparedData> {
+  const { from, version, settings } = request;
+  const replaced = await openCopiedServers(request.replaces);
+  const selected = await ('file' in from
+    ? selectBackup(from.file, replaced, context)
+    : selectCopy({ ...request, ...from }, replaced, context));
+  const { stock, chosen, copies, source, backup } = selected;
+  const state = await loadData(source, request, () => new DataRequirements(), context);
+  const writtenBy = backup?.zookeeper ?? null;
+  if (version !== null)
+    await checkRestoredVersion(state.source, { from: writtenBy, to: version }, request, context.signal);
+  else if (writtenBy !== null)
+    context.observer.warn(`The backup is from ZooKeeper ${writtenBy}. Make sure that the servers are not older`);
+  const required = requireSettings(state, { settings, explicit: settings, version });
+  for (const { key, value, reason } of required)
+    context.observer.warn(`The data contains ${reason}, so the servers need the setting ${key}=${value}`);
+  const summary: DataSummary = {
+    source: chosen.name,
+    logsFrom: chosen.logsFrom?.name ?? null,
+    zxid: formatHex(state.zxid),
+    lastChangeAt: state.timeMs === undefined ? null : new Date(state.timeMs).toISOString(),
+    epoch: chooseEpoch(selected, state),
+    closedSessions: state.sessions.size,
+    copies: copies.map((copy) => ({ folder: copy.name, content: describeCopy(copy) })),
+    losses: listLosses(stock, copies, chosen.state && { ...chosen.state, zxid: state.zxid }),
+    requiredSettings: required.map(({ key, value }) => `${key}=${value}`),
+  };
+  return { state, summary };
+}
+
+function compare(servers: readonly CopiedServer[], context: SourceContext): Promise<Stock<ComparedServer>> {
+  const labelled = servers.map((server) => ({ ...server, flags: [server.name] }));
+  return compareCopies(labelled, true, context);
+}
+
+async function selectBackup(
+  file: string,
+  replaced: readonly CopiedServer[],
+  context: SourceContext,
+): Promise<SelectedData> {
+  const { source, backup } = await openData({ file }, ['data', 'datalog'], context);
+  if (backup) warnAboutBackup(backup, context.observer);
+  const stock = await compare([{ name: file, source, acceptedEpoch: 0 }, ...replaced], context);
+  const [chosen, ...copies] = stock.copies as [Copy<ComparedServer>, ...Copy<ComparedServer>[]];
+  return { stock, chosen, copies, source, backup };
+}
+
+async function selectCopy(
+  { folders, choice, acceptDataLoss }: Exclude<UnpackOrigin, { file: string }> & LoadRequest,
+  replaced: readonly CopiedServer[],
+  context: SourceContext,
+): Promise<SelectedData> {
+  const servers = await openCopiedServers(folders);
+  const stock = await compare([...servers, ...replaced], context);
+  const candidates = stock.copies.slice(0, servers.length);
+  const chosen = chooseCopy(stock, candidates, choice);
+  // A user who chooses a copy has decided against the others.
+  const relevant = choice === undefined ? candidates : [chosen];
+  const hasLoss = relevant.some((copy) => stock.findMissingChange(chosen.state, copy) !== undefined);
+  if ((hasLoss || mayBeIncomplete(chosen)) && !acceptDataLoss)
+    throw incompleteDataError(listLosses(stock, relevant, chosen.state).join('; '));
+  return { stock, chosen, copies: stock.copies, source: trimToState(chosen) };
+}
+
+/** Returns an epoch that none of the servers, and so none of their clients, can have reached. */
+function chooseEpoch({ stock, backup }: SelectedData, { timeMs }: LoadedState): number {
+  const epochs = stock.copies.flatMap(({ acceptedEpoch, source, inventory }) => [
+    acceptedEpoch,
+    lastEpochIn(source),
+    epochOf(maxZxid(zxidsOf(inventory))),
+  ]);
+  const lastChangeMs = timeMs ?? (backup ? Date.parse(backup.createdAt) : Date.now());
+  return epochAfter(Math.max(...epochs), Date.now() - lastChangeMs);
+}

@@ -1,0 +1,158 @@
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { formatLog, LogReader } from '../../../src/zookeeper/files/transaction-log.js';
+import {
+  flipped,
+  logOf,
+  snapshotOf,
+  START_MS,
+  stepsOf,
+  writeFolder,
+  type Files,
+  type Step,
+} from '../../support/data-files.js';
+import { runJson } from '../../support/run-command.js';
+import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
+
+const FIRST = 0x1_0000_0001n;
+const client = stepsOf(7n);
+
+let root: string;
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'zkd-unpack-'));
+  return () => rm(root, { recursive: true });
+});
+
+const at = (path: string): string => join(root, path);
+const unpack = (...argv: string[]) =>
+  runJson('cluster:unpack', [...argv, '--data-dir', at('out')], new Error('No engine'));
+const list = (folder: string): Promise<string[]> => readdir(at(`${folder}/version-2`));
+const withLog = (log: Buffer): Files => ({ 'snapshot.0': snapshotOf(''), 'log.100000001': log });
+const withWrites = (count: number): Files => withLog(logOf(FIRST, count));
+const damagedAtEnd = (log: Buffer): Buffer => flipped(log, 8 * (log.lastIndexOf('B') - 1));
+
+/** Returns the files of a server that was emptied, and has counted from the first zxid again a day later. */
+const startedOver = (steps: readonly Step[]): Files =>
+  withLog(
+    formatLog(steps.map((step, index) => ({ ...step, zxid: FIRST + BigInt(index), timeMs: START_MS + 86_400_000 }))),
+  );
+
+/** Writes a folder for each server, and returns the flags that name them. */
+async function copies(servers: Readonly<Record<string, Files>>, flag = '--from-dir'): Promise<string[]> {
+  for (const [name, files] of Object.entries(servers)) {
+    for (const folder of ['data', 'datalog']) await mkdir(at(`${name}/${folder}`), { recursive: true });
+    await writeFolder(at(`${name}/data`), files);
+  }
+  return Object.keys(servers).flatMap((name) => [flag, at(name)]);
+}
+
+async function readLog(name: string) {
+  const reader = new LogReader(name);
+  const transactions = reader.push(await readFile(at(`out/version-2/${name}`)));
+  expect(reader.finish().kind).toBe('bare');
+  return transactions;
+}
+
+async function expectRejection(argv: readonly string[], error: object): Promise<void> {
+  expect((await unpack(...argv)).document).toMatchObject({ error });
+  expect(existsSync(at('out'))).toBe(false);
+}
+
+describe('unpacking a backup', () => {
+  it('puts the snapshot and the logs into separate folders, without an engine', async () => {
+    expect(await unpack(SAMPLE_BACKUP, '--data-log-dir', at('logs'))).toMatchObject({ exitCode: 0, openings: [] });
+    expect((await list('out')).join()).toMatch(/^snapshot\.\w+$/);
+    expect((await list('logs')).join()).toMatch(/^log\.\w+(,log\.\w+)+$/);
+  });
+
+  it('exceeds the epoch of the replaced servers, and reports their writes', async () => {
+    const old = { 'log.900000005': logOf(0x9_0000_0005n, 2), acceptedEpoch: Buffer.from('900000000') };
+    const { document } = await unpack(SAMPLE_BACKUP, ...(await copies({ old }, '--replaces')));
+    expect(document['epoch']).toBeGreaterThan(900_000_000);
+    expect(document['losses']).toEqual([expect.stringContaining('0x900000006')]);
+  });
+
+  it('writes nothing in a dry run', async () => {
+    expect((await unpack(SAMPLE_BACKUP, '--dry-run')).document).toMatchObject({ dryRun: true });
+    expect(await readdir(root)).toEqual([]);
+  });
+
+  it('rejects a truncated backup', async () => {
+    await writeFile(at('half.tar.gz'), (await readFile(SAMPLE_BACKUP)).subarray(0, 400));
+    await expectRejection([at('half.tar.gz')], { code: 'usage' });
+  });
+
+  it('rejects a folder that is not empty', async () => {
+    await writeFolder(at('logs/version-2'), withWrites(1));
+    await expectRejection([SAMPLE_BACKUP, '--data-log-dir', at('logs')], { code: 'conflict' });
+  });
+
+  it('rejects older servers', () => expectRejection([SAMPLE_BACKUP, '--server-version', '3.6.4'], { code: 'refused' }));
+});
+
+describe('unpacking the copies of servers', () => {
+  it('uses the longest history, and closes its sessions in the new epoch', async () => {
+    const best = withLog(logOf(FIRST, [client.open(), client.create('/a'), client.create('/b')]));
+    const { document } = await unpack(...(await copies({ empty: {}, behind: withWrites(2), best })));
+    expect(document).toMatchObject({ source: at('best'), zxid: '0x100000003', losses: [] });
+    expect(await readLog('log.100000001')).toHaveLength(3);
+    const restoreLog = await readLog(`log.${Number(document['epoch']).toString(16)}00000001`);
+    expect(restoreLog.map(({ session }) => session)).toEqual([0n, 7n]);
+  });
+
+  it('prefers an intact copy to an equal one that is damaged, and mentions the damage', async () => {
+    const flags = await copies({ damaged: withLog(damagedAtEnd(logOf(FIRST, 4))), intact: withWrites(3) });
+    const losses = [expect.stringContaining(at('damaged')) as string];
+    expect((await unpack(...flags)).document).toMatchObject({ source: at('intact'), losses });
+  });
+
+  it('uses the intact part of a damaged copy only with consent', async () => {
+    const flags = await copies({ damaged: withLog(damagedAtEnd(logOf(FIRST, 4))), behind: withWrites(1) });
+    await expectRejection(flags, { details: { override: '--accept-data-loss' } });
+    await unpack(...flags, '--accept-data-loss');
+    expect(await readLog('log.100000001')).toHaveLength(3);
+  });
+
+  it('continues the snapshot of one server with the logs of another', async () => {
+    const snapshot = { 'snapshot.100000005': snapshotOf('5', { mzxid: FIRST + 4n }) };
+    const { document } = await unpack(...(await copies({ snapshot, logs: { 'log.100000004': logOf(FIRST + 3n, 6) } })));
+    expect(document).toMatchObject({ source: at('snapshot'), logsFrom: at('logs'), zxid: '0x100000009' });
+  });
+
+  it('stops at --before, and reports the later writes', async () => {
+    const { document } = await unpack(...(await copies({ only: withWrites(5) })), '--before', '0x100000003');
+    expect(document['losses']).toEqual([expect.stringContaining('0x100000005')]);
+    expect(await readLog('log.100000001')).toHaveLength(2);
+  });
+
+  it('ignores the higher zxid of an emptied server that has only opened sessions', async () => {
+    const emptied = startedOver([1n, 2n, 3n, 4n].map((session) => stepsOf(session).open()));
+    const { document } = await unpack(...(await copies({ emptied, survivor: withWrites(2) })));
+    expect(document).toMatchObject({ source: at('survivor'), losses: [] });
+  });
+
+  it.each<[string, Files]>([
+    ['lower zxids', withWrites(1)],
+    ['higher zxids', withWrites(9)],
+    ['purged logs', { 'snapshot.500000004': snapshotOf(''), 'log.500000005': logOf(0x5_0000_0005n, 2) }],
+  ])(
+    'lets the user choose between new writes on an emptied server and a survivor with %s',
+    async (_title, survivor) => {
+      const flags = await copies({ emptied: startedOver([client.open(), client.create('/new')]), survivor });
+      await expectRejection([...flags, '--accept-data-loss'], { details: { override: '--choose' } });
+      const { document } = await unpack(...flags, '--choose', at('survivor'));
+      expect(document).toMatchObject({ source: at('survivor'), losses: [expect.stringContaining(at('emptied'))] });
+    },
+  );
+
+  it('names a setting that the data needs, and rejects servers that have another value', async () => {
+    const flags = await copies({ only: withLog(logOf(FIRST, [client.createTtl('/ttl')])) });
+    await expectRejection([...flags, '--set', 'extendedTypesEnabled=false'], { code: 'refused' });
+    expect((await unpack(...flags)).document).toMatchObject({ requiredSettings: ['extendedTypesEnabled=true'] });
+  });
+
+  it('rejects copies without data', async () => expectRejection(await copies({ a: {}, b: {} }), { code: 'refused' }));
+});
