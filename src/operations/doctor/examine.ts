@@ -15,6 +15,7 @@ import {
   type ServerAddress,
   type ServerProbe,
 } from '../../zookeeper/index.js';
+import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
@@ -105,7 +106,7 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   const tree = await examineTree(healthyAddresses[0], request);
   const dumpAddress = hasOnlyBalancers ? undefined : healthyAddresses.at(-1);
   const sessions = await readEphemerals(dumpAddress, healthy.some(isLeader), context);
-  return {
+  const facts = {
     nowMs: Date.now(),
     servers,
     identity: identityOf(check, balancers),
@@ -119,6 +120,7 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
     security: check.security,
     certificates: await readCertificates(check, request),
   };
+  return addCpuFacts(facts, addressOf, context);
 }
 
 function findAddress(name: string, { view }: ServerCheck, connection: Connection): Address {

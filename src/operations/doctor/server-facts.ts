@@ -1,5 +1,5 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
-import type { Disk, ServerAccess, ServerRuntime, Unavailable } from '../../servers/access/index.js';
+import type { CpuFacts, Disk, ServerAccess, ServerRuntime, Unavailable } from '../../servers/access/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
 import type { CauseKind } from '../../servers/health/index.js';
@@ -76,6 +76,8 @@ export interface ServerFacts extends Activity {
   /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
   readonly log: LogAnalysis | undefined;
+  /** Only measured if a server is slow. */
+  readonly cpu?: CpuFacts;
   /** Why the runtime state, the settings and disks of the process, or the log could not be read. */
   readonly unavailable: Partial<Record<'runtime' | 'process' | 'log', Unavailable>>;
   /** Whether the client port listens only on the container's loopback address, where no published port reaches it. */

@@ -6,6 +6,7 @@ export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js'
 export { ContainerAccess } from './container-access.js';
 export { findContainerAccess, isOnThisMachine } from './find-container.js';
 export { RUN_AS_OWNER } from './find-server.js';
+export { measureCpu, type CpuFacts, type CpuLimit } from './cpu-facts.js';
 export { HostAccess } from './host-access.js';
 export { collectLog, createLogCursor, decodeLines } from './log-stream.js';
 export { BEHIND_TUNNEL, NO_CONTAINER, ON_THIS_MACHINE, withoutAccess } from './no-access.js';

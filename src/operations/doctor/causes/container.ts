@@ -49,3 +49,10 @@ function describeExitTimes(servers: readonly ServerFacts[], facts: Facts): strin
   if (Number.isNaN(lastMs)) return '';
   return Math.max(...agesMs) - lastMs > 60_000 ? `, the last one ${formatAgo(lastMs)}` : ` ${formatAgo(lastMs)}`;
 }
+
+export function explainSuspension({ cpu, settings, runtime, name }: ServerFacts): Explanation | undefined {
+  if (!cpu?.isSuspended) return undefined;
+  const resume = `kill -CONT ${Number(settings.get('pid'))}`;
+  const fix = runtime?.container ? cmd`docker exec ${runtime.name} sh -c ${resume}` : `Run "${resume}" on ${name}`;
+  return { cause: 'its process is suspended, as after SIGSTOP', fixes: [fix] };
+}

@@ -9,7 +9,7 @@ import { fail, OUTAGE_SYMPTOMS, ranked, type Finding, type Significance } from '
 import { isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { explainConfiguration } from './configuration.js';
-import { explainIntervention, suggestStart } from './container.js';
+import { explainIntervention, explainSuspension, suggestStart } from './container.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
 const LOGGED: Significance = { rank: 'log', explains: [...OUTAGE_SYMPTOMS, 'memory', 'disk'] };
@@ -34,6 +34,7 @@ export function findOutageCauses(facts: Facts): Finding[] {
 function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
+    report(explainSuspension(server), FACT) ??
     report(withStart(explainMemoryKill(server, facts), server), FACT) ??
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
@@ -62,11 +63,14 @@ function describeSymptom(server: ServerFacts, facts: Facts): Finding {
   if (isResponding(server)) {
     // Without a quorum, an intact server waits for the others.
     const peers = facts.servers.some(isAvailable) ? [] : facts.servers.map(({ name }) => name);
-    return ranked(finding, { rank: 'symptom', peers });
+    return ranked(finding, { rank: 'symptom', kind: 'no-response', peers });
   }
   const isDiagnosed =
     server.causeKind !== undefined || (facts.statusFixes.length > 0 && !server.hasTimedOut && !server.runtime);
-  return ranked(finding, isDiagnosed ? FACT : { rank: 'symptom', explains: ['quorum', 'peer-unreachable'] });
+  return ranked(
+    finding,
+    isDiagnosed ? FACT : { rank: 'symptom', kind: 'no-response', explains: ['quorum', 'peer-unreachable'] },
+  );
 }
 
 function describeFailure(server: ServerFacts): string {

@@ -4,6 +4,7 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 import type { MetricsInterval } from '../../../zookeeper/index.js';
 import {
   checkEachServer,
+  combineFindings,
   ranked,
   STALL_SYMPTOMS,
   fail,
@@ -17,6 +18,7 @@ import {
   type Finding,
 } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
+import { checkStarvation } from './cpu.js';
 
 const SLOW_FSYNC_MS = 100;
 const SLOW_REQUEST_MS = 100;
@@ -75,6 +77,12 @@ function reportSlowFsync(server: ServerFacts, message: string, durationMs: numbe
 }
 
 export const checkLoad = checkEachServer((server) => {
+  const starvation = checkStarvation(server);
+  const requests = checkRequests(server);
+  return starvation ? combineFindings([starvation, requests]) : requests;
+});
+
+function checkRequests(server: ServerFacts): Finding {
   if (!server.status || server.samples.length === 0) return NO_RESPONSE;
   const client = describeBusiestClient(server);
   const overload = describeOverload(server);
@@ -93,7 +101,7 @@ export const checkLoad = checkEachServer((server) => {
   const isMeasured = server.interval?.summary('readlatency') !== undefined;
   const latency = isMeasured ? `requests now take at most ${SLOW_REQUEST_MS} ms and` : 'requests';
   return pass(`${latency} do not queue up${client}`);
-});
+}
 
 function describeOverload({ interval, samples, status }: ServerFacts): string | undefined {
   const latencyMs = interval && measureLatency(interval);

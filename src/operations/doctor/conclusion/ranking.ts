@@ -42,7 +42,8 @@ export function rankFindings(checks: readonly CheckFinding[]): Problem[] {
 
 export const isCause = ({ rank }: Problem): boolean => rank !== 'symptom' && rank !== 'hygiene';
 
-export const causesOutage = (problem: Problem): boolean => problem.explains?.includes('quorum') === true;
+export const causesOutage = (problem: Problem): boolean =>
+  problem.explains?.some((name) => name === 'quorum' || name === 'no-response') === true;
 
 const compareProblems = (a: Problem, b: Problem): number =>
   RANKS.indexOf(a.rank) - RANKS.indexOf(b.rank) ||

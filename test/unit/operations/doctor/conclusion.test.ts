@@ -4,7 +4,16 @@ import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import type { ServerRuntime } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { clients, DOWN, factsWith, HEALTHY, MB, RUNTIME, settings } from '../../../support/doctor-facts.js';
+import {
+  clients,
+  DOWN,
+  factsWith,
+  HEALTHY,
+  MB,
+  metricsWith,
+  RUNTIME,
+  settings,
+} from '../../../support/doctor-facts.js';
 import { readSample } from '../../../support/logs/samples.js';
 
 type Server = Partial<ServerFacts>;
@@ -161,5 +170,34 @@ describe('the conclusion', () => {
   it('has at most six lines if every server has another fault', () => {
     const servers = ['disk-full', 'permissions', 'heap-full', 'myid-missing', 'invalid-config'].map(crashed);
     expect(concludeFrom(servers, { voters: 5 }).split('\n')).toHaveLength(6);
+  });
+});
+
+describe('slow fsyncs and writes', () => {
+  const cpu = { isSuspended: false, limit: undefined, hostCores: 4, hostLoad: 1, runnableTasks: 1 };
+  const slowWrite = { ownSession: { writeMs: 900, longestTimeoutMs: undefined } };
+  const slow = { ...slowWrite, ...metricsWith({}, { cnt_fsynctime: 1001, sum_fsynctime: 1800 }) };
+  const throttled = (throttledNow: number) => ({ ...cpu, limit: { cores: 0.5, throttledNow, throttledOverall: 0.9 } });
+
+  it('are explained by throttling, without advice about the disk', () => {
+    const servers = [{ ...slow, cpu: throttled(0.94) }, slowWrite, {}];
+    expect(concludeFrom(servers)).toMatch(/zoo1: .* 0.5 cores .* 94 %.*\nNext: docker update --cpus 1 zoo1$/);
+    expect(
+      reportOn(servers)
+        .checks.flatMap(({ cures }) => cures)
+        .join(),
+    ).not.toContain('disk');
+  });
+
+  it('are not blamed on throttling that is over, or on a load that waits for the disk', () => {
+    expect(concludeFrom([{ ...slow, cpu: { ...throttled(0), hostLoad: 40 } }, {}, {}])).toMatch(
+      /^.*\n.*fsync.*\n.*dedicated disk$/,
+    );
+  });
+
+  it('are explained by an overloaded host', () => {
+    expect(concludeFrom([{ ...slowWrite, cpu: { ...cpu, hostLoad: 40, runnableTasks: 38 } }, {}, {}])).toContain(
+      'load of 40 on 4 cores',
+    );
   });
 });
