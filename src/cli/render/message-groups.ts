@@ -8,15 +8,13 @@ const NATURE_WIDTH = 'harmless'.length;
 const INDENT = ' '.repeat(NATURE_WIDTH + 4);
 const MAX_RECENT_GROUPS = 20;
 const MAX_EARLIER_GROUPS = 5;
+const JAVA_PACKAGE = /^(?:\w+[.$])+/;
 const DATE_LENGTH = 'YYYY-MM-DD'.length;
 
 /** Returns a section for the recent groups of a check, and one for the earlier ones. */
 export function renderMessageGroups(check: CheckResult<string>, style: Style, maxRecent = MAX_RECENT_GROUPS): string[] {
   const subject = check.id === 'log' ? 'the server log' : 'the client log';
-  // The check's own row already has the most important explanations.
-  const groups = (check.groups ?? []).map((group) =>
-    check.message.includes(group.explanation ?? '') ? { ...group, explanation: null } : group,
-  );
+  const groups = withoutRepetitions(check);
   const showsSources = new Set(groups.flatMap(({ sources }) => sources)).size > 1;
   const renderSection = (title: string, members: readonly MessageGroup[], limit: number): string[] => {
     if (members.length === 0) return [];
@@ -31,6 +29,22 @@ export function renderMessageGroups(check: CheckResult<string>, style: Style, ma
     ...renderSection(`Recent warnings and errors in ${subject}:`, recent, maxRecent),
     ...renderSection(`Earlier warnings and errors in ${subject}:`, earlier, MAX_EARLIER_GROUPS),
   ];
+}
+
+/** Leaves out the explanations and exceptions that the check's row or an earlier group already has. */
+function withoutRepetitions({ message, groups = [] }: CheckResult<string>): MessageGroup[] {
+  const printed = new Set<string>();
+  const takeNew = (text: string | null): string | null => {
+    if (text === null || printed.has(text) || message.includes(text.replace(JAVA_PACKAGE, ''))) return null;
+    printed.add(text);
+    return text;
+  };
+  return groups.map((group) => ({
+    ...group,
+    explanation: takeNew(group.explanation),
+    // These groups may differ in nothing but their exceptions.
+    exception: group.nature === 'harmless' || group.nature === 'unknown' ? group.exception : takeNew(group.exception),
+  }));
 }
 
 function renderGroup(group: MessageGroup, showsSources: boolean, style: Style): string[] {

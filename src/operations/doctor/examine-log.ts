@@ -1,6 +1,7 @@
 /** Reads the log of a server, and finds known problems in it. */
 import type { ServerView } from '../../servers/health/index.js';
 import { Unavailable, type ServerAccess, type ServerRuntime } from '../../servers/access/index.js';
+import { refineFindings } from '../../servers/server-log/catalog/index.js';
 import { analyzeLog, RECENT_LOG_MS, type LogAnalysis } from '../../servers/server-log/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { toLogTime } from '../../runtime/text/log-time.js';
@@ -17,7 +18,7 @@ export async function examineLog(
   const log = await access.readLog({ tail: MAX_LOG_LINES, since: findSettledStart(runtime), signal });
   if (log instanceof Unavailable) return log;
   const nowMs = await log.readClock().catch(ignoreError('The time of the last log line is used instead'));
-  return analyzeLog(log.lines, { nowMs, state: findKnownState(runtime, health) });
+  return refineFindings(analyzeLog(log.lines, { nowMs, state: findKnownState(runtime, health) }));
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   type ClientLog,
 } from '../../servers/client-log/index.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
+import { refineFindings } from '../../servers/server-log/catalog/index.js';
 import {
   analyzeLog,
   mentionsServer,
@@ -72,7 +73,7 @@ function routeSource(
 
 function examineSource(source: SavedSource, isAlone: boolean): SavedLog {
   const { name, lines, memberIds, hasTimeZone } = source;
-  const analysis = analyzeLog(lines);
+  const analysis = refineFindings(analyzeLog(lines));
   return { name, memberIds, hasTimeZone, analysis, author: findAuthor(source, analysis, isAlone) };
 }
 

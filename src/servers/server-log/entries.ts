@@ -58,7 +58,8 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
     if (text === '') continue;
     const last = entries.at(-1);
     const timeMs = time === undefined ? (last?.timeMs ?? NaN) : Date.parse(time);
-    const exception = EXCEPTION_LINE.exec(text)?.[1];
+    // A space at the end of an exception can be the very mistake that it reports.
+    const exception = EXCEPTION_LINE.exec(line.trimStart().slice(0, MAX_LINE_LENGTH))?.[1];
     if (exception === undefined) entries.push(readMessage(text, lineIndex, timeMs));
     else if (last && continuesEntry(last, text, timeMs)) addException(last, text, exception);
     else entries.push({ ...NO_FIELDS, text, lineIndex, timeMs, message: text, exceptions: [exception] });

@@ -57,7 +57,7 @@ function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts:
   if (!server.log) return unknownWithoutLog(server);
   const fromPatterns = server.log.findings.map((logFinding) => evaluateLive(logFinding, server, facts));
   const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
-  const fromGroups = knowsOutageCause(server.log) ? [] : evaluateGroups(groups, hasExited);
+  const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited);
   // The fixes of `cluster status` take the other members into account.
   const usesStatusFixes = !server.hasCommitted && facts.statusFixes.length > 0;
   const findings = [
@@ -75,9 +75,12 @@ function evaluateLive(fault: LogFinding, server: ServerFacts, facts: Facts): Fin
   return fault.scope === 'peer' ? relateToPeer(finding, fault, server, facts) : finding;
 }
 
-/** Returns whether a pattern knows why the server is down. The other messages are then only its consequences. */
-const knowsOutageCause = ({ findings }: LogAnalysis): boolean =>
-  findings.some(({ kind, explainsOutage }) => explainsOutage && kind !== 'exception');
+/** Returns the groups that add to the findings. During an outage, most messages are only its consequences. */
+function selectUnreported(groups: readonly LogGroup[], { findings }: LogAnalysis): readonly LogGroup[] {
+  const outage = findings.find(({ explainsOutage }) => explainsOutage);
+  if (!outage) return groups;
+  return outage.kind === 'exception' ? groups.filter(({ nature }) => nature === 'cause') : [];
+}
 
 function unknownWithoutLog({ unavailable, runsIn }: ServerFacts): Finding {
   const { reason = "requires the server's log", fix } = unavailable.log ?? {};
@@ -96,7 +99,7 @@ export function checkSavedLog(
   isLauncher = false,
 ): Finding {
   const { state, findings } = analysis;
-  const fromGroups = knowsOutageCause(analysis) ? [] : evaluateGroups(groups, isLauncher || state === 'stopped');
+  const fromGroups = evaluateGroups(selectUnreported(groups, analysis), isLauncher || state === 'stopped');
   const fromPatterns = findings.map((logFinding) => {
     // At log level WARN, a successful startup cannot be told from a startup that has not failed yet.
     if (state === undefined && logFinding.explainsOutage && logFinding.precedesLastStart)

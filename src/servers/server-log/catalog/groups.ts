@@ -119,7 +119,10 @@ export function groupMessages(entries: readonly LogEntry[], options: GroupOption
   }
   const groups = [...buckets.values()].map((bucket) => {
     const finding = bucket.entries.map((entry) => findings.get(entry)).find(Boolean);
-    return toGroup(bucket, finding, options);
+    const group = toGroup(bucket, finding, options);
+    // A server often logs one fault in several messages.
+    const isReported = options.findings?.some(({ kind }) => kind === bucket.classification?.family);
+    return isReported ? { ...group, fix: undefined } : group;
   });
   return groups.filter(({ isRecent, nature }) => isRecent || nature !== 'harmless');
 }

@@ -71,6 +71,3 @@ export const CLOSED_CONNECTION: readonly Template[] = [
 
 /** Java's own interruptions have no text. ZooKeeper uses the same class, with a text, for its timeouts. */
 export const INTERRUPTED: readonly (Template | RegExp)[] = [/^InterruptedException(?:: null|: sleep interrupted)?$/];
-
-export const REPLACE_DATA =
-  'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise restore a backup';

@@ -15,9 +15,11 @@ import { KEEPER_EXCEPTION_ROWS, KEEPER_ROWS } from './other/keeper.js';
 import { LAUNCHER_ROWS } from './other/launchers.js';
 import { LIBRARY_EXCEPTION_ROWS, LIBRARY_ROWS } from './other/libraries.js';
 import { OLDER_EXCEPTION_ROWS, OLDER_ROWS } from './other/older-versions.js';
+import { CURRENT_PATTERN_ROWS, EXTERNAL_PATTERN_ROWS } from './pattern-rows.js';
 import type { ExceptionRow, MessageRow } from './row.js';
 
 export const CURRENT_ROWS: readonly MessageRow[] = [
+  ...CURRENT_PATTERN_ROWS.messages,
   ...CLIENT_ROWS,
   ...AUTHENTICATION_ROWS,
   ...ELECTION_ROWS,
@@ -29,14 +31,21 @@ export const CURRENT_ROWS: readonly MessageRow[] = [
 
 export const MESSAGE_ROWS: readonly MessageRow[] = [
   ...CURRENT_ROWS,
+  ...EXTERNAL_PATTERN_ROWS.messages,
   ...OLDER_ROWS,
   ...LIBRARY_ROWS,
   ...LAUNCHER_ROWS,
   ...KEEPER_ROWS,
 ];
 
-export const EXCEPTION_ROWS: readonly ExceptionRow[] = [
+export const CURRENT_EXCEPTION_ROWS: readonly ExceptionRow[] = [
+  ...CURRENT_PATTERN_ROWS.exceptions,
   ...SERVER_EXCEPTION_ROWS,
+];
+
+export const EXCEPTION_ROWS: readonly ExceptionRow[] = [
+  ...CURRENT_EXCEPTION_ROWS,
+  ...EXTERNAL_PATTERN_ROWS.exceptions,
   ...OLDER_EXCEPTION_ROWS,
   ...LIBRARY_EXCEPTION_ROWS,
   ...JAVA_EXCEPTION_ROWS,

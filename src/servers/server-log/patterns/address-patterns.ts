@@ -14,11 +14,17 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
   {
     kind: 'port-in-use',
     regex: /Unable to start AdminServer[^]*?, port (?<port>\d+)[^]*Address (?:already )?in use/,
-    cause: ({ port }) => `port ${port} of its AdminServer is already in use`,
+    cause: ({ port }) => `${port ? `port ${port}` : 'the port'} of its AdminServer is already in use`,
     fix: () => ({
       general: 'In zoo.cfg, set admin.serverPort to a free port, or admin.enableServer=false',
       image: 'Add admin.serverPort with a free port to ZOO_CFG_EXTRA, or set ZOO_ADMINSERVER_ENABLED=false',
     }),
+    templates: [
+      {
+        messages: ['Unable to start AdminServer, exiting abnormally', 'Problem starting AdminServer'],
+        exceptions: ['Address already in use', 'Address in use', 'Failed to bind to {}'],
+      },
+    ],
   },
   {
     kind: 'port-in-use',
@@ -38,6 +44,9 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general: 'Stop the process that uses the port (ss -ltnp shows it), or change clientPort in zoo.cfg',
     }),
+    templates: [
+      { exceptions: ['Address already in use', 'Address in use', 'Port already in use: {}'], isExternal: true },
+    ],
   },
   {
     kind: 'address-not-local',
@@ -73,8 +82,12 @@ const CLIENT_PORT_IN_USE = /(?:binding|bound) to port|\((?:plain|secure)=(?!disa
 function hasNoClientPort(lines: readonly string[]): boolean {
   const hasLine = (pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
   if (hasLine(THREAD_WITHOUT_PORTS)) return true;
-  // A server binds its client ports before its election port.
-  return hasLine(/\bclientPort is not set/) && hasLine(/election bind port/) && !hasLine(CLIENT_PORT_IN_USE);
+  // A server binds its client ports before its election port, or before it is ready if it is standalone.
+  return (
+    hasLine(/\bclientPort is not set/) &&
+    hasLine(/election bind port|Using checkIntervalMs/) &&
+    !hasLine(CLIENT_PORT_IN_USE)
+  );
 }
 
 /**
@@ -99,9 +112,20 @@ export const UNREACHABLE_ROWS: readonly PatternRow[] = [
     requires: hasNoClientPort,
     cause: () => 'it has no client port: neither clientPort nor its server.N line sets one',
     fix: () => ({
-      general: 'Set clientPort=2181 in zoo.cfg, or end each server.N line with ";2181"',
-      image: 'End each entry of ZOO_SERVERS with ";2181", and recreate the containers',
+      general:
+        'Set clientPort=2181 in zoo.cfg, or end each server.N line with ";2181" and check that myid matches one of them',
+      image:
+        'End each entry of ZOO_SERVERS with ";2181", check that ZOO_MY_ID matches one of them (1 without ZOO_SERVERS), and recreate the containers',
     }),
     persistsInQuorum: true,
+    templates: [
+      {
+        messages: [
+          'Unable to find either secure or unsecure client port in any configs. Terminating.',
+          'Client port not found in the server configs',
+        ],
+        isExternal: true,
+      },
+    ],
   },
 ];

@@ -4,7 +4,7 @@ import {
   formatDetail,
   isPlausibleLength,
   suggestLargerBuffer,
-  type LogFix,
+  REPLACE_DATA,
   type LogKind,
   type PatternRow,
 } from './pattern.js';
@@ -16,11 +16,6 @@ const hasAbortedStart = (lines: readonly string[]): boolean =>
 const hasFailedOnLogHeader = (lines: readonly string[]): boolean =>
   hasAbortedStart(lines) && /FileHeader\.deserialize\(.*\n.*FileTxnLog/.test(lines.join('\n'));
 
-const REPLACE_DATA: LogFix = {
-  general:
-    'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise restore a backup',
-};
-
 /**
  * Returns the pattern for a kind of damage. By default, a match counts only if the server aborted its startup. The
  * reason is that a server also reports damaged files that it does not need, such as a snapshot for which an older,
@@ -31,7 +26,7 @@ const damageRow = (kind: LogKind, regex: RegExp, damage: string, requires = hasA
   regex,
   requires,
   cause: () => `it cannot load its data: ${damage}`,
-  fix: () => REPLACE_DATA,
+  fix: () => ({ general: REPLACE_DATA }),
   remedy: () => ({ action: 'rebuild' }),
 });
 
@@ -39,13 +34,15 @@ export const DATA_ROWS: readonly PatternRow[] = [
   {
     kind: 'directories-mixed',
     regex: /(?<problem>Log directory has snapshot files|Snapshot directory has log files)/,
-    cause: ({ problem = '' }) => `dataDir and dataLogDir are mixed up: the ${problem.toLowerCase()}`,
+    cause: ({ problem = 'files are in the wrong folder' }) =>
+      `dataDir and dataLogDir are mixed up: the ${problem.toLowerCase()}`,
     fix: () => ({
       general:
         'Do not delete anything. Move the log.* files to dataLogDir/version-2, and the snapshot.* files to dataDir/version-2',
       image:
         'Do not delete anything. Move the log.* files to /datalog/version-2, and the snapshot.* files to /data/version-2',
     }),
+    templates: [{ exceptions: ['Log directory has snapshot files...', 'Snapshot directory has log files...'] }],
   },
   {
     kind: 'transaction-too-large',
@@ -55,11 +52,22 @@ export const DATA_ROWS: readonly PatternRow[] = [
     fix: suggestLargerBuffer,
     remedy: ({ bytes }) => ({ action: 'maxbuffer', bytes: Number(bytes) }),
   },
-  damageRow(
-    'epoch-files',
-    /The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/,
-    'its epoch files do not match its transactions',
-  ),
+  {
+    ...damageRow(
+      'epoch-files',
+      /The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/,
+      'its epoch files do not match its transactions',
+    ),
+    templates: [
+      {
+        exceptions: [
+          'The current epoch, {}, is older than the last zxid, {}',
+          'The accepted epoch, {} is less than the current epoch, {}',
+          'IOException: Found {} in {}',
+        ],
+      },
+    ],
+  },
   {
     ...damageRow(
       'snapshots-missing',
@@ -68,20 +76,37 @@ export const DATA_ROWS: readonly PatternRow[] = [
     ),
     cause: ({ message }) => `it cannot load its data: its snapshots are damaged or missing${formatDetail(message)}`,
     fix: () => ({
-      general: `Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA.general}`,
+      general: `Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA}`,
     }),
+    templates: [
+      { exceptions: ['No snapshot found, but there are log entries...', 'Not able to find valid snapshots in {}'] },
+    ],
   },
   // Servers log this since 3.9.4. Older versions start despite the gap, and then have different data than their peers.
-  damageRow('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
-  damageRow(
-    'log-damaged',
-    /CRC check failed|invalid magic number|Unreasonable length/,
-    'its transaction log is damaged',
-  ),
+  {
+    ...damageRow('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
+    templates: [{ messages: ['Committed proposal cached out of order: 0x{} is not the next proposal of 0x{}'] }],
+  },
+  {
+    ...damageRow(
+      'log-damaged',
+      /CRC check failed|invalid magic number|Unreasonable length/,
+      'its transaction log is damaged',
+    ),
+    templates: [
+      {
+        exceptions: [
+          'CRC check failed',
+          'Transaction log: {} has invalid magic number {}',
+          'Failed to process transaction type: {} error: {}',
+        ],
+      },
+    ],
+  },
   {
     ...damageRow('data-damaged', /EOFException/, 'a transaction log is shorter than its header', hasFailedOnLogHeader),
     fix: () => ({
-      general: `If the newest log.* file in dataLogDir/version-2 is smaller than 16 bytes, it contains no transactions: move it aside. If an older file is that small, transactions are lost. ${REPLACE_DATA.general}`,
+      general: `If the newest log.* file in dataLogDir/version-2 is smaller than 16 bytes, it contains no transactions: move it aside. If an older file is that small, transactions are lost. ${REPLACE_DATA}`,
     }),
   },
   damageRow('data-damaged', /Unable to load database on disk/, 'its files are damaged'),

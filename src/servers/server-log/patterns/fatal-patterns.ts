@@ -3,17 +3,21 @@
  */
 import { ADDRESS_ROWS, UNREACHABLE_ROWS } from './address-patterns.js';
 import { DATA_ROWS } from './data-patterns.js';
-import { formatDetail, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
+import { formatDetail, systemErrors, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
 
 const IDENTITY_ROWS: readonly PatternRow[] = [
   {
     kind: 'id-not-listed',
     regex: /My id (?<id>-?\d+) not in the peer list/,
-    cause: ({ id }) => `it is not in the peer list: its configuration does not list member ${id}`,
-    fix: ({ id }) => ({
+    cause: ({ id }) => `it is not in the peer list: its configuration does not list ${id ? `member ${id}` : 'its id'}`,
+    fix: ({ id = 'N' }) => ({
       general: `Correct the myid file in dataDir, or add a server.${id} line to zoo.cfg on all servers`,
       image: `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers`,
     }),
+    templates: [
+      { exceptions: ['My id {} not in the peer list', 'No QuorumServer correspoding to myid {}'] },
+      { messages: ['Setting LearnerType to {} but {} not in QuorumPeers.'], isExternal: true },
+    ],
   },
   {
     kind: 'myid-missing',
@@ -24,15 +28,17 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
         'Check that dataDir is the right folder, and write the number of its server.N line to the myid file there',
       image: 'Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR',
     }),
+    templates: [{ exceptions: ['myid file is missing', '{}myid file is missing'] }],
   },
   {
     kind: 'myid-invalid',
     regex: /serverid (?<id>.{0,80}) is not a number/,
-    cause: ({ id }) => `its myid file contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
+    cause: ({ id = 'null' }) => `its myid file contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
     fix: () => ({
       general: 'Write the number of its server.N line to the myid file in dataDir',
       image: 'Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid',
     }),
+    templates: [{ exceptions: ['serverid {} is not a number'] }],
   },
   {
     // The start script of a member on a swarm writes this, not ZooKeeper.
@@ -69,6 +75,29 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     fix: () => ({ general: 'Raise its memory and process limits, or give it a smaller heap' }),
     remedy: () => ({ action: 'memory' }),
     whileServing: 'any-run',
+    templates: [
+      {
+        exceptions: [
+          'OutOfMemoryError: unable to create...',
+          'OutOfMemoryError: Direct buffer memory',
+          'OutOfMemoryError: Cannot reserve...',
+          'OutOfMemoryError: Metaspace',
+          'OutOfDirectMemoryError',
+          'Cannot allocate memory',
+        ],
+        isExternal: true,
+      },
+      {
+        messages: [
+          'Could not reserve enough space for {}',
+          '# There is insufficient memory for the Java Runtime Environment to continue.',
+          '# Native memory allocation ({}) failed to {}',
+          'OpenJDK 64-Bit Server VM warning: INFO: os::commit_memory({}) failed...',
+          'Java HotSpot(TM) 64-Bit Server VM warning: INFO: os::commit_memory({}) failed...',
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'heap-full',
@@ -80,6 +109,17 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     }),
     remedy: () => ({ action: 'heap' }),
     whileServing: 'any-run',
+    templates: [
+      { exceptions: ['OutOfMemoryError'], isExternal: true },
+      {
+        messages: [
+          '# java.lang.OutOfMemoryError: {}',
+          '# -XX:OnOutOfMemoryError={}',
+          'Terminating due to java.lang.OutOfMemoryError: {}',
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'disk-full',
@@ -91,6 +131,16 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     }),
     remedy: () => ({ action: 'free-space' }),
     whileServing: 'any-run',
+    templates: [
+      {
+        exceptions: [
+          ...systemErrors('No space left on device'),
+          ...systemErrors('Disk quota exceeded'),
+          'There is not enough space on the disk',
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'permissions',
@@ -98,6 +148,16 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: ({ path }) =>
       `it cannot write its data: permission denied, or the file system is read-only${formatDetail(path)}`,
     fix: () => GRANT_WRITE_ACCESS,
+    templates: [
+      {
+        exceptions: [
+          'Cannot write to data directory {}',
+          'Cannot write to snap directory {}',
+          'Unable to create data directory {}',
+          'Unable to create snap directory {}',
+        ],
+      },
+    ],
   },
   {
     kind: 'permissions',
@@ -120,6 +180,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     regex: /(?:(?<path>\/\S*version-2[^\s:]*):? \(?|IOException: )Read-only file system/,
     cause: ({ path }) => `it cannot write its data: the file system is read-only${formatDetail(path)}`,
     fix: () => ({ general: 'Mount the data disk read-write. The kernel log shows whether errors made it read-only' }),
+    templates: [{ exceptions: [...systemErrors('Read-only file system')], isExternal: true }],
   },
   {
     kind: 'open-files',
@@ -130,6 +191,16 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
       image: 'Create the container with --ulimit nofile=65536, and look for a client that leaks connections',
     }),
     whileServing: 'this-run',
+    templates: [
+      {
+        exceptions: [
+          ...systemErrors('Too many open files'),
+          'Too many open files in system',
+          'No file descriptors available',
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'permissions',
@@ -147,7 +218,9 @@ const FIX_CONFIGURATION: LogFix = {
   image: 'Correct the ZOO_ variables and recreate the container, or correct the mounted zoo.cfg',
 };
 
-const FIX_JAVA_OPTIONS: LogFix = { general: 'Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS or conf/java.env' };
+const FIX_JAVA_OPTIONS: LogFix = {
+  general: 'Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS or conf/java.env',
+};
 
 /** Java 8 writes class files of version 52, and each later release adds one. */
 const toJavaRelease = (classFileVersion: string): number => Number(classFileVersion) - 44;
@@ -162,6 +235,7 @@ const CLASS_ROWS: readonly PatternRow[] = [
     cause: ({ version }) =>
       `its Java is too old for its jars (UnsupportedClassVersionError)${version ? `, which need Java ${toJavaRelease(version)}` : ''}`,
     fix: () => ({ general: 'Install a newer Java, and point JAVA_HOME to it' }),
+    templates: [{ exceptions: ['UnsupportedClassVersionError'], isExternal: true }],
   },
   {
     kind: 'java-classes',
@@ -171,6 +245,23 @@ const CLASS_ROWS: readonly PatternRow[] = [
       general:
         'Install the archive whose name ends in -bin.tar.gz, because the other one has only the sources. Otherwise check CLASSPATH, and that the jars in lib are readable',
     }),
+    templates: [
+      {
+        // Java translates this message.
+        messages: [
+          'Error: Could not find or load main class {}',
+          'Fehler: Hauptklasse {}',
+          'Erreur : impossible de trouver ou {}',
+          'Error: no se ha encontrado o cargado la clase principal {}',
+          'Erro: Não foi possível localizar nem carregar a classe principal {}',
+          '错误: 找不到或无法加载主类 {}',
+          '錯誤: 找不到或無法載入主要類別 {}',
+          'エラー: メイン・クラス{}',
+          '오류: 기본 클래스 {}',
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'java-options',
@@ -191,7 +282,11 @@ const CLASS_ROWS: readonly PatternRow[] = [
     kind: 'java-classes',
     regex: new RegExp(`${MAIN_FAILED}(?<error>UnsatisfiedLinkError: [^:\\n]*)`),
     cause: ({ error }) => `it cannot load a native library${formatDetail(error)}`,
-    fix: () => ({ general: 'Install the library, or turn off what needs it, such as snapshot.compression.method' }),
+    fix: () => ({
+      general:
+        'Install the library, check that java.io.tmpdir is not mounted with noexec, or turn off what needs it, such as snapshot.compression.method',
+    }),
+    templates: [{ exceptions: ['UnsatisfiedLinkError', 'SnappyError'], isExternal: true }],
   },
 ];
 
@@ -202,6 +297,25 @@ const CONFIGURATION_ROWS: readonly PatternRow[] = [
       /^(?<message>Unrecognized (?:VM )?option.*|Invalid (?:maximum|initial) heap size.*|Initial heap size set to a larger.*|Improperly specified VM option.*|Conflicting collector combinations.*|Multiple garbage collectors selected)/,
     cause: ({ message }) => `Java does not start${formatDetail(message)}`,
     fix: () => FIX_JAVA_OPTIONS,
+    templates: [
+      {
+        messages: [
+          'Unrecognized VM option {}',
+          'Unrecognized option: {}',
+          'Improperly specified VM option {}',
+          'Invalid maximum heap size: {}',
+          'Invalid initial heap size: {}',
+          'Initial heap size set to a larger value than the maximum heap size',
+          'Too small maximum heap',
+          'Too small initial heap',
+          'Conflicting collector combinations in option list...',
+          'Multiple garbage collectors selected',
+          'Invalid -Xlog option {}',
+          "Error: VM option '{}' is experimental...",
+        ],
+        isExternal: true,
+      },
+    ],
   },
   {
     kind: 'invalid-config',
@@ -219,11 +333,24 @@ const CONFIGURATION_ROWS: readonly PatternRow[] = [
   {
     kind: 'key-store',
     regex: /(?<store>Key|Trust)ManagerException: (?:[\w.]+Exception: )*(?<reason>.*)/,
-    cause: ({ store = '', reason }) => `it cannot read its ${store.toLowerCase()} store for TLS${formatDetail(reason)}`,
-    fix: ({ store = '' }) => ({
+    cause: ({ store = 'key or trust', reason }) =>
+      `it cannot read its ${store.toLowerCase()} store for TLS${formatDetail(reason)}`,
+    fix: ({ store = '*' }) => ({
       general: `Check the location, type, password and permissions of ssl.${store.toLowerCase()}Store and ssl.quorum.${store.toLowerCase()}Store`,
     }),
     whileServing: 'this-run',
+    templates: [
+      { exceptions: ['KeyManagerException', 'TrustManagerException', 'SSLContextException'] },
+      {
+        messages: [
+          'Error creating SSL context and options',
+          'Failed to create key manager',
+          'Failed to create trust manager',
+          'No trust manager available to authenticate',
+          'Failed to load authentication certificates for admin server.',
+        ],
+      },
+    ],
   },
 ];
 

@@ -23,6 +23,9 @@ const mayBeLag = (seen: bigint, last: bigint): boolean => last >= FIRST_ZXID_OF_
 
 const describeClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
 
+const formatStall = (ms: string | undefined): string => (ms ? `${ms} ms` : 'a long time');
+const doubleLimit = (max: string | undefined): string => (max ? String(2 * Number(max)) : 'HIGHER_LIMIT');
+
 const RAISE_LIMITS: LogFix = {
   general:
     'Look for a slow disk, long JVM pauses or network problems. Raise syncLimit, or initLimit if it happens while a member is syncing',
@@ -38,18 +41,23 @@ const SERVER_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general: 'Compare the members with "zkd znode diff", and resync the one that differs from the leader',
     }),
+    templates: [{ messages: ['First digest mismatch on txn: {}', 'Digests are not matching. Value is Zxid...'] }],
   },
   {
     kind: 'slow-fsync',
     regex: /fsync-ing the write ahead log in \S+ took (?<ms>\d+)ms/,
-    cause: ({ ms }) => `an fsync of its transaction log took ${ms} ms`,
+    cause: ({ ms }) => `an fsync of its transaction log took ${formatStall(ms)}`,
     fix: () => ({ general: 'Give the transaction logs (dataLogDir) a fast disk of their own' }),
+    templates: [
+      { messages: ['fsync-ing the write ahead log in {} took {}ms which will adversely effect operation latency...'] },
+    ],
   },
   {
     kind: 'jvm-pause',
     regex: /Detected pause in JVM or host machine.*approximately (?<ms>\d+) ?ms/,
-    cause: ({ ms }) => `the JVM or its host paused for ${ms} ms`,
+    cause: ({ ms }) => `the JVM or its host paused for ${formatStall(ms)}`,
     fix: () => ({ general: 'Look for swapping, a CPU limit, or a heap that is too small' }),
+    templates: [{ messages: ['Detected pause in JVM or host machine (eg GC): pause of approximately {} ms...'] }],
   },
   {
     kind: 'sync-timeout',
@@ -94,18 +102,27 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     ),
     accepts: isPlausibleLength,
     cause: ({ client, bytes }) =>
-      `it disconnected ${describeClient(client)} for a request of ${bytes} bytes, which is larger than jute.maxbuffer`,
+      `it disconnected ${describeClient(client)} for a request${bytes ? ` of ${bytes} bytes` : ''}, which is larger than jute.maxbuffer`,
     fix: suggestLargerBuffer,
+    templates: [{ exceptions: ['Len error...'] }],
   },
   {
     kind: 'authentication',
     regex: /SaslServer failed to initialize \(FIPS/,
-    cause: () => 'SASL authentication of a client failed, because FIPS mode does not allow DIGEST-MD5',
+    cause: () => 'SASL authentication failed, because FIPS mode does not allow DIGEST-MD5',
     fix: () => ({
       general: 'Use Kerberos or TLS certificates, or set fips-mode=false in zoo.cfg',
       image: 'Use Kerberos or TLS certificates, or add fips-mode=false to ZOO_CFG_EXTRA',
       flags: ['--set', 'fips-mode=false'],
     }),
+    templates: [
+      {
+        messages: [
+          '{} will not use DIGEST-MD5 as SASL mechanism, because FIPS mode is enabled.',
+          'SaslServer failed to initialize (FIPS mode may have blocked DIGEST-MD5). Cannot authenticate client.',
+        ],
+      },
+    ],
   },
   {
     kind: 'authentication',
@@ -117,8 +134,11 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     kind: 'authentication',
     // A client that swaps its arguments sends "user:password" as the scheme.
     regex: /(?:No authentication provider|Authentication failed) for scheme: (?<scheme>[^\s:]{1,40})/,
-    cause: ({ scheme }) => `authentication of a client with the scheme "${scheme}" failed`,
+    cause: ({ scheme }) => `authentication of a client${scheme ? ` with the scheme "${scheme}"` : ''} failed`,
     fix: () => ({ general: 'Correct the scheme or credentials of the client, or add an authProvider for that scheme' }),
+    templates: [
+      { messages: ['No authentication provider for scheme: {} has {}', 'Authentication failed for scheme: {}'] },
+    ],
   },
   {
     kind: 'authentication',
@@ -169,28 +189,37 @@ const CLIENT_ROWS: readonly PatternRow[] = [
   {
     kind: 'connection-limit',
     regex: /Too many connections from [^\s/]*\/(?<client>\S+) - max is (?<max>\d+)/,
-    cause: ({ client, max }) =>
+    cause: ({ client = 'a client', max = 'connections' }) =>
       `it rejected connections from ${client}, which had reached the limit of ${max} (maxClientCnxns)`,
     fix: ({ max }) => ({
-      general: `Unless that client leaks connections, set maxClientCnxns=${2 * Number(max)} in zoo.cfg`,
-      image: `Unless that client leaks connections, set ZOO_MAX_CLIENT_CNXNS=${2 * Number(max)}`,
-      flags: ['--set', `maxClientCnxns=${2 * Number(max)}`],
+      general: `Unless that client leaks connections, set maxClientCnxns=${doubleLimit(max)} in zoo.cfg`,
+      image: `Unless that client leaks connections, set ZOO_MAX_CLIENT_CNXNS=${doubleLimit(max)}`,
+      flags: ['--set', `maxClientCnxns=${doubleLimit(max)}`],
     }),
+    templates: [
+      { messages: ['Too many connections from {} - max is {}'] },
+      { exceptions: ['Too many connections from {} - max is {}'] },
+    ],
   },
   {
     kind: 'connection-limit',
     regex: /Too many connections (?:max allowed|\d+ - max) is (?<max>\d+)/,
-    cause: ({ max }) => `it rejected connections because it had reached the limit of ${max} (maxCnxns)`,
+    cause: ({ max = 'connections' }) => `it rejected connections because it had reached the limit of ${max} (maxCnxns)`,
     fix: ({ max }) => ({
-      general: `Unless a client leaks connections, set maxCnxns=${2 * Number(max)} in zoo.cfg`,
-      flags: ['--set', `maxCnxns=${2 * Number(max)}`],
+      general: `Unless a client leaks connections, set maxCnxns=${doubleLimit(max)} in zoo.cfg`,
+      flags: ['--set', `maxCnxns=${doubleLimit(max)}`],
     }),
+    templates: [
+      { messages: ['Too many connections {} - max is {}'] },
+      { exceptions: ['Too many connections max allowed is {}'] },
+    ],
   },
   {
     kind: 'quota',
     regex: /Quota exceeded: (?<path>\S+) \[?(?<usage>[^\]\n(]*)/,
-    cause: ({ path, usage }) => `the quota of ${path} is exceeded${formatDetail(usage)}`,
+    cause: ({ path = 'a znode', usage }) => `the quota of ${path} is exceeded${formatDetail(usage)}`,
     fix: () => ({ general: 'Delete znodes below that path, or raise the quota with "zkd znode quota set"' }),
+    templates: [{ messages: ['Quota exceeded: {}'] }],
   },
 ];
 

@@ -46,6 +46,7 @@ export type LogKind =
   | 'client-tls'
   | 'connection-limit'
   | 'quota'
+  | 'other'
   | 'exception';
 
 /**
@@ -74,11 +75,22 @@ export type LogRemedy =
 /** The named groups of a match. `peer` is the id of another member, and `client` the address of a client. */
 export type Captures = Readonly<Partial<Record<string, string>>>;
 
+/** The texts by which the catalog knows a fault, in the syntax of its templates. */
+export interface Templates {
+  readonly messages?: readonly string[];
+  /** Next to `messages`, these are the root exceptions to which the messages are restricted. */
+  readonly exceptions?: readonly string[];
+  /** Whether the texts come from an older version or another program, and so are not in the server's jar. */
+  readonly isExternal?: true;
+}
+
 export interface LogPattern {
   readonly kind: LogKind;
   readonly scope: LogScope;
   /** The pattern for a message together with its exceptions, one on each line. */
   readonly regex: RegExp;
+  /** If set, the catalog takes its explanation from this row, so `cause` and `fix` must also work without captures. */
+  readonly templates?: readonly Templates[];
   /** A pattern that captures additional values from the last matching message before this one. */
   readonly context?: RegExp;
   /** Returns the text that completes "member 1: ..." and "its log shows that ...". */
@@ -118,6 +130,7 @@ export const isPlausibleLength = ({ bytes }: Captures): boolean => Number(bytes)
 export const bufferSizeFor = (bytes: number): number => 2 ** Math.ceil(Math.log2(bytes));
 
 export function suggestLargerBuffer({ bytes }: Captures): LogFix {
+  if (bytes === undefined) return { general: 'Raise -Djute.maxbuffer on all servers and clients' };
   const setting = `jute.maxbuffer=${bufferSizeFor(Number(bytes))}`;
   return {
     general: `Start all servers and clients with the Java option -D${setting}, or a higher value`,
@@ -128,3 +141,13 @@ export function suggestLargerBuffer({ bytes }: Captures): LogFix {
 
 /** Returns the detail in parentheses, or an empty string if there is none. */
 export const formatDetail = (evidence: string | undefined): string => (evidence ? ` (${evidence})` : '');
+
+export const REPLACE_DATA =
+  'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise restore a backup';
+
+/** Returns the templates for the ways in which Java reports an error of the operating system. */
+export const systemErrors = (reason: string): string[] => [
+  reason,
+  `FileNotFoundException: {} (${reason})`,
+  `FileSystemException: {}: ${reason}`,
+];

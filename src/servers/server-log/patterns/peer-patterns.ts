@@ -20,17 +20,24 @@ const ROWS: readonly PatternRow[] = [
       image: 'Give each server its own ZOO_MY_ID, and correct /data/myid, which overrides it',
     }),
     whileServing: 'this-run',
+    templates: [{ messages: ['We got a connection request from a server with our own ID...'] }],
   },
   {
     kind: 'epoch-ahead',
     regex: /Leaders epoch, (?<leaderEpoch>\d+) is less than accepted epoch, (?<accepted>\d+)/,
     cause: ({ leaderEpoch, accepted }) =>
-      `it rejects the leader, whose epoch ${leaderEpoch} is lower than the epoch ${accepted} in its acceptedEpoch file`,
+      accepted
+        ? `it rejects the leader, whose epoch ${leaderEpoch} is lower than the epoch ${accepted} in its acceptedEpoch file`
+        : 'it rejects the leader, whose epoch is lower than the one in its acceptedEpoch file',
     fix: () => ({
       general:
         'Check that the other members have not lost their data. If they have the right data, move the version-2 folders of this server aside and start it',
     }),
     remedy: () => ({ action: 'rebuild' }),
+    templates: [
+      { messages: ['Proposed leader epoch {} is less than our accepted epoch {}'] },
+      { exceptions: ['Leaders epoch, {} is less than accepted epoch, {}', 'Error: Epoch of leader is lower'] },
+    ],
   },
   {
     kind: 'quorum-tls',

@@ -12,6 +12,9 @@ export interface UnwrappedLine {
   readonly line: string;
 }
 
+/** More spaces at the end of a line come from a terminal from which the log was copied. */
+const MAX_OWN_SPACES = 4;
+
 const ENGINE_TIME = String.raw`(?<timestamp>\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{4,9}(?:Z|[+-]\d\d:\d\d))`;
 const JOURNAL_TIME = String.raw`(?:(?<timestamp>${TIMESTAMP})|\p{L}{3,4}\.? [ \d]\d \d\d:\d\d:\d\d(?:\.\d+)?)`;
 
@@ -48,7 +51,16 @@ export function unwrapLine(saved: string): UnwrappedLine {
     timestamp = match.groups?.['timestamp'] ?? timestamp;
     line = line.slice(match[0].length);
   }
-  return { source, timestamp, line: line.trimEnd() };
+  return { source, timestamp, line: trimPadding(line) };
+}
+
+/** Removes the white space at the end of a line, except for that which belongs to the text of an exception. */
+function trimPadding(line: string): string {
+  const trimmed = line.trimEnd();
+  const padding = line.slice(trimmed.length).replace(/[\r\n]/g, '');
+  return padding !== '' && padding.length <= MAX_OWN_SPACES && trimmed.includes('Exception: ')
+    ? trimmed + padding
+    : trimmed;
 }
 
 /** Parses a line of `cluster logs --json`, of Docker's logging driver `json-file`, or of `journalctl --output json`. */

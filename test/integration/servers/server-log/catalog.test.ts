@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { SERVER_EXCEPTION_ROWS } from '../../../../src/servers/server-log/catalog/current/exceptions.js';
-import { CURRENT_ROWS } from '../../../../src/servers/server-log/catalog/tables.js';
+import { CURRENT_EXCEPTION_ROWS, CURRENT_ROWS } from '../../../../src/servers/server-log/catalog/tables.js';
 import { splitTemplate } from '../../../../src/servers/server-log/catalog/template-index.js';
 import { readJarTexts, type JarText, type JarTexts } from '../../../support/logs/jar-texts.js';
 import { BUILT_IMAGE } from '../../../support/images.js';
@@ -65,7 +64,7 @@ const describeTexts = (texts: readonly JarText[]): string[] =>
 
 describe('the catalog', () => {
   const messages = CURRENT_ROWS.flatMap((row) => row.messages);
-  const exceptions = SERVER_EXCEPTION_ROWS.flatMap((row) => row.exceptions);
+  const exceptions = CURRENT_EXCEPTION_ROWS.flatMap((row) => row.exceptions);
 
   it('has every warning and error of the server', () => {
     expect(jar.logged.length).toBeGreaterThan(400);

@@ -23,17 +23,17 @@ describe('the log that a real server wrote', () => {
   });
 
   it.each([
-    ['myid-missing', 'myid'],
-    ['port-in-use.admin', 'admin-server'],
+    ['myid-missing', 'myid-missing'],
+    ['port-in-use.admin', 'port-in-use'],
     ['address-not-local', 'address-not-local'],
     ['disk-full', 'disk-full'],
     ['quota', 'quota'],
     ['connection-limit', 'connection-limit'],
     ['request-too-large', 'request-too-large'],
     ['digest-mismatch', 'digest-mismatch'],
-    ['java-classes.version', 'java-version'],
+    ['java-classes.version', 'java-classes'],
     ['permissions.script', 'permissions'],
-  ])('shows the cause without the patterns: %s', (name, family) => {
+  ])('shows the cause in a single entry: %s', (name, family) => {
     const found = splitEntries(readSample(name)).map(classify);
     expect(found).toContainEqual(expect.objectContaining({ family, nature: 'cause' }));
   });
@@ -110,6 +110,11 @@ describe('a message', () => {
 });
 
 describe('the catalog', () => {
+  it('has complete texts for the patterns, although it captures no values', () => {
+    const texts = [...MESSAGE_ROWS, ...EXCEPTION_ROWS].flatMap(({ explanation, fix = '' }) => [explanation, fix]);
+    expect(texts.filter((text) => /undefined|NaN/.test(text))).toEqual([]);
+  });
+
   it('has no row that another one hides', () => {
     const hidden = MESSAGE_ROWS.filter(({ exceptions, logger }) => !exceptions && !logger).flatMap((row) =>
       row.messages.filter((template) => {

@@ -65,19 +65,6 @@ export const AUTHENTICATION_ROWS: readonly MessageRow[] = [
   {
     family: 'key-store',
     nature: 'cause',
-    messages: [
-      'Error creating SSL context and options',
-      'Failed to create key manager',
-      'Failed to create trust manager',
-      'No trust manager available to authenticate',
-      'Failed to load authentication certificates for admin server.',
-    ],
-    explanation: 'it cannot load a key store or trust store for TLS',
-    fix: 'Check the location, type, password and permissions of the stores in the ssl.* and ssl.quorum.* settings',
-  },
-  {
-    family: 'key-store',
-    nature: 'cause',
     messages: ['Exception occurred when reading secret from file {}'],
     explanation: 'it cannot read the file that contains the password of a key store or trust store',
     fix: 'Check the passwordPath settings, and that the user of the server may read those files',
@@ -138,13 +125,6 @@ export const AUTHENTICATION_ROWS: readonly MessageRow[] = [
     explanation: 'an authentication provider failed while it checked a client',
   },
   {
-    family: 'client-authentication',
-    nature: 'cause',
-    messages: ['No authentication provider for scheme: {} has {}', 'Authentication failed for scheme: {}'],
-    explanation: 'a client authenticated with an unknown scheme or with invalid credentials',
-    fix: 'Correct the scheme or credentials of the client, or add an authProvider for that scheme',
-  },
-  {
     family: 'anonymous-client',
     nature: 'harmless',
     messages: [
@@ -184,16 +164,6 @@ export const AUTHENTICATION_ROWS: readonly MessageRow[] = [
     messages: ['SaslServer will not use DIGEST-MD5 as SASL mechanism, because FIPS mode is enabled.'],
     explanation:
       'FIPS mode turns off DIGEST-MD5, which it reports for every connection. It matters only to those that use this mechanism',
-  },
-  {
-    family: 'fips-mode',
-    nature: 'cause',
-    messages: [
-      '{} will not use DIGEST-MD5 as SASL mechanism, because FIPS mode is enabled.',
-      'SaslServer failed to initialize (FIPS mode may have blocked DIGEST-MD5). Cannot authenticate client.',
-    ],
-    explanation: 'SASL authentication with DIGEST-MD5 fails, because FIPS mode does not allow it',
-    fix: 'Use Kerberos or TLS certificates, or set fips-mode=false in zoo.cfg',
   },
   {
     family: 'jaas',

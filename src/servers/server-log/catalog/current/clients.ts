@@ -123,13 +123,6 @@ export const CLIENT_ROWS: readonly MessageRow[] = [
     explanation: 'the client uses the protocol without the read-only flag, which matters only on a read-only server',
   },
   {
-    family: 'connection-limit',
-    nature: 'cause',
-    messages: ['Too many connections from {} - max is {}', 'Too many connections {} - max is {}'],
-    explanation: 'it rejects connections because a limit is reached',
-    fix: 'Look for a client that leaks connections. Otherwise raise maxClientCnxns, which applies to each address, or maxCnxns',
-  },
-  {
     family: 'connection-throttle',
     nature: 'cause',
     messages: ['Closing session 0x{}'],
@@ -194,14 +187,6 @@ export const CLIENT_ROWS: readonly MessageRow[] = [
     nature: 'symptom',
     messages: ['Error creating upgrade request'],
     explanation: "it could not turn a local session into a global one, so the client's ephemeral znode was not created",
-  },
-  {
-    family: 'quota',
-    nature: 'cause',
-    messages: ['Quota exceeded: {}'],
-    explanation:
-      'a client has exceeded a quota. A soft limit only causes this warning, and a hard limit rejects the write',
-    fix: 'Delete znodes below that path, or raise the quota with "zkd znode quota set"',
   },
   {
     family: 'quota',

@@ -134,13 +134,6 @@ export const ELECTION_ROWS: readonly MessageRow[] = [
     fix: 'Give all members the same server.N lines and restart them, or stop the server that does not belong to the ensemble',
   },
   {
-    family: 'duplicate-id',
-    nature: 'cause',
-    messages: ['We got a connection request from a server with our own ID...'],
-    explanation: 'another server uses the same id, or the address of a peer leads back to this server',
-    fix: 'Give each server the number of its own server.N line in its myid file, and use 0.0.0.0 only in its own line',
-  },
-  {
     family: 'peer-port',
     nature: 'symptom',
     messages: [

@@ -1,5 +1,5 @@
 /** The exceptions that ZooKeeper itself throws, above all those that end its start. */
-import { REPLACE_DATA, type ExceptionRow } from '../row.js';
+import type { ExceptionRow } from '../row.js';
 
 export const SERVER_EXCEPTION_ROWS: readonly ExceptionRow[] = [
   {
@@ -8,19 +8,6 @@ export const SERVER_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     exceptions: ['{} file is missing'],
     explanation: 'its configuration file does not exist',
     fix: 'Correct the path, or create the file. A new installation has only conf/zoo_sample.cfg, which you can copy to zoo.cfg',
-  },
-  {
-    family: 'myid',
-    nature: 'cause',
-    exceptions: [
-      'myid file is missing',
-      '{}myid file is missing',
-      'serverid {} is not a number',
-      'My id {} not in the peer list',
-      'No QuorumServer correspoding to myid {}',
-    ],
-    explanation: 'its myid file is missing, or does not contain the id of one of its server.N lines',
-    fix: 'Write the number of its server.N line to the file myid in dataDir',
   },
   {
     family: 'invalid-config',
@@ -177,65 +164,11 @@ export const SERVER_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     fix: 'Check the path in -Djava.security.auth.login.config, the sections of that file, and the keytab and principal in them',
   },
   {
-    family: 'key-store',
-    nature: 'cause',
-    exceptions: ['KeyManagerException', 'TrustManagerException', 'SSLContextException'],
-    explanation: 'it cannot load a key store or trust store for TLS',
-    fix: 'Check the location, type, password and permissions of the stores in the ssl.* and ssl.quorum.* settings',
-  },
-  {
-    family: 'permissions',
-    nature: 'cause',
-    exceptions: [
-      'Cannot write to data directory {}',
-      'Cannot write to snap directory {}',
-      'Unable to create data directory {}',
-      'Unable to create snap directory {}',
-    ],
-    explanation: 'it cannot create or write its data folders',
-    fix: 'Check the paths in dataDir and dataLogDir, and make them writable for the user that runs the server',
-  },
-  {
     family: 'data-folder-missing',
     nature: 'cause',
     exceptions: ['Missing data directory {}', 'Missing snap directory {}'],
     explanation: 'a data folder does not exist, and it is configured not to create one',
     fix: 'Check that the data disk is mounted. For a new server, run zkServer-initialize.sh',
-  },
-  {
-    family: 'directories-mixed',
-    nature: 'cause',
-    exceptions: ['Log directory has snapshot files...', 'Snapshot directory has log files...'],
-    explanation: 'dataDir and dataLogDir are mixed up',
-    fix: 'Do not delete anything. Move the log.* files to dataLogDir/version-2, and the snapshot.* files to dataDir/version-2',
-  },
-  {
-    family: 'snapshot-missing',
-    nature: 'cause',
-    exceptions: ['No snapshot found, but there are log entries...', 'Not able to find valid snapshots in {}'],
-    explanation: 'it has transaction logs, but no usable snapshot',
-    fix: `After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA}`,
-  },
-  {
-    family: 'data-damaged',
-    nature: 'cause',
-    exceptions: [
-      'The current epoch, {}, is older than the last zxid, {}',
-      'The accepted epoch, {} is less than the current epoch, {}',
-      'IOException: Found {} in {}',
-      'CRC check failed',
-      'Transaction log: {} has invalid magic number {}',
-      'Failed to process transaction type: {} error: {}',
-    ],
-    explanation: 'its snapshots, transaction logs or epoch files are damaged or do not fit together',
-    fix: REPLACE_DATA,
-  },
-  {
-    family: 'epoch-ahead',
-    nature: 'cause',
-    exceptions: ['Leaders epoch, {} is less than accepted epoch, {}', 'Error: Epoch of leader is lower'],
-    explanation: 'it rejects the leader, whose epoch is lower than one that this member has already accepted',
-    fix: 'Check that the other members have not lost their data. If they have the right data, move the version-2 folders of this server aside and start it',
   },
   {
     family: 'follower-ahead',
@@ -268,25 +201,11 @@ export const SERVER_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     fix: 'The ensemble recovers by itself. To make this rarer, reduce the rate of writes',
   },
   {
-    family: 'request-too-large',
-    nature: 'cause',
-    exceptions: ['Len error...'],
-    explanation: 'a request is larger than jute.maxbuffer',
-    fix: 'Write less data in one request, or raise -Djute.maxbuffer on all servers and clients',
-  },
-  {
     family: 'request-throttled',
     nature: 'cause',
     exceptions: ['Rejecting large request'],
     explanation: 'it rejected a request, because too many bytes of large requests were being processed',
     fix: 'Send fewer large requests at once, or raise largeRequestMaxBytes',
-  },
-  {
-    family: 'connection-limit',
-    nature: 'cause',
-    exceptions: ['Too many connections from {} - max is {}', 'Too many connections max allowed is {}'],
-    explanation: 'it rejects connections because a limit is reached',
-    fix: 'Look for a client that leaks connections. Otherwise raise maxClientCnxns, which applies to each address, or maxCnxns',
   },
   {
     family: 'mixed-versions',

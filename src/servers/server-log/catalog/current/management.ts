@@ -1,21 +1,16 @@
 /** The messages about the AdminServer, JMX, metrics and the audit log. */
 import { CLOSED_CONNECTION, NO_EXCEPTION, type MessageRow } from '../row.js';
 
-const ADMIN_SERVER_FAILED = ['Unable to start AdminServer, exiting abnormally', 'Problem starting AdminServer'];
-
 export const MANAGEMENT_ROWS: readonly MessageRow[] = [
   {
     family: 'admin-server',
-    nature: 'cause',
-    messages: ADMIN_SERVER_FAILED,
-    exceptions: ['Address already in use', 'Address in use', 'Failed to bind to {}'],
-    explanation: 'the port of its AdminServer, by default 8080, is already in use',
-    fix: 'In zoo.cfg, set admin.serverPort to a free port, or admin.enableServer=false',
-  },
-  {
-    family: 'admin-server',
     nature: 'symptom',
-    messages: [...ADMIN_SERVER_FAILED, 'Unable to start JettyAdminServer', 'Problem stopping AdminServer'],
+    messages: [
+      'Unable to start AdminServer, exiting abnormally',
+      'Problem starting AdminServer',
+      'Unable to start JettyAdminServer',
+      'Problem stopping AdminServer',
+    ],
     explanation: 'its AdminServer could not start or stop',
   },
   {

@@ -141,13 +141,6 @@ export const PROCESS_ROWS: readonly MessageRow[] = [
     explanation: 'it reached a state that its code does not expect, which points to a bug in ZooKeeper',
   },
   {
-    family: 'jvm-pause',
-    nature: 'cause',
-    messages: ['Detected pause in JVM or host machine (eg GC): pause of approximately {} ms...'],
-    explanation: 'the JVM or its host paused, so the server answered neither clients nor peers for that time',
-    fix: 'Look for swapping, a CPU limit, or a heap that is too small',
-  },
-  {
     family: 'shutdown',
     nature: 'transient',
     messages: [

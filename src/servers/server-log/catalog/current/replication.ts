@@ -1,5 +1,6 @@
 /** The messages about the connections between the leader and its followers and observers, and about syncing. */
-import { CLOSED_CONNECTION, INTERRUPTED, NO_EXCEPTION, REPLACE_DATA, type MessageRow } from '../row.js';
+import { REPLACE_DATA } from '../../patterns/pattern.js';
+import { CLOSED_CONNECTION, INTERRUPTED, NO_EXCEPTION, type MessageRow } from '../row.js';
 
 const LEADER_LOST = [
   'Exception when following the leader',
@@ -156,13 +157,6 @@ export const REPLICATION_ROWS: readonly MessageRow[] = [
     messages: ['Got zxid 0x{} expected 0x{}', 'DIFF sync got new epoch proposal 0x{}, last queued 0x{}, expected 0x{}'],
     explanation:
       'a zxid does not follow the previous one, which is normal for the first transaction after an election or a sync',
-  },
-  {
-    family: 'epoch-ahead',
-    nature: 'cause',
-    messages: ['Proposed leader epoch {} is less than our accepted epoch {}'],
-    explanation: 'it rejects the leader, whose epoch is lower than one that this member has already accepted',
-    fix: 'Check that the other members have not lost their data. If they have the right data, move the version-2 folders of this server aside and start it',
   },
   {
     family: 'sync-failed',

@@ -1,14 +1,8 @@
 /** The messages about snapshots, transaction logs and the data in memory. */
-import { REPLACE_DATA, type MessageRow } from '../row.js';
+import { REPLACE_DATA } from '../../patterns/pattern.js';
+import type { MessageRow } from '../row.js';
 
 export const STORAGE_ROWS: readonly MessageRow[] = [
-  {
-    family: 'slow-disk',
-    nature: 'cause',
-    messages: ['fsync-ing the write ahead log in {} took {}ms which will adversely effect operation latency...'],
-    explanation: 'the disk of its transaction log is slow, which delays every write and can end sessions or the quorum',
-    fix: 'Give the transaction logs (dataLogDir) a fast disk of their own',
-  },
   {
     family: 'slow-disk',
     nature: 'cause',
@@ -76,7 +70,6 @@ export const STORAGE_ROWS: readonly MessageRow[] = [
     family: 'log-gap',
     nature: 'cause',
     messages: [
-      'Committed proposal cached out of order: 0x{} is not the next proposal of 0x{}',
       'Highest txn zxid 0x{} is not covering the snapshot digest zxid 0x{}, which might lead to inconsistent state',
       'The txn 0x{} of snapshot digest does not exist...',
     ],
@@ -88,13 +81,6 @@ export const STORAGE_ROWS: readonly MessageRow[] = [
     nature: 'symptom',
     messages: ['Current zxid {} is <= {} for {}', '{}(highestZxid) > {}(next log) for type {}'],
     explanation: 'the zxids in its transaction log are not in ascending order',
-  },
-  {
-    family: 'digest-mismatch',
-    nature: 'cause',
-    messages: ['First digest mismatch on txn: {}', 'Digests are not matching. Value is Zxid...'],
-    explanation: 'its data does not match the digest of a transaction, so it may differ from that of the other members',
-    fix: 'Compare the members with "zkd znode diff", and resync the one that differs from the leader',
   },
   {
     family: 'acl-missing',

@@ -1,12 +1,6 @@
 /** The exceptions of Java and of the operating system that mean the same with any message. */
+import { systemErrors } from '../../patterns/pattern.js';
 import type { ExceptionRow } from '../row.js';
-
-/** Returns the templates for the ways in which Java reports an error of the operating system. */
-const systemErrors = (reason: string): string[] => [
-  reason,
-  `FileNotFoundException: {} (${reason})`,
-  `FileSystemException: {}: ${reason}`,
-];
 
 export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
   {
@@ -22,13 +16,6 @@ export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     exceptions: ['NoRouteToHostException', 'Network is unreachable', 'Network unreachable'],
     explanation: 'another host is down, or a firewall rejects the connection to it',
     fix: 'Check that the host is running and has that address, and that firewalls allow all ports of the server.N lines',
-  },
-  {
-    family: 'port-in-use',
-    nature: 'cause',
-    exceptions: ['Address already in use', 'Address in use', 'Port already in use: {}'],
-    explanation: 'a port on which it must listen is already in use',
-    fix: 'Stop the process that uses the port (ss -ltnp shows it), which may be another ZooKeeper, or choose another port',
   },
   {
     family: 'address-not-local',
@@ -57,13 +44,6 @@ export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     fix: 'Stop the process that uses the port (ss -ltnp shows it), or correct the address in zoo.cfg',
   },
   {
-    family: 'java-version',
-    nature: 'cause',
-    exceptions: ['UnsupportedClassVersionError'],
-    explanation: 'its Java is older than its jars require',
-    fix: 'Install a newer Java, and point JAVA_HOME to it',
-  },
-  {
     family: 'class-path',
     nature: 'cause',
     exceptions: ['NoClassDefFoundError', 'ClassNotFoundException'],
@@ -86,50 +66,11 @@ export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     fix: 'Remove the jars of other versions from the class path. If the missing method is in java.nio, the jars need Java 11 or later',
   },
   {
-    family: 'native-library',
-    nature: 'cause',
-    exceptions: ['UnsatisfiedLinkError', 'SnappyError'],
-    explanation: 'it cannot load a native library, such as that for Snappy or Netty',
-    fix: 'Check that the jars support this platform, and that java.io.tmpdir is writable and not mounted with noexec',
-  },
-  {
     family: 'java-version',
     nature: 'cause',
     exceptions: ['Cannot invoke "jdk.internal.platform.CgroupInfo.getMountPoint()"...'],
     explanation: 'this Java cannot read the control groups of the host',
     fix: 'Use an image with a newer Java, or add the Java option -XX:-UseContainerSupport',
-  },
-  {
-    family: 'memory-full',
-    nature: 'cause',
-    exceptions: [
-      'OutOfMemoryError: unable to create...',
-      'OutOfMemoryError: Direct buffer memory',
-      'OutOfMemoryError: Cannot reserve...',
-      'OutOfMemoryError: Metaspace',
-      'OutOfDirectMemoryError',
-      'Cannot allocate memory',
-    ],
-    explanation: 'it is out of memory outside the Java heap, or has reached its limit of threads',
-    fix: 'Raise its memory and process limits, or give it a smaller heap',
-  },
-  {
-    family: 'heap-full',
-    nature: 'cause',
-    exceptions: ['OutOfMemoryError'],
-    explanation: 'the Java heap is too small',
-    fix: 'Start Java with a larger -Xmx, or raise ZK_SERVER_HEAP',
-  },
-  {
-    family: 'disk-full',
-    nature: 'cause',
-    exceptions: [
-      ...systemErrors('No space left on device'),
-      ...systemErrors('Disk quota exceeded'),
-      'There is not enough space on the disk',
-    ],
-    explanation: 'a disk is full',
-    fix: 'Free up space, and set autopurge.purgeInterval=1 in zoo.cfg',
   },
   {
     family: 'permissions',
@@ -146,13 +87,6 @@ export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     fix: 'Give the user that runs the server access to that file and its folder. A start as root may have changed their owner',
   },
   {
-    family: 'read-only-disk',
-    nature: 'cause',
-    exceptions: [...systemErrors('Read-only file system')],
-    explanation: 'it cannot write a file, because the file system is read-only',
-    fix: 'Mount it read-write. The kernel log shows whether errors made it read-only',
-  },
-  {
     family: 'disk-error',
     nature: 'cause',
     exceptions: [
@@ -162,17 +96,6 @@ export const JAVA_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     ],
     explanation: 'the disk or network file system with its files has failed',
     fix: 'Read the kernel log (dmesg), and repair or replace the volume',
-  },
-  {
-    family: 'open-files',
-    nature: 'cause',
-    exceptions: [
-      ...systemErrors('Too many open files'),
-      'Too many open files in system',
-      'No file descriptors available',
-    ],
-    explanation: 'it has reached its limit of open files',
-    fix: 'Raise the limit (ulimit -n, or LimitNOFILE for systemd), and look for a client that leaks connections',
   },
   {
     family: 'file-missing',

@@ -32,44 +32,6 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     explanation: 'Java did not start. The lines next to this one give the reason',
   },
   {
-    family: 'java-options',
-    nature: 'cause',
-    messages: [
-      'Unrecognized VM option {}',
-      'Unrecognized option: {}',
-      'Improperly specified VM option {}',
-      'Invalid maximum heap size: {}',
-      'Invalid initial heap size: {}',
-      'Initial heap size set to a larger value than the maximum heap size',
-      'Too small maximum heap',
-      'Too small initial heap',
-      'Conflicting collector combinations in option list...',
-      'Multiple garbage collectors selected',
-      'Invalid -Xlog option {}',
-      "Error: VM option '{}' is experimental...",
-    ],
-    explanation: 'Java does not accept one of its options, often after an upgrade of Java',
-    fix: 'Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS or conf/java.env',
-  },
-  {
-    family: 'class-path',
-    nature: 'cause',
-    // Java translates this message.
-    messages: [
-      'Error: Could not find or load main class {}',
-      'Fehler: Hauptklasse {}',
-      'Erreur : impossible de trouver ou {}',
-      'Error: no se ha encontrado o cargado la clase principal {}',
-      'Erro: Não foi possível localizar nem carregar a classe principal {}',
-      '错误: 找不到或无法加载主类 {}',
-      '錯誤: 找不到或無法載入主要類別 {}',
-      'エラー: メイン・クラス{}',
-      '오류: 기본 클래스 {}',
-    ],
-    explanation: "Java does not find ZooKeeper's classes, or takes a misplaced option for the name of the main class",
-    fix: 'Install the archive whose name ends in -bin.tar.gz, because the other one has only the sources. Otherwise check CLASSPATH and the Java options',
-  },
-  {
     family: 'java-agent',
     nature: 'cause',
     messages: [
@@ -98,19 +60,6 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     fix: 'Create that file, and make it readable only for the user of the server',
   },
   {
-    family: 'memory-full',
-    nature: 'cause',
-    messages: [
-      'Could not reserve enough space for {}',
-      '# There is insufficient memory for the Java Runtime Environment to continue.',
-      '# Native memory allocation ({}) failed to {}',
-      'OpenJDK 64-Bit Server VM warning: INFO: os::commit_memory({}) failed...',
-      'Java HotSpot(TM) 64-Bit Server VM warning: INFO: os::commit_memory({}) failed...',
-    ],
-    explanation: 'Java cannot get the memory or the threads that it needs from the system',
-    fix: 'Give it a smaller heap, or raise the limits for memory and processes',
-  },
-  {
     family: 'thread-limit',
     nature: 'cause',
     messages: [
@@ -127,17 +76,6 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     messages: ['library initialization failed - unable to allocate file descriptor table...'],
     explanation: 'Java cannot allocate its table of file descriptors, because the limit of open files is too high',
     fix: 'Create the container with --ulimit nofile=65536',
-  },
-  {
-    family: 'heap-full',
-    nature: 'cause',
-    messages: [
-      '# java.lang.OutOfMemoryError: {}',
-      '# -XX:OnOutOfMemoryError={}',
-      'Terminating due to java.lang.OutOfMemoryError: {}',
-    ],
-    explanation: 'the Java heap is full, and the start script kills the server for that reason',
-    fix: 'Start Java with a larger -Xmx, or raise ZK_SERVER_HEAP',
   },
   {
     family: 'java-crash',
@@ -263,16 +201,6 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     nature: 'symptom',
     messages: ['Stopping zookeeper ... no zookeeper to stop...'],
     explanation: 'the start script found no PID file, so it has not started a server with this dataDir',
-  },
-  {
-    family: 'no-client-port',
-    nature: 'cause',
-    messages: [
-      'Unable to find either secure or unsecure client port in any configs. Terminating.',
-      'Client port not found in the server configs',
-    ],
-    explanation: 'the start script finds no client port in the configuration',
-    fix: 'Set clientPort=2181 in zoo.cfg, or end each server.N line with ";2181"',
   },
   {
     family: 'start-script',

@@ -201,13 +201,6 @@ export const OLDER_ROWS: readonly MessageRow[] = [
     fix: 'Give all members the same server.N lines and restart them, or stop the server that does not belong to the ensemble',
   },
   {
-    family: 'myid',
-    nature: 'cause',
-    messages: ['Setting LearnerType to {} but {} not in QuorumPeers.'],
-    explanation: 'its myid file does not contain the id of one of its server.N lines',
-    fix: 'Write the number of its server.N line to the file myid in dataDir',
-  },
-  {
     family: 'server-line',
     nature: 'cause',
     messages: ['{} does not have the form host:port or host:port:port...'],

@@ -1,0 +1,25 @@
+/** Explains the findings that only quote an exception, if the catalog knows that exception. Pure. */
+import type { LogAnalysis, LogFinding } from '../analyze.js';
+import { quoteLog } from '../quote.js';
+import { classify } from './classify.js';
+
+export const refineFindings = (analysis: LogAnalysis): LogAnalysis => ({
+  ...analysis,
+  findings: analysis.findings.map(refine),
+});
+
+function refine(finding: LogFinding): LogFinding {
+  const { kind, entry } = finding;
+  if (kind !== 'exception' && kind !== 'invalid-config') return finding;
+  const known = classify(entry);
+  const root = entry.exceptions.at(-1);
+  if (known?.fix === undefined || root === undefined) return finding;
+  const quote = quoteLog(root.replace(/^(?:\w+[.$])+/, ''));
+  const note = /\w[ \t]+$/.test(root) ? ', which ends with a space' : '';
+  return {
+    ...finding,
+    kind: kind === 'exception' ? 'other' : kind,
+    cause: `${known.explanation} ("${quote}"${note})`,
+    fix: known.family === kind ? { ...finding.fix, general: known.fix } : { general: known.fix },
+  };
+}
