@@ -1,14 +1,16 @@
 import type { InferredFlags } from '@oclif/core/interfaces';
-import { boolean, option, string } from '@oclif/core/flags';
+import { boolean, custom, option, string } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
 import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
 import { renderChecks, renderConclusion, renderOutage, renderSummary } from '../cli/render/doctor.js';
+import { inTimeZone } from '../cli/render/message-groups.js';
 import { trackNodes } from '../cli/terminal/node-progress.js';
 import {
   examine,
   examineSavedLogs,
   createReport,
+  parseSince,
   mapAdvice,
   type Conclusion,
   type Report,
@@ -22,6 +24,7 @@ import { unlessAborted } from '../runtime/process/interruption.js';
 interface DoctorResult {
   readonly conclusion: Conclusion<string>;
   readonly checks: readonly CheckResult<string>[];
+  readonly notes: readonly string[];
 }
 
 /** The result of examining the running servers. */
@@ -64,6 +67,12 @@ A check that needs more access is reported as "unknown", with a way to enable it
       helpValue: 'FILE',
       summary: 'Read a saved log of a server or client, or - for stdin. Can be repeated.',
     }),
+    since: custom({
+      helpValue: 'DURATION|TIME',
+      dependsOn: ['log'],
+      parse: async (input) => parseSince(input, Date.now()),
+      summary: 'Ignore lines of saved logs before this time, or older than this (10m).',
+    })(),
     all: boolean({ summary: 'Show every check and log message on a terminal.' }),
     strict: boolean({ summary: 'Exit with 10 for warnings, too.' }),
     output: option({
@@ -77,21 +86,21 @@ A check that needs more access is reported as "unknown", with a way to enable it
 
   async run(): Promise<DoctorResult> {
     const { flags } = await this.parse(Doctor);
-    const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
+    const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin, flags.since);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
     const queriesServers = flags.log === undefined || ['connect', 'cluster', 'kube'].some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
     const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));
-    const { conclusion, checks } = report;
+    const { conclusion, checks, notes } = report;
     // Servers that zkd could not query must not appear as down in the metrics.
     const servers = facts && !facts.portDenial ? facts.servers : [];
     if (flags.output === 'prometheus') this.output.print(renderMetrics(checks, servers, ensemble));
-    else this.#printReport(report, flags, queriesServers);
+    else this.#printReport(inTimeZone(report, savedLogs.utcOffsetMs), flags, queriesServers);
     const hasFailed = checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
     if (hasFailed) this.setExitCode('negative');
-    return { conclusion, checks };
+    return { conclusion, checks, notes };
   }
 
   #printReport(report: Report<string>, { all }: DoctorFlags, queriesServers: boolean): void {
@@ -99,7 +108,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const isFolded = this.context.stdout.isTTY === true && !all;
     const render = isFolded && queriesServers ? renderSummary : renderChecks;
     const details = isFolded && report.urgentChecks ? renderOutage(report, style) : render(report.checks, style);
-    this.output.printReport([...renderConclusion(report.conclusion, style), '', ...details]);
+    this.output.printReport([...renderConclusion(report.conclusion, style), '', ...details, ...report.notes]);
   }
 
   #rejectServerFlags(): void {

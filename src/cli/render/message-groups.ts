@@ -1,5 +1,5 @@
 /** Formats the groups of warnings and errors that the doctor has found in logs. */
-import type { CheckResult, MessageGroup } from '../../operations/doctor/index.js';
+import type { CheckResult, MessageGroup, Report } from '../../operations/doctor/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { Style } from '../terminal/style.js';
 
@@ -10,6 +10,17 @@ const MAX_RECENT_GROUPS = 20;
 const MAX_EARLIER_GROUPS = 5;
 const JAVA_PACKAGE = /^(?:\w+[.$])+/;
 const DATE_LENGTH = 'YYYY-MM-DD'.length;
+
+/** Shifts the times of all groups, so that they are printed as the log shows them. */
+export function inTimeZone(report: Report<string>, utcOffsetMs = 0): Report<string> {
+  const shift = (time: string | null): string | null => time && new Date(Date.parse(time) + utcOffsetMs).toISOString();
+  const shiftGroup = (group: MessageGroup): MessageGroup => ({
+    ...group,
+    firstTime: shift(group.firstTime),
+    lastTime: shift(group.lastTime),
+  });
+  return { ...report, checks: report.checks.map((check) => ({ ...check, groups: check.groups?.map(shiftGroup) })) };
+}
 
 /** Returns a section for the recent groups of a check, and one for the earlier ones. */
 export function renderMessageGroups(check: CheckResult<string>, style: Style, maxRecent = MAX_RECENT_GROUPS): string[] {

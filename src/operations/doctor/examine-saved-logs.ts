@@ -6,16 +6,17 @@ import {
   withLibraryFrames,
   type ClientLog,
 } from '../../servers/client-log/index.js';
+import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { refineFindings } from '../../servers/server-log/catalog/index.js';
 import {
   analyzeLog,
   mentionsServer,
-  readSavedLog,
   type LogAnalysis,
   type LogFinding,
   type SavedSource,
 } from '../../servers/server-log/index.js';
+import { readSources, type PastOutage, type Since } from './read-saved-log.js';
 
 export interface SavedLog {
   /** The name of the file, or of the pod or container if the file has the logs of several. */
@@ -29,11 +30,17 @@ export interface SavedLog {
   readonly author: 'server' | 'launcher' | 'unknown';
   readonly analysis: LogAnalysis;
   readonly hasTimeZone: boolean;
+  readonly file?: string;
+  readonly lastOutage?: PastOutage;
 }
 
 export interface SavedLogs {
   readonly servers: readonly SavedLog[];
   readonly clients: readonly ClientLog[];
+  /** The time zone of the first log, in which the report gives all times. */
+  readonly utcOffsetMs?: number;
+  /** What was left out. */
+  readonly notes?: readonly string[];
 }
 
 /** With these faults, Java or the start script fails before ZooKeeper has logged a line. */
@@ -41,20 +48,35 @@ const EARLY_FAULTS: readonly LogFinding['kind'][] = ['java-options', 'memory-ful
 const SERVER_NAME = /zk|zoo|keeper/i;
 
 /** Returns one log for each source in the files. Rejects with `usage` if a file is unreadable, empty or not text. */
-export async function examineSavedLogs(files: readonly string[], stdin: InputChunks): Promise<SavedLogs> {
-  const servers: SavedLog[] = [];
-  const clients: ClientLog[] = [];
-  for (const file of new Set(files)) {
-    const sources = await readSavedLog(file, { stdin });
-    const routed = sources.map((source) => routeSource(source, sources.length === 1));
-    const logs = routed.flatMap(({ server }) => server ?? []);
-    const clientLogs = routed.flatMap(({ client }) => client ?? []);
-    clients.push(...clientLogs);
-    // If a file has the logs of several services, those that have nothing to do with ZooKeeper are skipped.
-    const related = logs.filter(({ author }) => author !== 'unknown');
-    servers.push(...(related.length + clientLogs.length > 0 ? related : logs));
-  }
-  return { servers, clients };
+export async function examineSavedLogs(
+  files: readonly string[],
+  stdin: InputChunks,
+  since?: Since,
+): Promise<SavedLogs> {
+  const results: Required<SavedLogs>[] = [];
+  for (const file of new Set(files)) results.push(await examineFile(file, stdin, since));
+  const utcOffsetMs = results[0]?.utcOffsetMs;
+  const servers = results.flatMap((result) => result.servers);
+  const clients = results.flatMap((result) => result.clients).map((client) => ({ ...client, utcOffsetMs }));
+  if (since && servers.length + clients.length === 0)
+    throw new ZkdError('usage', 'No line has a timestamp after --since: pass a time as the log shows it');
+  return { servers, clients, utcOffsetMs, notes: results.flatMap(({ notes }) => notes) };
+}
+
+async function examineFile(file: string, stdin: InputChunks, since: Since | undefined): Promise<Required<SavedLogs>> {
+  const sources = await readSources(file, stdin, since);
+  const routed = sources
+    .filter(({ source }) => source.lines.length > 0)
+    .map(({ source, outage }) => ({ ...routeSource(source, sources.length === 1), outage }));
+  const logs = routed.flatMap(({ server, outage }) => (server ? { ...server, file, lastOutage: outage } : []));
+  const clients = routed.flatMap(({ client }) => client ?? []);
+  // If a file has the logs of several services, those that have nothing to do with ZooKeeper are skipped.
+  const related = logs.filter(({ author }) => author !== 'unknown');
+  const servers = related.length + clients.length > 0 ? related : logs;
+  const skipped = logs.filter((log) => !servers.includes(log)).map(({ name }) => name);
+  const notes = sources.flatMap((source) => source.notes);
+  if (skipped.length > 0) notes.push(`${skipped.join(', ')}: left out, because no line is about ZooKeeper`);
+  return { servers, clients, notes, utcOffsetMs: sources[0]?.source.utcOffsetMs ?? 0 };
 }
 
 /** An application with an embedded server, such as Solr, writes the logs of both a server and a client. */

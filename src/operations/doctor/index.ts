@@ -7,3 +7,4 @@ export type { Facts } from './facts.js';
 export type { MessageGroup } from './message-groups.js';
 export type { ServerFacts } from './server-facts.js';
 export { STATUSES } from './finding.js';
+export { parseSince } from './read-saved-log.js';

@@ -47,14 +47,14 @@ export function findActualId(server: ServerFacts): number | undefined {
   const reported = numericSetting(server, 'serverId');
   if (reported !== undefined) return reported;
   const entry = server.log?.entries.findLast(({ text }) => parseLineFields(text)?.memberId !== undefined);
-  return entry && parseLineFields(entry.text)?.memberId;
+  return entry ? parseLineFields(entry.text)?.memberId : numericSetting(server, 'myid');
 }
 
 /** Returns whether the host in a server.N line stands for this server. */
 export function isHostOf({ name, runtime }: ServerFacts, host: string): boolean {
   if (isLoopback(host)) return false;
   if (runtime?.pod) return host.split('.')[0] === runtime.name;
-  return [hostOf(name), runtime?.name].includes(host);
+  return [hostOf(name), runtime?.name, ...(runtime?.container?.hostNames ?? [])].includes(host);
 }
 
 /** Returns the id of the only line that has the server's own host. */

@@ -2,8 +2,9 @@
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
-import { conclude, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
+import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
 import { describeLiveState } from './conclusion/live-state.js';
+import { addLastOutage, describeLastOutage, suggestTrace } from './conclusion/past-outage.js';
 import { isCause, rankFindings, type CheckFinding, type Problem } from './conclusion/ranking.js';
 import { describeSavedState } from './conclusion/saved-state.js';
 import { runChecksWithLogs } from './diagnose.js';
@@ -19,6 +20,8 @@ export interface CheckResult<Text = Suggestion> extends Outcome<Text> {
 export interface Report<Text = Suggestion> {
   readonly conclusion: Conclusion<Text>;
   readonly checks: readonly CheckResult<Text>[];
+  /** What was left out of saved logs, and where to read on. */
+  readonly notes: readonly string[];
   /** During an outage, the ids of the checks that have found more than explained symptoms and hygiene. */
   readonly urgentChecks: readonly string[] | undefined;
 }
@@ -31,8 +34,13 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const problems = rankFindings(checks);
   const state = facts ? describeLiveState(facts, checks, problems) : describeSavedState(logs, checks, problems);
   const urgent = problems.filter(({ isExplained, rank }) => !isExplained && rank !== 'hygiene');
+  const labels = createLabels(facts, logs);
+  const present = conclude(state, problems, labels);
+  const conclusion = facts ? addReservation(present, checks) : addLastOutage(present, state.isOutage, logs, labels);
+  const pointers = [facts && describeLastOutage(logs), conclusion.state === 'healthy' ? undefined : suggestTrace(logs)];
   const report = {
-    conclusion: conclude(state, problems, createLabels(facts, logs)),
+    conclusion,
+    notes: [...(logs.notes ?? []), ...pointers.filter((text) => text !== undefined)],
     checks: checks.map((check) => toResult(check, problems)),
     urgentChecks: state.isOutage ? [...new Set(urgent.map(({ check }) => check))] : undefined,
   };
@@ -47,6 +55,15 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
     conclusion: { ...report.conclusion, nextSteps: map(report.conclusion.nextSteps) },
     checks: report.checks.map((check) => ({ ...check, cures: map(check.cures) })),
   };
+}
+
+/** A check passes with a fix if only the user can tell whether its finding is a problem, as for an empty tree. */
+function addReservation(conclusion: Conclusion, checks: readonly CheckFinding[]): Conclusion {
+  const { summary, causes, evidence, nextSteps } = conclusion;
+  const check = checks.find(({ status, cures }) => status === 'pass' && cures.length > 0);
+  if (!check) return conclusion;
+  const steps = [...nextSteps, ...check.cures].slice(0, MAX_LINES - causes.length - evidence.length);
+  return { ...conclusion, summary: `${summary}. Note that ${check.message}`, nextSteps: steps };
 }
 
 /** The check of the quorum lists the unavailable servers, so their causes become its parts. */

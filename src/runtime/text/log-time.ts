@@ -46,3 +46,13 @@ const formatSeconds = (ms: number): string => new Date(ms).toISOString().slice(0
 
 /** Formats Unix milliseconds like the times of the engine's logs. */
 export const toLogTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000000Z');
+
+/** Returns the offset of the time zone in which `timestamp` shows the same point in time as `utcTime`. */
+export function findUtcOffset(timestamp: string, utcTime: string): number {
+  const clockMs = Date.parse(`${timestamp.slice(0, 19).replace(' ', 'T')}Z`);
+  return Math.round((clockMs - Date.parse(utcTime)) / ZONE_STEP_MS) * ZONE_STEP_MS || 0;
+}
+
+/** Formats Unix milliseconds as a log in that time zone shows them. */
+export const formatLogClock = (ms: number, utcOffsetMs = 0): string =>
+  formatSeconds(ms + utcOffsetMs).replace('T', ' ');

@@ -111,6 +111,12 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
       startedAtMs: parseTime(container.startedAt),
       finishedAtMs: parseTime(container.finishedAt),
       isRestarting: state === 'restarting',
+      hostNames: [
+        container.hostname,
+        ...Object.values(container.networkAliases).flat(),
+        ...container.networks.map(({ address }) => address),
+      ],
+      networks: container.networks.map((network) => network.name),
       healthCheckOutput: container.lastHealthCheck?.output ?? '',
     },
   };

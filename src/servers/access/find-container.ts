@@ -29,7 +29,7 @@ export async function findContainerAccess(
 }
 
 /**
- * Returns the container behind an address. A stopped container is found by the port that it would publish, if it is the
+ * Returns the container behind an address. A stopped or disconnected container is found by the port that it would publish, if it is the
  * only ZooKeeper container with that port.
  */
 async function findServerContainer(engine: Engine, server: Address): Promise<ContainerDetails | undefined> {
@@ -51,7 +51,8 @@ async function findServerContainer(engine: Engine, server: Address): Promise<Con
   if (running) return engine.findContainer(running.id);
   const pool = new WorkPool(MAX_CONCURRENT_INSPECTIONS);
   const stopped = containers.filter(
-    ({ state, image }) => isEngineHost && state !== 'running' && /zookeeper/i.test(image),
+    ({ state, image, networks }) =>
+      isEngineHost && (state !== 'running' || networks.length === 0) && /zookeeper/i.test(image),
   );
   const details = await Promise.all(stopped.map(({ id }) => pool.run(() => engine.findContainer(id))));
   const matches = details.filter((container) => container?.configuredPorts.some(publishesAddress));

@@ -77,6 +77,9 @@ export interface ContainerRun {
   readonly isRestarting: boolean;
   /** What the last health check has printed. It may contain secrets. */
   readonly healthCheckOutput: string;
+  /** The names and addresses under which other containers reach it. */
+  readonly hostNames?: readonly string[];
+  readonly networks?: readonly string[];
 }
 
 /** A port of the server that is reachable at an address of its host. */

@@ -2,6 +2,7 @@
 import { escapeRegExp } from '../../runtime/text/escape-regexp.js';
 import type { Classification } from '../server-log/catalog/index.js';
 import type { LogEntry } from '../server-log/index.js';
+import { findSystemError, OTHER_CLIENT_CONNECTED } from './system-errors.js';
 import { CONNECTION_CAUSES, CONNECTION_FAILURES } from './tables/connection.js';
 import { HARMLESS_ROWS } from './tables/harmless.js';
 import { CALLBACK_ROW, REQUEST_ROWS } from './tables/requests.js';
@@ -77,13 +78,23 @@ export const isClientEntry = (entry: LogEntry): boolean =>
   isFromClientLibrary(entry) ||
   CLIENT_MESSAGE.test(entry.text) ||
   SHARED_LIBRARY.test(entry.text) ||
-  BARE_KAZOO_MESSAGE.test(entry.message);
+  BARE_KAZOO_MESSAGE.test(entry.message) ||
+  OTHER_CLIENT_CONNECTED.test(entry.text) ||
+  findSystemError(entry.text) !== undefined;
 
 /** Returns whether an application's log has entries about ZooKeeper. */
 export const isClientLog = (entries: readonly LogEntry[]): boolean => entries.some(isClientEntry);
 
 /** Returns the first row that matches an entry of a client. */
-export function matchRow(entry: LogEntry): RowMatch | undefined {
+export const matchRow = (entry: LogEntry): RowMatch | undefined => matchTemplate(entry) ?? matchSystemError(entry);
+
+function matchSystemError({ text, message, exceptions }: LogEntry): RowMatch | undefined {
+  const error = findSystemError(text);
+  const row = CLIENT_ROWS.find(({ family }) => family === error?.family);
+  return error && row && { row, template: error.wording, line: exceptions.at(-1) ?? message, value: NaN };
+}
+
+function matchTemplate(entry: LogEntry): RowMatch | undefined {
   if (!ANY_PATTERN.test(entry.text)) return undefined;
   // The root cause is the most precise line.
   const lines = [...entry.exceptions.toReversed(), entry.message];

@@ -1,4 +1,5 @@
 /** Finds what the servers logged when a client had a problem, or about its session. Pure. */
+import { formatLogClock } from '../../runtime/text/log-time.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { EnsembleHistory } from '../server-log/elections/index.js';
 import {
@@ -23,6 +24,8 @@ export interface ServerLog {
 export interface ClientLog {
   readonly name: string;
   readonly analysis: ClientAnalysis;
+  /** The time zone in which times are reported. */
+  readonly utcOffsetMs?: number;
   readonly hasTimeZone: boolean;
 }
 
@@ -78,7 +81,7 @@ export function explainFromServers(
   const clocks = describeClocks(client, servers, offsetMs);
   const events = problems.flatMap((problem) => observe(problem, periodOf(problem), servers));
   const eventTexts = [...new Set(events.map(({ text }) => text))].slice(0, MAX_OBSERVATIONS);
-  const expiries = new Set(problems.flatMap((problem) => describeExpiries(problem, servers)));
+  const expiries = new Set(problems.flatMap((problem) => describeExpiries(problem, servers, client)));
   const fixes = events.flatMap(({ text, fix }) => (fix !== undefined && eventTexts.includes(text) ? [fix] : []));
   if (events.length > 0)
     return { texts: [`at that time${clocks}, ${eventTexts.join(', and ')}`, ...expiries], fixes, showsEvent: true };
@@ -195,13 +198,15 @@ function findRestarts(servers: readonly ServerLog[], { startMs, endMs }: Period)
 }
 
 /** A session id identifies the client, so this needs no clock. */
-function describeExpiries({ row, session }: ClientProblem, servers: readonly ServerLog[]): string[] {
+function describeExpiries({ row, session }: ClientProblem, servers: readonly ServerLog[], client: ClientLog): string[] {
   if (session === undefined || !['expired', 'client-paused'].includes(row.family)) return [];
   return servers.flatMap(({ name, analysis }) => {
     const expiry = traceSession(session, [analysis.entries]).find(({ kind }) => kind === 'expired');
     if (!expiry) return [];
     const timeout = formatDurationMs(expiry.timeoutMs ?? 0);
-    return [`${name} expired the session ${session}${formatAt(expiry.timeMs)}, after ${timeout} without a heartbeat`];
+    return [
+      `${name} expired the session ${session}${formatAt(expiry.timeMs, client.utcOffsetMs)}, after ${timeout} without a heartbeat`,
+    ];
   });
 }
 
@@ -221,5 +226,5 @@ function describeAbsence(period: Period, servers: readonly ServerLog[], clocks: 
 }
 
 /** Returns " at" and a time to the second, or an empty string for a log without timestamps. */
-export const formatAt = (timeMs: number): string =>
-  Number.isNaN(timeMs) ? '' : ` at ${new Date(timeMs).toISOString().slice(0, 19).replace('T', ' ')}`;
+export const formatAt = (timeMs: number, utcOffsetMs: number | undefined): string =>
+  Number.isNaN(timeMs) ? '' : ` at ${formatLogClock(timeMs, utcOffsetMs)}`;

@@ -1,6 +1,7 @@
 /** Follows a client through its log, because the meaning of a lost connection depends on what came before. Pure. */
 import type { LogEntry } from '../server-log/index.js';
 import { matchRow, type RowMatch } from './classify.js';
+import { OTHER_CLIENT_CONNECTED } from './system-errors.js';
 import { CLIENT_PAUSED, CONNECT_TIMEOUT, EXPIRED, HANDSHAKE_CLOSED, RECONNECT_CLOSED } from './tables/connection.js';
 import type { ClientRow, TableRow } from './tables/row.js';
 import { JAAS_SECTION } from './tables/security.js';
@@ -78,7 +79,7 @@ export function readClientHistory(entries: readonly LogEntry[], allEntries: read
   for (const entry of entries) {
     const startsSession = state.isNewClient;
     advance(state, entry);
-    if (CONNECTED.test(entry.message)) connects.push({ entry, session: state.session, startsSession });
+    if (showsConnection(entry)) connects.push({ entry, session: state.session, startsSession });
     const match = matchRow(entry);
     if (!match || match.row.nature === 'harmless') continue;
     const { server, session } = state;
@@ -91,6 +92,9 @@ export function readClientHistory(entries: readonly LogEntry[], allEntries: read
   return { incidents: [...incidents, ...pauses].sort((a, b) => a.entry.lineIndex - b.entry.lineIndex), connects };
 }
 
+const showsConnection = ({ message }: LogEntry): boolean =>
+  CONNECTED.test(message) || OTHER_CLIENT_CONNECTED.test(message);
+
 const readTimeoutMs = ({ message }: LogEntry): number | undefined => Number(TIMEOUT.exec(message)?.[1]) || undefined;
 
 function advance(state: ClientState, entry: LogEntry): void {
@@ -98,7 +102,7 @@ function advance(state: ClientState, entry: LogEntry): void {
   if (port !== undefined) state.server = `${name === '' ? ip : name}:${port}`;
   state.session = SESSION.exec(entry.text)?.[1] ?? state.session;
   state.timeoutMs = readTimeoutMs(entry) ?? state.timeoutMs;
-  if (CONNECTED.test(entry.message)) {
+  if (showsConnection(entry)) {
     state.phase = 'connected';
     state.lostAtMs = undefined;
     state.isNewClient = false;

@@ -142,13 +142,13 @@ function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], pattern
   return findSeries(patterns, run, ({ requires }) => requires?.(texts) ?? true);
 }
 
-/** Returns the recent faults with peers. A fault is left out if the server has received a vote from that peer since. */
+/** Returns the recent faults with peers. A fault is left out if the server has heard from that peer since. */
 function findPeerFaults(run: readonly LogEntry[], nowMs: number): MatchSeries[] {
   const entries = selectRecent(run, nowMs, RECENT_PEER_MS);
   const isResolved = ({ last: { captures, entry } }: MatchSeries): boolean => {
     if (captures['peer'] === undefined) return false;
     const vote = new RegExp(
-      String.raw`Notification: .*(?:n\.sid:${captures['peer']},| ${captures['peer']} \(n\.sid\))`,
+      String.raw`Notification: .*(?:n\.sid:${captures['peer']},| ${captures['peer']} \(n\.sid\))|Follower sid: ${captures['peer']} : info`,
     );
     return entries.some(({ text, lineIndex }) => lineIndex > entry.lineIndex && vote.test(text));
   };

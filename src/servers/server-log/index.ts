@@ -16,3 +16,5 @@ export { readLoggedSettings } from './logged-settings.js';
 export { showsServing, splitRuns } from './server-state.js';
 export { readTlsMismatch } from './tls-mismatch.js';
 export { NEEDED_INFO_MESSAGES } from './needed-messages.js';
+export { analyzeOutage } from './saved/explain-outage.js';
+export { OutageTracker } from './saved/outage-tracker.js';

@@ -11,9 +11,9 @@ const ELECTION_LINE = /(?<!set to) LOOKING(?: \(org\.apache\..*)?$|Notification 
 const EXIT_LINE =
   /exiting abnormally|Exiting JVM with code|Severe unrecoverable error|^Exception in thread "main"|Could not create the Java Virtual Machine|-XX:OnOutOfMemoryError="|insufficient memory for the Java/;
 
-export const showsServing = ({ text }: LogEntry): boolean => SERVING_LINE.test(text);
-export const showsExit = ({ text }: LogEntry): boolean => EXIT_LINE.test(text);
-export const showsElection = ({ text }: LogEntry): boolean => ELECTION_LINE.test(text);
+export const showsServing = ({ text }: Pick<LogEntry, 'text'>): boolean => SERVING_LINE.test(text);
+export const showsExit = ({ text }: Pick<LogEntry, 'text'>): boolean => EXIT_LINE.test(text);
+export const showsElection = ({ text }: Pick<LogEntry, 'text'>): boolean => ELECTION_LINE.test(text);
 
 /**
  * Splits the entries into runs, oldest first. Each startup of the server begins a run. There is always at least one

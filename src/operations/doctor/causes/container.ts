@@ -5,7 +5,7 @@ import { formatAgo } from '../checks/age.js';
 import { explainOutage, type Explanation } from '../checks/log.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
-import { labelOf } from '../members.js';
+import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 
 const KILL_CODE = 137;
@@ -55,4 +55,35 @@ export function explainSuspension({ cpu, settings, runtime, name }: ServerFacts)
   const resume = `kill -CONT ${Number(settings.get('pid'))}`;
   const fix = runtime?.container ? cmd`docker exec ${runtime.name} sh -c ${resume}` : `Run "${resume}" on ${name}`;
   return { cause: 'its process is suspended, as after SIGSTOP', fixes: [fix] };
+}
+
+/** Explains the outage of a container that is missing from the network on which the other members reach each other. */
+export function explainDisconnection(server: ServerFacts, { servers }: Facts): Explanation | undefined {
+  const own = server.runtime?.container?.networks;
+  if (!own || server.runtime?.state !== 'running') return undefined;
+  const others = servers.filter((other) => other !== server && isResponding(other));
+  const isShared = (name: string): boolean =>
+    others.every(({ runtime }) => runtime?.container?.networks?.includes(name));
+  const network = others[0]?.runtime?.container?.networks?.find(isShared);
+  const usesContainerNames = readMemberLines(server).some(({ host }) =>
+    others.some(({ runtime }) => runtime?.name === host || runtime?.container?.hostNames?.includes(host)),
+  );
+  const isIsolated = own.length === 0 || (others.length > 1 && usesContainerNames && !own.some(isShared));
+  if (network === undefined || !isIsolated) return undefined;
+  const id = findActualId(server);
+  const name = labelOf(server);
+  const host = others.flatMap(readMemberLines).find((line) => line.id === id)?.host ?? name;
+  const identity = host === name ? [] : [/^[\d.]+$/.test(host) ? '--ip' : '--alias', host];
+  return {
+    cause: `its container is not connected to the network ${network} of the other members`,
+    // The server may still listen on the address that it had before.
+    fixes: [cmd`docker network connect ${identity} ${network} ${name}`, ...suggestStart(server)],
+  };
+}
+
+/** Explains the outage of a server whose configuration was found on its host, but not its process. */
+export function explainMissingProcess(server: ServerFacts): Explanation | undefined {
+  const { runsIn, settings, name } = server;
+  if (runsIn !== 'host' || isResponding(server) || !settings.has('config') || settings.has('pid')) return undefined;
+  return { cause: 'its process is not running', fixes: [`Start the server ${name}, with systemctl or zkServer.sh`] };
 }

@@ -9,7 +9,13 @@ import { fail, OUTAGE_SYMPTOMS, ranked, type Finding, type Significance } from '
 import { isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { explainConfiguration } from './configuration.js';
-import { explainIntervention, explainSuspension, suggestStart } from './container.js';
+import {
+  explainDisconnection,
+  explainIntervention,
+  explainMissingProcess,
+  explainSuspension,
+  suggestStart,
+} from './container.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
 const LOGGED: Significance = { rank: 'log', explains: [...OUTAGE_SYMPTOMS, 'memory', 'disk'] };
@@ -34,11 +40,13 @@ export function findOutageCauses(facts: Facts): Finding[] {
 function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
+    report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
     report(withStart(explainMemoryKill(server, facts), server), FACT) ??
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
-    report(withStart(explainFatalFault(server, facts), server), LOGGED) ??
+    report(explainFatalFault(server, facts), LOGGED) ??
+    report(findOutageFault(server) ? undefined : explainMissingProcess(server), FACT) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
     describeSymptom(server, facts)
   );
@@ -50,8 +58,10 @@ const withStart = (explanation: Explanation | undefined, server: ServerFacts): E
 function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | undefined {
   const fault = findOutageFault(server);
   if (fault?.scope !== 'fatal' || fault.kind === 'exception') return undefined;
+  // A server with damaged data would only crash again.
+  if (fault.remedy?.action === 'rebuild') return explainOutage(server, facts);
   const fix = suggestMoreResources(server, fault.kind);
-  return fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] };
+  return withStart(fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] }, server);
 }
 
 function describeSymptom(server: ServerFacts, facts: Facts): Finding {

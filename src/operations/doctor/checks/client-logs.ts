@@ -54,7 +54,9 @@ function checkClient(client: ClientLog, groups: readonly LogGroup[], servers: re
   if (!connect) return unknownWithoutSession(client);
   const attempts = problems.reduce((sum, { count }) => sum + count, 0);
   const delay = problems[0] ? ` after ${formatCount(attempts, 'failed attempt')} ("${problems[0].quote}")` : '';
-  return pass(`the client connected${formatAt(connect.entry.timeMs)}${delay}, and logged no problem with ZooKeeper`);
+  return pass(
+    `the client connected${formatAt(connect.entry.timeMs, client.utcOffsetMs)}${delay}, and logged no problem with ZooKeeper`,
+  );
 }
 
 function unknownWithoutSession({ analysis }: ClientLog): Finding {
@@ -73,11 +75,12 @@ function evaluateProblems(
   servers: readonly ServerLog[],
 ): Finding {
   const serverSide = servers.length > 0 ? explainFromServers(problems, client, servers) : undefined;
-  const message = [...problems.map(describeProblem), ...(serverSide?.texts ?? [])].join('; ');
+  const texts = problems.map((problem) => describeProblem(problem, client));
+  const message = [...texts, ...(serverSide?.texts ?? [])].join('; ');
   const report = problems.some((problem) => isOngoing(problem, client)) ? fail : warn;
   const isKnown =
     serverSide?.showsEvent === true || problems.some(({ row }) => row.nature !== 'symptom' && row.fix !== undefined);
-  const cause = [...problems.slice(0, 1).map(describeProblem), ...(serverSide?.texts.slice(0, 1) ?? [])].join('; ');
+  const cause = [...texts.slice(0, 1), ...(serverSide?.texts.slice(0, 1) ?? [])].join('; ');
   return ranked(report(message, ...suggestFixes(problems, serverSide)), { rank: isKnown ? 'log' : 'symptom', cause });
 }
 
@@ -92,12 +95,12 @@ function suggestFixes(problems: readonly ClientProblem[], serverSide: ServerSide
   return needsServers ? [...fixes, "Save the servers' logs, and pass them with --log too"] : fixes;
 }
 
-const describeProblem = (problem: ClientProblem): string =>
-  `${problem.row.explanation} (${[`"${problem.quote}"`, ...describeCircumstances(problem)].join(', ')})`;
+const describeProblem = (problem: ClientProblem, client: ClientLog): string =>
+  `${problem.row.explanation} (${[`"${problem.quote}"`, ...describeCircumstances(problem, client)].join(', ')})`;
 
-function describeCircumstances({ row, servers, count, last, recovery }: ClientProblem): string[] {
+function describeCircumstances({ row, servers, count, last, recovery }: ClientProblem, client: ClientLog): string[] {
   const named = row.scope === 'connection' ? servers.slice(0, MAX_NAMED_SERVERS) : [];
-  const at = formatAt(last.timeMs);
+  const at = formatAt(last.timeMs, client.utcOffsetMs);
   const parts = [
     named.length > 0 ? `server ${named.join(' and ')}` : '',
     count > 1 ? `${count} times` : '',

@@ -22,7 +22,7 @@ import {
   type Finding,
 } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
-import { formatAgo } from './age.js';
+import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { NEEDS_LEADER_METRICS } from './ensemble.js';
 
 const RECENT_ELECTION_MS = 300_000;
@@ -39,12 +39,12 @@ export const checkElections: Check = (facts) => {
   const { history, nowMs } = joinLiveLogs(facts);
   const agoMs = findLastElectionAge(facts);
   const elections = history.findElections(nowMs - RECENT_ELECTION_MS, agoMs === undefined ? undefined : nowMs - agoMs);
-  const findings = reportElections(elections, nowMs, suggestFallbacks(facts));
+  const findings = reportElections(elections, relativeTo(nowMs), suggestFallbacks(facts));
   const coverage = checkCoverage(facts);
   return combineFindings(findings.length > 0 && coverage.status === 'pass' ? findings : [...findings, coverage]);
 };
 
-export function checkSavedElections({ servers }: SavedLogs): Finding | undefined {
+export function checkSavedElections({ servers, utcOffsetMs }: SavedLogs): Finding | undefined {
   const { history, nowMs } = joinSavedLogs(servers);
   const hasKnownOutage = servers.some(({ analysis }) => analysis.findings.some(({ explainsOutage }) => explainsOutage));
   const elections = history
@@ -55,7 +55,7 @@ export function checkSavedElections({ servers }: SavedLogs): Finding | undefined
     forTimeout: [`${LOOK_FOR_STALLS}, raise syncLimit in zoo.cfg`],
     forUnknown: ['Pass the logs of all members, at level INFO'],
   };
-  return combineFindings(reportElections(elections, nowMs, fallbacks));
+  return combineFindings(reportElections(elections, asLogged(utcOffsetMs), fallbacks));
 }
 
 /** Returns how long ago the last election ended, if the servers report one apart from that at their startup. */
@@ -91,12 +91,12 @@ function suggestFallbacks({ servers }: Facts): Fallbacks {
 }
 
 /** Returns one finding for each kind of reason, with the evidence of its last election. */
-function reportElections(elections: readonly Election[], nowMs: number, fallbacks: Fallbacks): Finding[] {
+function reportElections(elections: readonly Election[], formatTime: TimeFormat, fallbacks: Fallbacks): Finding[] {
   const lastByKind = new Map(elections.map((election) => [election.reason?.kind, election]));
   return [...lastByKind].map(([kind, { timeMs, reason }]) => {
     const count = elections.filter((election) => election.reason?.kind === kind).length;
-    const ago = formatAgo(nowMs - timeMs);
-    const subject = count === 1 ? `an election ${ago}` : `${formatCount(count, 'election')}, the last one ${ago}`;
+    const when = formatTime(timeMs);
+    const subject = count === 1 ? `an election ${when}` : `${formatCount(count, 'election')}, the last one ${when}`;
     if (!reason) return warn(`${subject}, for a reason that no available log shows`, ...fallbacks.forUnknown);
     const message = `${subject}, because ${reason.cause}`;
     if (INTENDED_REASONS.includes(reason.kind)) return pass(message);

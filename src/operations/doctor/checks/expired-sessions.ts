@@ -8,7 +8,7 @@ import { joinLiveLogs, joinSavedLogs, type EnsembleLogs } from '../ensemble-logs
 import type { SavedLogs } from '../examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { isLeader, metricOf, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
-import { formatAgo } from './age.js';
+import { asLogged, relativeTo, type TimeFormat } from './age.js';
 
 /** A client that is killed leaves its session to expire, so a few expiries are normal. */
 const MIN_ALARMING_COUNT = 5;
@@ -26,8 +26,8 @@ export const selectRecentExpiries = ({ members, nowMs }: EnsembleLogs): Expiry[]
 export const checkExpiredSessions: Check = (facts) =>
   reportExpiries(joinLiveLogs(facts), facts.clientNames) ?? checkWithoutLoggedExpiries(facts);
 
-export const checkSavedExpiries = ({ servers }: SavedLogs): Finding | undefined =>
-  reportExpiries(joinSavedLogs(servers));
+export const checkSavedExpiries = ({ servers, utcOffsetMs }: SavedLogs): Finding | undefined =>
+  reportExpiries(joinSavedLogs(servers), undefined, asLogged(utcOffsetMs));
 
 /** Only a leader expires sessions. It logs that at level INFO, and counts it since its startup. */
 function checkWithoutLoggedExpiries({ servers }: Facts): Finding {
@@ -43,13 +43,18 @@ function checkWithoutLoggedExpiries({ servers }: Facts): Finding {
   return count < MIN_ALARMING_COUNT ? pass(message) : unknown(`${message}; only its log shows when`, fix);
 }
 
-function reportExpiries(logs: EnsembleLogs, clientNames: Facts['clientNames'] = new Map()): Finding | undefined {
+function reportExpiries(
+  logs: EnsembleLogs,
+  clientNames: Facts['clientNames'] = new Map(),
+  savedTime?: TimeFormat,
+): Finding | undefined {
   const expiries = selectRecentExpiries(logs);
   const last = expiries.at(-1);
   if (!last) return undefined;
   const ageMs = logs.nowMs - last.timeMs;
-  const when = Number.isNaN(ageMs) ? '' : ` ${PERIOD}`;
-  const age = Number.isNaN(ageMs) ? '' : `, ${formatAgo(ageMs)}`;
+  const when = Number.isNaN(ageMs) ? '' : ` ${PERIOD}${savedTime ? ' of the log' : ''}`;
+  const formatTime = savedTime ?? relativeTo(logs.nowMs);
+  const age = Number.isNaN(ageMs) ? '' : `, ${formatTime(last.timeMs)}`;
   const details = `the last is ${last.session} with a timeout of ${formatDurationMs(last.timeoutMs)}${age}`;
   const clients = describeClients(expiries, clientNames);
   const message = `${formatCount(expiries.length, 'session')} expired${when} (${details}): ${clients}`;

@@ -19,10 +19,10 @@ import {
 } from '../finding.js';
 import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';
-import { formatAgo } from './age.js';
+import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { evaluateGroups } from './log-groups.js';
 import { relateToPeer, weighLogFinding } from './log-significance.js';
-import { explainTimeouts } from './symptoms.js';
+import { excuseRestarts, explainTimeouts } from './symptoms.js';
 
 const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
   log?.findings.some((finding) => finding.kind === kind) === true;
@@ -47,7 +47,7 @@ export const checkLog: Check = (facts) => {
   const { history } = joinLiveLogs(facts);
   const results = facts.servers.map((server) => {
     const log = server.log && explainTimeouts(server.log, history);
-    const groups = server.log ? groupServerMessages(server.log) : [];
+    const groups = server.log ? excuseRestarts(groupServerMessages(server.log), history) : [];
     return { name: server.name, groups, finding: checkServerLog({ ...server, log }, groups, facts) };
   });
   return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(results) };
@@ -70,7 +70,7 @@ function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts:
 }
 
 function evaluateLive(fault: LogFinding, server: ServerFacts, facts: Facts): Finding {
-  const finding = evaluate(fault, suggestFixes(fault, server, facts));
+  const finding = evaluate(fault, suggestFixes(fault, server, facts), relativeTo(server.log?.nowMs ?? NaN));
   if (fault.kind === 'connection-limit' && rejectsConnections(server)) return ranked(finding, { explains: ['quorum'] });
   return fault.scope === 'peer' ? relateToPeer(finding, fault, server, facts) : finding;
 }
@@ -97,6 +97,7 @@ export function checkSavedLog(
   analysis: LogAnalysis,
   groups: readonly LogGroup[] = groupServerMessages(analysis),
   isLauncher = false,
+  formatTime = asLogged(),
 ): Finding {
   const { state, findings } = analysis;
   const fromGroups = evaluateGroups(selectUnreported(groups, analysis), isLauncher || state === 'stopped');
@@ -107,7 +108,7 @@ export function checkSavedLog(
         `before its last start, ${logFinding.cause}; the log does not show whether it is serving now`,
         logFinding.fix.general,
       );
-    return evaluate(logFinding, [logFinding.fix.general]);
+    return evaluate(logFinding, [logFinding.fix.general], formatTime);
   });
   const evaluated = [...fromPatterns, ...fromGroups];
   const namesCause = groups.some(({ fix, isRecent }) => fix !== undefined && isRecent);
@@ -149,14 +150,18 @@ export function explainOutage(server: ServerFacts, facts: Facts): Explanation | 
 export const findOutageFault = ({ log, hasCommitted }: ServerFacts): LogFinding | undefined =>
   log?.findings.find(({ explainsOutage, scope }) => explainsOutage || (scope === 'fatal' && !hasCommitted));
 
-const evaluate = (fault: LogFinding, fixes: readonly Suggestion[]): Finding =>
-  ranked(describeFault(fault, fixes), weighLogFinding(fault));
+const evaluate = (fault: LogFinding, fixes: readonly Suggestion[], formatTime: TimeFormat): Finding =>
+  ranked(describeFault(fault, fixes, formatTime), weighLogFinding(fault));
 
-function describeFault({ cause, explainsOutage, count, ageMs }: LogFinding, fixes: readonly Suggestion[]): Finding {
+function describeFault(
+  { cause, explainsOutage, count, ageMs, entry }: LogFinding,
+  fixes: readonly Suggestion[],
+  formatTime: TimeFormat,
+): Finding {
   if (explainsOutage) return fail(cause, ...fixes);
   if (ageMs === undefined) return warn(cause, ...fixes);
   const times = count > 1 ? `${count} times, last ` : '';
-  return warn(`${cause} (${times}${formatAgo(ageMs)})`, ...fixes);
+  return warn(`${cause} (${times}${formatTime(entry.timeMs)})`, ...fixes);
 }
 
 function suggestFixes(

@@ -2,31 +2,32 @@
 import { groupServerMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
 import { joinSavedLogs } from '../ensemble-logs.js';
 import type { SavedLog, SavedLogs } from '../examine-saved-logs.js';
-import { prefixServerNames, combineFindings, unknown, warn, type Finding } from '../finding.js';
+import { prefixServerNames, ranked, combineFindings, unknown, warn, type Finding } from '../finding.js';
 import { mergeGroups } from '../message-groups.js';
+import { asLogged, type TimeFormat } from './age.js';
 import { evaluateGroups } from './log-groups.js';
 import { checkSavedLog } from './log.js';
-import { explainTimeouts } from './symptoms.js';
+import { excuseRestarts, explainTimeouts } from './symptoms.js';
 
-export function checkSavedLogs({ servers }: SavedLogs): Finding | undefined {
+export function checkSavedLogs({ servers, utcOffsetMs }: SavedLogs): Finding | undefined {
   const { history } = joinSavedLogs(servers);
   const grouped = servers.map((log) => ({
     ...log,
     analysis: explainTimeouts(log.analysis, history),
-    groups: groupServerMessages(log.analysis),
+    groups: excuseRestarts(groupServerMessages(log.analysis), history),
   }));
   // Next to the log of a server, that of its launcher matters only if it reports a problem.
   const hasServer = servers.some(({ author }) => author === 'server');
   const logs = grouped.filter(({ author, groups }) => !hasServer || author !== 'launcher' || groups.length > 0);
   if (logs.length === 0) return undefined;
-  const results = logs.map((log) => ({ name: log.name, finding: checkSource(log, log.groups) }));
+  const results = logs.map((log) => ({ name: log.name, finding: checkSource(log, log.groups, asLogged(utcOffsetMs)) }));
   return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(logs) };
 }
 
-function checkSource(log: SavedLog, groups: readonly LogGroup[]): Finding {
+function checkSource(log: SavedLog, groups: readonly LogGroup[], formatTime: TimeFormat): Finding {
   const { analysis, memberIds, author } = log;
   if (author === 'unknown') return checkUnknownSource(log, groups);
-  const finding = checkSavedLog(analysis, groups, author === 'launcher');
+  const finding = checkSavedLog(analysis, groups, author === 'launcher', formatTime);
   if (memberIds.length <= 1 || finding.status !== 'pass') return finding;
   return unknown(
     `the log mixes lines from servers with the ids ${memberIds.join(', ')}, so one server may hide the fault of another`,
@@ -37,7 +38,10 @@ function checkSource(log: SavedLog, groups: readonly LogGroup[]): Finding {
 /** Checks a log that any program may have written, so the result is at most a warning. */
 function checkUnknownSource({ analysis }: SavedLog, groups: readonly LogGroup[]): Finding {
   const known = analysis.findings.filter(({ kind }) => kind !== 'exception');
-  const findings = [...known.map(({ cause, fix }) => warn(cause, fix.general)), ...evaluateGroups(groups)];
+  const findings = [
+    ...known.map(({ cause, fix }) => ranked(warn(cause, fix.general), { rank: 'log' })),
+    ...evaluateGroups(groups),
+  ];
   const warnings = findings.filter(({ status }) => status === 'warn');
   if (warnings.length === 0)
     return unknown(

@@ -20,7 +20,7 @@ export interface State extends Pick<Conclusion, 'state' | 'summary'> {
 export type ServerLabel = (server: string) => string | undefined;
 
 /** The lines for causes and steps, after the one for the state. */
-const MAX_LINES = 5;
+export const MAX_LINES = 5;
 const MAX_CAUSES = 2;
 /** These commands of docker take several containers, and follow the repairs. */
 const START_COMMANDS = ['unpause', 'start', 'restart'];
@@ -57,7 +57,8 @@ function groupByCause(problems: readonly Problem[]): Problem[][] {
 
 /** Returns the first group, and the next if all their steps fit. */
 function takeFitting(groups: readonly Problem[][]): Problem[][] {
-  const first = groups.slice(0, MAX_CAUSES);
+  // Without any cause, only the best evidence is named.
+  const first = groups.slice(0, groups[0]?.some(isCause) ? MAX_CAUSES : 1);
   return first.length + listSteps(first.flat()).length <= MAX_LINES ? first : first.slice(0, 1);
 }
 

@@ -33,7 +33,8 @@ export function describeSavedState(
       isOutage: true,
     };
   if (problems.some((problem) => problem.hasFailed)) return report('down', 'a client had no connection');
-  const hasPassed = checks.every(({ status }) => status === 'pass');
+  // The restart of a member whose log is missing leaves the elections unknown.
+  const hasPassed = problems.length === 0 && checks.every(({ id, status }) => status === 'pass' || id === 'elections');
   if (serving.length > 0) return report(hasPassed ? 'healthy' : 'serving', `${nameServers(serving.length)} serving`);
   if (servers.length > 0) return report('unknown', 'no line shows whether a server was serving');
   if (hasPassed) return report('healthy', 'the client was connected');

@@ -36,6 +36,11 @@ export class EnsembleHistory {
       .map((timeMs) => ({ timeMs, reason: findReason(timeMs, this.#members) }));
   }
 
+  /** Returns why members left their quorum at this time. */
+  findReason(timeMs: number): Reason | undefined {
+    return findReason(timeMs, this.#members);
+  }
+
   /** Returns the cause of a timeout between the members at this time. Such a symptom needs no advice of its own. */
   explainTimeout(timeMs: number): Reason | undefined {
     const reason = findReason(timeMs, this.#members);

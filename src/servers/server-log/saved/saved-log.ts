@@ -4,7 +4,7 @@ import { openInput, type InputChunks } from '../../../runtime/streams/open-input
 import { unwrapLine } from './line-prefix.js';
 import { toPlainLines } from '../json-lines.js';
 import { isServerLine, parseLineFields, type LineFields } from '../line-fields.js';
-import { chooseTime, parseLogTime } from '../../../runtime/text/log-time.js';
+import { chooseTime, findUtcOffset, parseLogTime } from '../../../runtime/text/log-time.js';
 import { readTextLines } from './saved-text.js';
 import { MIB } from '../../../runtime/bytes.js';
 
@@ -31,6 +31,8 @@ export interface SavedSource {
   readonly memberIds: readonly number[];
   /** Whether all timestamps have a time zone. Those without one are interpreted as UTC. */
   readonly hasTimeZone: boolean;
+  /** How far the log's own timestamps are ahead of the times of its lines, which are in UTC. */
+  readonly utcOffsetMs: number;
   /** The last lines, oldest first. Blank lines are left out. */
   readonly lines: readonly SavedLine[];
   /** The number of earlier lines that were read but not kept. */
@@ -41,6 +43,8 @@ export interface SavedLogOptions {
   readonly stdin: InputChunks;
   /** Whether to fill `lines`. Callers that need only `onLine` can turn it off. */
   readonly keepsLines?: boolean;
+  /** Returns whether to ignore a line. It is then neither kept nor passed to `onLine`. */
+  readonly skips?: (line: SavedLine, source: SavedSource) => boolean;
   /** Receives every line, including those that are not kept. `source` describes the log up to this line. */
   readonly onLine?: (line: SavedLine, source: SavedSource, fields: LineFields | undefined) => void;
 }
@@ -62,13 +66,16 @@ export const describeSavedLog = (file: string): string => (file === '-' ? 'The l
  * the file is missing, unreadable, empty or not text.
  */
 export async function readSavedLog(file: string, options: SavedLogOptions): Promise<SavedSource[]> {
-  const { stdin, onLine, keepsLines = true } = options;
+  const { stdin, onLine, skips, keepsLines = true } = options;
   const label = describeSavedLog(file);
   const sources = new Map<string, Source>();
   let defaultName = file === '-' ? 'stdin' : file;
+  let followsPadding = false;
   for await (const batch of readTextLines(await openInput(file, stdin, label), label)) {
     for (const saved of batch) {
-      const unwrapped = unwrapLine(saved);
+      // If every line ends with spaces, they are not part of an exception.
+      const unwrapped = unwrapLine(followsPadding ? saved.trimEnd() : saved);
+      followsPadding = saved.endsWith(' ') && !saved.includes('Exception: ');
       const heading = FILE_HEADING.exec(saved)?.[1];
       defaultName = heading ?? defaultName;
       if (heading !== undefined || unwrapped.line === '') continue;
@@ -79,7 +86,9 @@ export async function readSavedLog(file: string, options: SavedLogOptions): Prom
         throw new ZkdError('usage', `${label} has more than ${MAX_SOURCES} sources: save only the logs of ZooKeeper`);
       for (const text of toPlainLines(detach(unwrapped.line))) {
         const fields = parseLineFields(text);
-        const line = source.add(text, unwrapped.timestamp, fields);
+        const line = source.read(text, unwrapped.timestamp, fields);
+        if (skips?.(line, source)) continue;
+        source.keep(line);
         source.limitSize(keepsLines ? Math.min(MAX_SOURCE_CHARS, MAX_FILE_CHARS / sources.size) : 0);
         onLine?.(line, source, fields);
       }
@@ -101,6 +110,7 @@ class Source implements SavedSource {
   isZooKeeper = false;
   hasTimeZone = true;
   omittedLines = 0;
+  utcOffsetMs = 0;
   #time: string | undefined;
   #size = 0;
 
@@ -108,19 +118,22 @@ class Source implements SavedSource {
     this.name = name;
   }
 
-  add(line: string, timestamp: string | undefined, fields: LineFields | undefined): SavedLine {
+  read(line: string, timestamp: string | undefined, fields: LineFields | undefined): SavedLine {
     const time = chooseTime(parseLogTime(timestamp), parseLogTime(fields?.timestamp));
     if (time !== undefined) {
       this.#time = detach(time.time);
+      if (time.hasZone && fields?.timestamp) this.utcOffsetMs = findUtcOffset(fields.timestamp, time.time);
       this.hasTimeZone &&= time.hasZone;
     }
     this.isZooKeeper ||= isServerLine(line, fields);
     if (fields?.memberId !== undefined && !this.memberIds.includes(fields.memberId))
       this.memberIds.push(fields.memberId);
-    const added: SavedLine = { time: this.#time, line };
-    this.lines.push(added);
-    this.#size += sizeOf(added);
-    return added;
+    return { time: this.#time, line };
+  }
+
+  keep(line: SavedLine): void {
+    this.lines.push(line);
+    this.#size += sizeOf(line);
   }
 
   /**

@@ -122,7 +122,7 @@ export const SERVER_EXCEPTION_ROWS: readonly ExceptionRow[] = [
     nature: 'cause',
     exceptions: ['ConfigException: Error processing {}', 'ConfigException: Error while processing {}'],
     explanation: 'it cannot read or parse its configuration',
-    fix: 'Correct the file that the exception names. Numbers must have no unit, and comments must be on lines of their own',
+    fix: 'Correct zoo.cfg or its dynamic configuration file. Numbers must have no unit, and comments must be on lines of their own',
   },
   {
     family: 'invalid-config',
