@@ -105,8 +105,8 @@ type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason 
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';
 
-/** Kubernetes denies a request, or its object does not exist, or its pod has no running container. */
-type KubernetesReason = 'kube-forbidden' | 'kube-not-found' | 'kube-not-running';
+/** Kubernetes denies a request, an object does not exist, a container is not running, or its port is unknown. */
+type KubernetesReason = 'kube-forbidden' | 'kube-not-found' | 'kube-not-running' | 'kube-port-unknown';
 
 export type Reason =
   | EngineErrorReason

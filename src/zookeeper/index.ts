@@ -109,4 +109,4 @@ export const openSession: OpenSession = async (options) => {
 export { keepSession, type SessionSource } from './keep-session.js';
 export { TLS_ONLY, NO_TLS, secureContextOf, ServerDownError } from './server-socket.js';
 export { RequestError, requiresTls } from './errors.js';
-export { parseServerLine, type ServerList, type Role, type ListedServer } from './server-line.js';
+export { isWildcardHost, parseServerLine, type ServerList, type Role, type ListedServer } from './server-line.js';

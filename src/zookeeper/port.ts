@@ -220,6 +220,10 @@ export interface Tunnel {
   readonly cutoffMs?: number;
   /** Whether each address is a pod, and so neither a load balancer nor a second name of another server. */
   readonly leadsToPods?: boolean;
+  /** Returns whether a host is the name of one of the pods, which may not exist. */
+  isPod?(host: string): boolean;
+  /** Set if the pods' client port is only a guess. `reason` says why their configuration did not provide it. */
+  readonly portGuess?: { readonly reason: string; readonly flagPrefix: string };
   /** Returns the name in the certificate of a host, if that differs from the host. */
   certificateNameOf?(host: string): string | undefined;
   /**

@@ -25,6 +25,9 @@ export type ServerList = ReadonlyMap<number, ListedServer>;
 const PEER_ADDRESS = /^(?:\[([^\]]+)\]|([^:]+)):(\d+):(\d+)/;
 const CLIENT_ADDRESS = /^(?:\[?(.+?)\]?:)?(\d+)$/;
 
+/** Returns whether a host stands for all addresses, as it may in a server's own line. */
+export const isWildcardHost = (host: string | undefined): boolean => /^[0.:]+$/.test(host ?? '');
+
 const toPort = (digits: string | undefined): number | undefined => (digits === undefined ? undefined : Number(digits));
 
 /** Parses the text after `server.N=`. */

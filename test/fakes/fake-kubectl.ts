@@ -17,7 +17,9 @@ export function forbidden(verb: string, resource: string, where = 'in the namesp
   return { error: `Error from server (Forbidden): ${resource} is forbidden: ${denial}` };
 }
 
-export const statefulSet = (name: string, replicas = 3, containers: object[] = [{ name: 'zookeeper' }]): object => ({
+const CONTAINER = { name: 'zookeeper', ports: [{ name: 'client', containerPort: 2181 }] };
+
+export const statefulSet = (name: string, replicas = 3, containers: object[] = [CONTAINER]): object => ({
   kind: 'StatefulSet',
   metadata: { name, namespace: 'prod' },
   spec: { replicas, serviceName: 'headless', template: { metadata: { labels: { app: name } }, spec: { containers } } },

@@ -37,6 +37,7 @@ export function parseKubeRequest(access: AccessSettings, side: Side, usesTls: bo
     context: access['kube-context'],
     container: access['kube-container'],
     port: access['kube-port'],
+    configFile: access['server-config'],
     usesTls,
     flagPrefix: side,
   };

@@ -55,6 +55,7 @@ export class Targets {
   constructor(options: TargetsOptions) {
     const { context, invocation, output, flags, args } = options;
     const { env, shell } = context;
+    const timeoutMs = flags['timeout'] as number | undefined;
     this.#options = options;
     this.context = {
       env,
@@ -64,11 +65,12 @@ export class Targets {
       findKubeServers: (request, chroot) => {
         rejectOnWindows(context.platform, '--kube', 'shell');
         const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
-        return findKubeServers(request, chroot, { env, signal });
+        return findKubeServers(request, chroot, { env, signal, timeoutMs });
       },
       warn: (text) => this.#warnOnce(text),
       prompt: output.terminal.interactive ? promptForEnsemble : undefined,
-      openTunnel: (route, servers) => this.#tunnels.open(route, servers, context, options.interruption()),
+      openTunnel: (route, servers) =>
+        this.#tunnels.open(route, servers, context, { signal: options.interruption(), timeoutMs }),
     };
     const acceptsAddresses = shell !== undefined || (invocation.accepts('connect') && invocation.accepts('cluster'));
     const logsIn = shell !== undefined || invocation.accepts('auth-file');

@@ -15,7 +15,7 @@ export class Tunnels {
     route: Route,
     servers: readonly ServerAddress[],
     { env, platform, stderr }: CommandContext,
-    signal: AbortSignal,
+    { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number | undefined },
   ): Promise<Tunnel> {
     rejectOnWindows(platform, 'A tunnel', 'shell');
     if (env['ZKD_CLIENT'] === 'zookeeper')
@@ -23,7 +23,8 @@ export class Tunnels {
     for (const { host } of servers) checkHost(host);
     const { ProgramTunnel } = await loadTunnel();
     if (this.#isClosed) throw new ZkdError('failure', 'The command has ended');
-    const tunnel = this.#tunnels.get(route.text) ?? new ProgramTunnel(route, { env, canPrompt: stderr.isTTY === true });
+    const tunnel =
+      this.#tunnels.get(route.text) ?? new ProgramTunnel(route, { env, canPrompt: stderr.isTTY === true, timeoutMs });
     this.#tunnels.set(route.text, tunnel);
     await unlessAborted(tunnel.prepare(), signal);
     return tunnel;

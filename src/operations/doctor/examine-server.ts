@@ -57,9 +57,14 @@ export async function examineServer(
     examineLog(access, runtime, view.health, signal),
   ]);
   const processFacts = ifAvailable(processPart);
+  const listensOnLoopback =
+    processFacts?.loopbackPorts.includes(serverPortOf(address, runtime)) ?? isListedOnLoopback(address, view);
+  // Unlike a published port, kubectl reaches the loopback address.
+  const isPod = access.kind === 'pod';
   const rejectsConnections = probeFailure === 'closed' && showsRejections(responses);
   return {
     name: member.address,
+    id: view.id,
     status: status ?? undefined,
     cause: member.error ?? undefined,
     isVoter: member.role === 'participant',
@@ -77,8 +82,8 @@ export async function examineServer(
     disks: processFacts?.disks,
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
-    listensOnLoopback: processFacts?.loopbackPorts.includes(serverPortOf(address, runtime)),
-    isExposed,
+    listensOnLoopback: listensOnLoopback && !isPod,
+    isExposed: isPod ? !listensOnLoopback : isExposed,
   };
 }
 
@@ -150,6 +155,11 @@ function showsRejections({ metrics, interval }: Activity): boolean {
 /** Returns the port on which the server itself listens. It differs from the port of the address if it is published. */
 const serverPortOf = ({ port }: Address, runtime: ServerRuntime | undefined): number =>
   runtime?.publishedPorts.find(({ hostPort }) => hostPort === port)?.serverPort ?? port;
+
+function isListedOnLoopback({ port }: Address, { id, health }: ServerView): boolean {
+  const { clientHost, clientPort } = health.servers?.get(id) ?? {};
+  return clientPort === port && clientHost !== undefined && isLoopback(clientHost);
+}
 
 function isPortExposed(address: Address, runtime: ServerRuntime | undefined): boolean | undefined {
   if (runtime?.pod) return true;

@@ -86,7 +86,7 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   const { inspector } = context;
   const check: ServerCheck = await (own
     ? checkStatus(own.engine, own.name, probe)
-    : checkExternalServers(connection, { probe, signal }));
+    : checkExternalServers(connection, { probe, signal, inspector }));
   const { cluster, suggestions } = check.status;
   const addressOf = (name: string): Address => findAddress(name, check, connection);
 
@@ -112,6 +112,7 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
     identity: identityOf(check, balancers),
     chroot: connection.chroot,
     voters: cluster.size,
+    membership: check.membership,
     statusFixes: own ? suggestions : [],
     tree,
     ...sessions,

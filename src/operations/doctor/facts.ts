@@ -2,6 +2,7 @@
 import type { NonMembers } from '../../servers/health/index.js';
 import type { Advice, Suggestion } from '../../runtime/text/suggestion.js';
 import type { Unavailable } from '../../servers/access/index.js';
+import type { Membership } from '../../zookeeper/index.js';
 import type { ServerFacts } from './server-facts.js';
 
 /** The highest value of a measurement, such as a size or a counter, and the znode that has that value. */
@@ -64,6 +65,8 @@ export interface Facts {
   readonly chroot?: string;
   /** The number of voting members, including those that are not in the connection string. */
   readonly voters: number;
+  /** The configured members of external servers, with their groups and weights. */
+  readonly membership?: Membership;
   /** The fixes that `cluster status` suggests. Empty unless zkd manages the ensemble. */
   readonly statusFixes: readonly Suggestion[];
   readonly ephemeralBytes: ReadonlyMap<string, number> | undefined;

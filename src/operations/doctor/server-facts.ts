@@ -47,6 +47,8 @@ export interface Activity {
 export interface ServerFacts extends Activity {
   /** `host:port` */
   readonly name: string;
+  /** The id under which `cluster status` lists the server. */
+  readonly id?: number;
   /** The response to `srvr`. */
   readonly status: ServerStatus | undefined;
   /** Why the server is not healthy, as `cluster status` reports it. */

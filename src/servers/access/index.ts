@@ -36,3 +36,4 @@ export { ifAvailable, requireAvailable, Unavailable } from './unavailable.js';
 
 /** Loads the access that copies a container's files, which only commands with --from-container need. */
 export const loadCopyingContainerAccess = () => import('./copying-container-access.js');
+export { toNetworkSettings, type NetworkSettings } from './network-settings.js';

@@ -30,7 +30,12 @@ export async function discoverWorkload(request: KubeRequest, environment: Kubect
   const { name } = owner.metadata;
   const pods =
     owner.kind === 'StatefulSet' ? podsOfStatefulSet(owner, request) : await findPodsOfService(kubectl, owner, request);
-  if (pods.length > 0) return { ...kubectl.scope, name, pods };
+  const workload = { ...kubectl.scope, name, pods };
+  if (pods.some(({ isPortGuessed }) => isPortGuessed)) {
+    const { withConfiguredPort } = await import('./configured-port.js');
+    return withConfiguredPort(workload, request, environment);
+  }
+  if (pods.length > 0) return workload;
   throw new ZkdError('zookeeper-unavailable', `${owner.kind} "${name}" in ${describeNamespace(kubectl)} has no pods`, {
     suggestions: [kubectl.suggest(['describe', owner.kind.toLowerCase(), name])],
   });

@@ -13,9 +13,11 @@ export interface KubectlEnvironment {
   readonly env: NodeJS.ProcessEnv;
   /** Aborts when the command is interrupted or has ended. */
   readonly signal: AbortSignal;
+  /** The command's `--timeout`. It raises each limit that is lower. */
+  readonly timeoutMs?: number;
 }
 
-const TIMEOUT_SECONDS = 30;
+const TIMEOUT_MS = 30_000;
 
 export class Kubectl {
   constructor(
@@ -42,7 +44,7 @@ export class Kubectl {
     const closed = new Promise<number | null>((resolve, reject) => child.once('close', resolve).once('error', reject));
     try {
       const finished = Promise.all([buffer(child.stdout), closed]);
-      const result = await unlessAborted(waitAtMost(1000 * TIMEOUT_SECONDS, finished), signals);
+      const result = await unlessAborted(waitAtMost(this.#limitMs, finished), signals);
       if (!result) throw this.#timeoutError(stderr);
       const [stdout, status] = result;
       if (status !== 0) throw this.toError({ status, stderr });
@@ -65,11 +67,15 @@ export class Kubectl {
     return suggestKubectl(this.scope, args);
   }
 
+  get #limitMs(): number {
+    return Math.max(TIMEOUT_MS, this.environment.timeoutMs ?? 0);
+  }
+
   /** A login plugin that waits for the user has printed its instructions, so the error repeats them. */
   #timeoutError(stderr: string): Error {
     const message = lastLineOf(stderr);
     const lastOutput = message === undefined ? '' : `, and last printed: ${message}`;
-    return unreachableError(`it did not finish within ${TIMEOUT_SECONDS}s${lastOutput}`, this.scope);
+    return unreachableError(`it did not finish within ${this.#limitMs / 1000}s${lastOutput}`, this.scope);
   }
 }
 

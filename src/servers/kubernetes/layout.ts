@@ -7,14 +7,24 @@ export interface LayoutChoice {
   readonly container: string | undefined;
   /** The number or name of the client port. */
   readonly port: string | undefined;
+  /** The path of the servers' configuration file. */
+  readonly configFile?: string;
   readonly usesTls: boolean;
   /** The prefix of the flags in errors. */
   readonly flagPrefix: string;
 }
 
+export interface ClientPort {
+  readonly port: number;
+  /** Whether neither the user nor the pod has declared it as the port for this kind of client. */
+  readonly isPortGuessed?: boolean;
+}
+
 export const DEFAULT_CLIENT_PORT = 2181;
 
-const PLAIN_PORT_NAMES = ['client', 'tcp-client', 'clients', 'tcp-clients'];
+const PLAIN_PORT_NAMES = ['client', 'tcp-client'];
+/** These names do not show whether the port requires TLS. */
+const OTHER_PORT_NAMES = ['clients', 'tcp-clients', 'zk'];
 const TLS_PORT_NAMES = ['client-tls', 'tcp-client-tls', 'secure-client', 'client-secure'];
 const ZOOKEEPER = /zookeeper/i;
 /** The programs that accompany ZooKeeper, and often have its name in theirs. */
@@ -33,7 +43,7 @@ const findPort = ({ ports = [] }: Container, names: readonly string[]): number |
   ports.find(({ name = '' }) => names.includes(name))?.containerPort;
 
 const hasClientPort = (container: Container): boolean =>
-  findPort(container, [...PLAIN_PORT_NAMES, ...TLS_PORT_NAMES]) !== undefined;
+  findPort(container, [...PLAIN_PORT_NAMES, ...TLS_PORT_NAMES, ...OTHER_PORT_NAMES]) !== undefined;
 
 export const runsZooKeeper = ({ containers }: PodSpec): boolean =>
   containers.some((container) => hasDefaultPort(container) || isNamedZooKeeper(container));
@@ -56,13 +66,18 @@ export function chooseContainer({ containers }: PodSpec, choice: LayoutChoice, o
   throw new ZkdError('usage', `Cannot determine which container of ${owner} runs ZooKeeper`, { suggestions });
 }
 
-export function chooseClientPort(container: Container, choice: LayoutChoice, owner: string): number {
-  if (choice.port !== undefined) return resolvePort(container, choice.port, choice, owner);
-  const plainPort =
-    findPort(container, PLAIN_PORT_NAMES) ?? (hasDefaultPort(container) ? DEFAULT_CLIENT_PORT : undefined);
+export function chooseClientPort(container: Container, choice: LayoutChoice, owner: string): ClientPort {
+  if (choice.port !== undefined) return { port: resolvePort(container, choice.port, choice, owner) };
+  const plainPort = findPlainPort(container);
   const tlsPort = findPort(container, TLS_PORT_NAMES);
-  const port = choice.usesTls ? (tlsPort ?? plainPort) : (plainPort ?? tlsPort);
-  return port ?? DEFAULT_CLIENT_PORT;
+  const declared = choice.usesTls ? tlsPort : (plainPort ?? tlsPort);
+  if (declared !== undefined) return { port: declared };
+  return { port: plainPort ?? findPort(container, OTHER_PORT_NAMES) ?? DEFAULT_CLIENT_PORT, isPortGuessed: true };
+}
+
+function findPlainPort(container: Container): number | undefined {
+  const isDefault = hasDefaultPort(container) && findPort(container, OTHER_PORT_NAMES) === undefined;
+  return findPort(container, PLAIN_PORT_NAMES) ?? (isDefault ? DEFAULT_CLIENT_PORT : undefined);
 }
 
 function resolvePort(container: Container, text: string, { flagPrefix }: LayoutChoice, owner: string): number {

@@ -9,7 +9,7 @@ import type { Workload } from './workload.js';
 const MAX_AGE_MS = 1000;
 
 export class PodReader {
-  readonly #readPods = shareBriefly(() => this.#getPods());
+  readonly #readPods = shareBriefly(() => this.#getPods(this.workload.pods.map(({ name }) => name)));
   /** Returns the warnings in the namespace. */
   readonly readWarnings = shareBriefly(() => this.#getWarnings());
 
@@ -20,13 +20,14 @@ export class PodReader {
 
   /** Returns undefined if the pod does not exist. */
   async find(name: string): Promise<Pod | Unavailable | undefined> {
-    const pods = await this.#readPods();
+    // A configured member may have got its pod after the start of the command.
+    const isKnown = this.workload.pods.some((pod) => pod.name === name);
+    const pods = await (isKnown ? this.#readPods() : this.#getPods([name]).catch(toUnavailable));
     return 'items' in pods ? pods.items.find(({ metadata }) => metadata.name === name) : pods;
   }
 
-  async #getPods(): Promise<List<Pod>> {
+  async #getPods(names: readonly string[]): Promise<List<Pod>> {
     // With names, kubectl does not need the permission to list pods, and skips the other pods of the namespace.
-    const names = this.workload.pods.map(({ name }) => name);
     const text = await this.kubectl.read(['get', 'pods', ...names, '--ignore-not-found', '--output=json']);
     if (text.trim() === '') return { items: [] };
     const found = JSON.parse(text) as List<Pod> | Pod;

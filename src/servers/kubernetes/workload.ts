@@ -1,19 +1,18 @@
 /** Describes a ZooKeeper on Kubernetes by the pods that it should have. Pure. */
-import type { ServerAddress } from '../../zookeeper/index.js';
-import { chooseClientPort, chooseContainer, type LayoutChoice } from './layout.js';
+import type { ServerAddress, Tunnel } from '../../zookeeper/index.js';
+import { chooseClientPort, chooseContainer, type ClientPort, type LayoutChoice } from './layout.js';
 import type { Pod, PodSpec, StatefulSet } from './objects.js';
 import type { KubeScope } from './scope.js';
 
 /** One server. Its pod may not exist. */
-export interface ServerPod {
+export interface ServerPod extends ClientPort {
   readonly name: string;
   readonly container: string;
-  readonly port: number;
   /** The pod's name in the cluster's DNS, which is the name in its certificate. */
   readonly dnsName: string | undefined;
 }
 
-export interface Workload extends KubeScope {
+export interface Workload extends KubeScope, Pick<Tunnel, 'portGuess'> {
   /** The name of the StatefulSet or Service. */
   readonly name: string;
   readonly pods: readonly ServerPod[];
@@ -57,9 +56,9 @@ export function toServerPod({ metadata, spec }: Pod, choice: LayoutChoice): Serv
   return { name, ...layout, dnsName: toDnsName(spec.hostname ?? name, spec.subdomain, namespace) };
 }
 
-function readLayout(spec: PodSpec, choice: LayoutChoice, owner: string): Pick<ServerPod, 'container' | 'port'> {
+function readLayout(spec: PodSpec, choice: LayoutChoice, owner: string): Omit<ServerPod, 'name' | 'dnsName'> {
   const container = chooseContainer(spec, choice, owner);
-  return { container: container.name, port: chooseClientPort(container, choice, owner) };
+  return { container: container.name, ...chooseClientPort(container, choice, owner) };
 }
 
 function toDnsName(host: string, service: string | undefined, namespace: string | undefined): string | undefined {

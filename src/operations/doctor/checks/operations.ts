@@ -24,6 +24,8 @@ const EXPIRY_WARNING_MS = 30 * 24 * 3600_000;
 
 export const checkOpenAccess = checkEachServer((server) => {
   const { isExposed, allowsAnonymousWrites } = server;
+  if (isExposed === false && server.runsIn === 'pod')
+    return pass('this port listens only on the loopback address of its pod');
   if (isExposed === false) return pass('the port is not published beyond this machine');
   if (allowsAnonymousWrites === false) return pass('a client without credentials cannot write in /');
   if (allowsAnonymousWrites === undefined) return NO_RESPONSE;

@@ -32,7 +32,10 @@ interface ObstacleText {
 }
 
 const OBSTACLES: Readonly<Record<PodObstacle['kind'], ObstacleText>> = {
-  missing: { cause: 'its pod does not exist' },
+  missing: {
+    cause: 'its pod does not exist',
+    fix: 'Check that the StatefulSet or the operator has a replica for each configured member, and may create its pod',
+  },
   terminating: { cause: 'its pod is being deleted' },
   failed: { cause: 'its pod has failed' },
   unscheduled: {
@@ -80,13 +83,6 @@ function checkPod(server: ServerFacts, facts: Facts): Finding {
   if (outage) {
     const report = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) ? warn : fail;
     return report(outage.cause, ...outage.fixes);
-  }
-  const listedCount = Number(server.settings.get('listed servers'));
-  // With a quorum, the servers report the other members, and each missing pod has its own finding.
-  if (!server.hasCommitted && listedCount > facts.servers.length) {
-    const podCount = formatCount(facts.servers.length, 'pod');
-    const fix = `Scale the StatefulSet to ${listedCount} replicas, unless the other servers run elsewhere`;
-    return fail(`its configuration lists ${listedCount} servers, but this ZooKeeper has only ${podCount}`, fix);
   }
   const exit = findRecentExit(server, facts);
   const probes = selectProbeFailures(pod, facts).filter(

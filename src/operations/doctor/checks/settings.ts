@@ -1,7 +1,7 @@
 /** Compares the settings of the servers with each other. Pure. */
 import { compare } from '../../../runtime/compare.js';
 import { readLoggedSettings } from '../../../servers/server-log/index.js';
-import { parseServerLine } from '../../../zookeeper/index.js';
+import { isWildcardHost, parseServerLine } from '../../../zookeeper/index.js';
 import type { SavedLogs } from '../examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
@@ -29,7 +29,6 @@ const FIXES: Readonly<Record<string, string>> = {
 };
 const KEYS = Object.keys(FIXES);
 const MEMBER_KEY = /^(?:configured )?server\.(\d+)$/;
-const WILDCARD = /^(?:0\.0\.0\.0|[0:]+)$/;
 
 export const checkSettings: Check = ({ servers }) => {
   if (!servers.some(({ status, settings }) => status !== undefined || settings.size > 0)) return NO_RESPONSE;
@@ -74,7 +73,7 @@ function listDefaults(tickTime: number): [string, string][] {
 }
 
 function readSettings({ name, settings, status, log }: ServerFacts): ServerSettings {
-  const defaults = settings.has('pid') ? listDefaults(Number(settings.get('tickTime'))) : [];
+  const defaults = settings.has('pid') && settings.has('config') ? listDefaults(Number(settings.get('tickTime'))) : [];
   const values = new Map([...defaults, ...settings]);
   // A log has the values in use, whereas zoo.cfg may have changed since the startup.
   for (const [key, value] of readLoggedSettings(log?.entries ?? [])) values.set(key, value);
@@ -103,7 +102,7 @@ function findAddressDifferences(servers: readonly ServerFacts[]): Finding[] {
       const address = addresses.get(id);
       const ownId = server.settings.get('serverId');
       // A server's own line is the address on which it listens, so it may differ from what the others use.
-      const isOwn = ownId === undefined ? WILDCARD.test(address?.host ?? '') : ownId === id;
+      const isOwn = ownId === undefined ? isWildcardHost(address?.host) : ownId === id;
       return address === undefined || isOwn ? [] : { name: server.name, value: address.text };
     });
     return reportDifference(`the address of member ${id}`, values, `Use the same line server.${id} on all members`);

@@ -1,5 +1,7 @@
 /** Describes the state of the running servers in one sentence. Pure. */
 import { formatCount, pluralize } from '../../../runtime/text/plural.js';
+import { isQuorum, quorumOf } from '../../../zookeeper/index.js';
+import { describeVotes, hasUnequalVotes } from '../checks/quorum.js';
 import { rejectsConnections } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { metricOf } from '../finding.js';
@@ -30,7 +32,7 @@ function countServing({ servers, voters }: Facts): string {
 }
 
 function describeOutage(facts: Facts): string {
-  const { servers, voters } = facts;
+  const { servers, voters, membership } = facts;
   const voting = servers.filter(({ isVoter }) => isVoter);
   const running = voting.filter((server) => isResponding(server) || server.runtime?.state === 'running');
   const isKnown = voting.every((server) => isResponding(server) || server.runtime !== undefined);
@@ -39,7 +41,12 @@ function describeOutage(facts: Facts): string {
     return running.length > 0 ? 'the server is running, but commits no write' : `the server is not ${activity}`;
   const share = formatShare(running.length, voting.length, activity);
   if (voting.length < voters) return `${share}, and none commits a write (${voters - voting.length} more not checked)`;
-  const needed = Math.floor(voters / 2) + 1;
+  if (hasUnequalVotes(membership)) {
+    const ids = running.flatMap(({ id }) => id ?? []);
+    if (isQuorum(membership, ids)) return `${share}, but none commits a write`;
+    return `${share}, which is not a quorum with ${describeVotes(membership)}`;
+  }
+  const needed = quorumOf(voters);
   return running.length < needed ? `${share}, and a quorum needs ${needed}` : `${share}, but none commits a write`;
 }
 

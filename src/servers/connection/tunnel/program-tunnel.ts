@@ -15,14 +15,16 @@ export interface TunnelOptions {
   readonly env: NodeJS.ProcessEnv;
   /** Whether ssh may prompt on the terminal at the first login. */
   readonly canPrompt: boolean;
+  /** The command's `--timeout`. It raises each limit of ssh that is lower. */
+  readonly timeoutMs?: number;
 }
 
 /** How long the last requests, such as the one that closes a session, may take to get through. */
 const FLUSH_TIMEOUT_MS = 1500;
 
-function createCarrier(route: Route, { env, canPrompt }: TunnelOptions): Carrier {
+function createCarrier(route: Route, { env, canPrompt, timeoutMs = 0 }: TunnelOptions): Carrier {
   if (route.kind === 'kube') return new KubeCarrier(route);
-  return route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt) : new CommandCarrier(route, env);
+  return route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt, timeoutMs) : new CommandCarrier(route, env);
 }
 
 export class ProgramTunnel implements Tunnel {
@@ -43,6 +45,14 @@ export class ProgramTunnel implements Tunnel {
 
   get leadsToPods(): boolean {
     return this.route.kind === 'kube';
+  }
+
+  isPod(host: string): boolean {
+    return this.route.kind === 'kube' && findPodOfHost(this.route.workload, host) !== undefined;
+  }
+
+  get portGuess(): Tunnel['portGuess'] {
+    return this.route.kind === 'kube' ? this.route.workload.portGuess : undefined;
   }
 
   certificateNameOf(host: string): string | undefined {

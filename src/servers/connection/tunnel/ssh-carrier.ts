@@ -19,11 +19,12 @@ const REQUIRED_SETTINGS = [
   'LogLevel=INFO',
 ];
 /** The delays between failed logins. A bastion may block a client that retries too often. */
+const CONNECT_TIMEOUT_MS = 15_000;
 const MIN_RETRY_DELAY_MS = 1000;
 const MAX_RETRY_DELAY_MS = 10_000;
 
 /** Returns the options of ssh. `configured` has the user's settings. Pure. */
-function chooseSettings(configured: ReadonlyMap<string, string>, canPrompt: boolean): string[] {
+function chooseSettings(configured: ReadonlyMap<string, string>, canPrompt: boolean, timeoutMs: number): string[] {
   const settings = [...REQUIRED_SETTINGS];
   if (!canPrompt) settings.push('BatchMode=yes');
   // Older releases of ssh reject this option, so it is passed only where it is needed.
@@ -31,7 +32,8 @@ function chooseSettings(configured: ReadonlyMap<string, string>, canPrompt: bool
   if (configured.get('serveraliveinterval') === '0') settings.push('ServerAliveInterval=5');
   // The timeout would include the time that the user spends at the prompt of a jump host.
   const mayPromptEarly = canPrompt && (configured.has('proxyjump') || configured.has('proxycommand'));
-  if (configured.get('connecttimeout') === 'none' && !mayPromptEarly) settings.push('ConnectTimeout=15');
+  const seconds = Math.ceil(Math.max(CONNECT_TIMEOUT_MS, timeoutMs) / 1000);
+  if (configured.get('connecttimeout') === 'none' && !mayPromptEarly) settings.push(`ConnectTimeout=${seconds}`);
   return settings;
 }
 
@@ -48,6 +50,7 @@ export class SshCarrier implements Carrier {
     private readonly route: SshRoute,
     private readonly env: NodeJS.ProcessEnv,
     private canPrompt: boolean,
+    private readonly timeoutMs: number,
   ) {}
 
   async prepare(): Promise<void> {
@@ -65,14 +68,14 @@ export class SshCarrier implements Carrier {
   }
 
   async #logIn(): Promise<SshMaster> {
-    const { route, env, canPrompt } = this;
+    const { route, env, canPrompt, timeoutMs } = this;
     // Later, the terminal may belong to a live view or to the user's command.
     this.canPrompt = false;
     this.#retryAt = Infinity;
     try {
-      const settings = chooseSettings(await readSshSettings(route, env), canPrompt);
+      const settings = chooseSettings(await readSshSettings(route, env), canPrompt, timeoutMs);
       if (this.#isClosed) throw tunnelError(route, 'it has been closed');
-      const master = new SshMaster(route, { env, canPrompt, settings });
+      const master = new SshMaster(route, { env, canPrompt, timeoutMs, settings });
       this.#master = master;
       await master.waitForLogin();
       this.#failureCount = 0;

@@ -22,6 +22,7 @@ import type { SshRoute } from './route.js';
 export interface MasterOptions {
   readonly env: NodeJS.ProcessEnv;
   readonly canPrompt: boolean;
+  readonly timeoutMs: number;
   /** Options of ssh, as `Name=value`. */
   readonly settings: readonly string[];
 }
@@ -148,9 +149,9 @@ export class SshMaster {
     const path = join(this.#folder, String(this.#forwardCount));
     // The configuration is not read, because ssh would also request the forwardings in it.
     const request = ['-F', '/dev/null', '-S', this.#controlPath, '-O', 'forward', '-L', `${path}:${server}`];
-    const { env } = this.options;
+    const { env, timeoutMs } = this.options;
     const { outcome } = await runHelper(['ssh', ...request, '--', this.route.host], {
-      timeoutMs: FORWARD_TIMEOUT_MS,
+      timeoutMs: Math.max(FORWARD_TIMEOUT_MS, timeoutMs),
       env,
     });
     if (outcome === 'done') return path;

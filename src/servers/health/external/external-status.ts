@@ -1,6 +1,12 @@
 /** Reads the status of servers that are known only by their addresses. It needs only `srvr` and a session. */
-import { describeBalancer, type Connection, type DistinctServer } from '../../connection/index.js';
+import {
+  describeBalancer,
+  type Connection,
+  type DistinctServer,
+  type ServerInspector,
+} from '../../connection/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
+import { withConfiguredMembers } from './configured-members.js';
 import { describeExternal } from './describe-external.js';
 import {
   isConclusive,
@@ -11,6 +17,7 @@ import {
   type ExternalMember,
 } from './external-identity.js';
 import { findOtherMembers } from './find-other-members.js';
+import { checkGuessedPort } from './guessed-port.js';
 import { probeMember } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
 import { findLeader } from '../leader.js';
@@ -42,6 +49,8 @@ interface ExternalCheck extends HealthCheck {
 
 interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
   readonly after?: HealthCheck['view'] & { readonly survey?: Survey };
+  /** Reaches the configuration files of servers without a quorum, also in containers of the engine. */
+  readonly inspector?: ServerInspector;
 }
 
 /** How often `status --watch` resolves the servers' host names again. */
@@ -77,13 +86,21 @@ export async function checkExternalServers(connection: Connection, options: Exte
 async function surveyServers(
   connection: Connection,
   earlier: Survey | undefined,
-  probe: VerifyOptions,
+  probe: VerifyOptions & Pick<ExternalOptions, 'inspector'>,
 ): Promise<Omit<Survey, 'identity'>> {
-  if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS)
-    return { ...earlier, probed: await probeServers(connection, earlier.servers, probe, earlier.probed) };
-  const named = await connection.findServers(probe.signal);
+  const { inspector, signal } = probe;
+  if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS) {
+    const current = await probeServers(connection, earlier.servers, probe, earlier.probed);
+    return {
+      ...earlier,
+      probed: await withConfiguredMembers(connection, current, { inspector, earlier: earlier.probed }),
+    };
+  }
+  const named = await connection.findServers(signal);
   const foundAt = performance.now();
-  const probedNamed = await probeServers(connection, named, probe, earlier?.probed);
+  const responses = await probeServers(connection, named, probe, earlier?.probed);
+  if (!earlier) await checkGuessedPort(connection, responses);
+  const probedNamed = await withConfiguredMembers(connection, responses, { inspector });
   const probed = [...probedNamed, ...(await findOtherMembers(connection, probedNamed, probe))];
   return { servers: probed.map(({ server }) => server), foundAt, probed };
 }
@@ -113,6 +130,8 @@ function listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMe
 
 function describeUnchecked(ids: readonly number[], servers: readonly DistinctServer[]): string {
   const finding = `The connection string does not include ${formatMemberIds(ids)}, which zkd therefore did not check`;
+  if (servers.some(({ address }) => address.tunnel?.leadsToPods))
+    return `zkd did not check ${formatMemberIds(ids)}: the configuration has neither the name of one of these pods nor a client address that responds`;
   if (servers.some(({ address }) => address.tunnel))
     return `${finding}. The configuration has no client address that responds: pass all servers to --connect`;
   return `${finding}. Pass all servers to --connect, or let zkd find them through a tunnel: --via or --via-command`;

@@ -1,7 +1,13 @@
 /** Finds the members that a connection string leaves out, in the servers' own configuration. */
 import { isPlainHost, type Connection, type DistinctServer } from '../../connection/index.js';
 import { isLoopback } from '../../../runtime/loopback.js';
-import { formatServer, type Address, type ListedServer } from '../../../zookeeper/index.js';
+import {
+  formatServer,
+  isWildcardHost,
+  type Address,
+  type ListedServer,
+  type ServerList,
+} from '../../../zookeeper/index.js';
 import type { ProbeOptions } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type ProbedServer } from './probe-servers.js';
 
@@ -10,11 +16,11 @@ interface Candidate {
   readonly server: DistinctServer;
   /** Whether the configuration has the client port. Otherwise zkd tries the port of a known server. */
   readonly isPortKnown: boolean;
+  /** Whether it is a pod like the known servers, so that it is down if it does not respond. */
+  readonly isPod: boolean;
 }
 
 type Attempt = Candidate & ProbedServer;
-
-const WILDCARD = /^[0.:]+$/;
 
 /**
  * Returns the other members that can be checked. It finds none without a tunnel, because the names in the configuration
@@ -28,7 +34,11 @@ export async function findOtherMembers(
   const known = probed.find(({ health }) => health.servers)?.server.address;
   if (!known?.tunnel) return [];
   const namedIds = assignIds(probed).flatMap(({ id, server }) => (server.isBalanced ? [] : id));
-  const listed = [...listedServers(probed)].flatMap(([id, line]) => toCandidate(id, line, known) ?? []);
+  const lines = listedServers(probed);
+  const listed = [...lines].flatMap(([id, line]) => {
+    const host = isWildcardHost(line.host) ? inferPodHost(id, lines, known) : line.host;
+    return toCandidate(id, { ...line, host }, known) ?? [];
+  });
   const probeCandidates = async (candidates: readonly Candidate[]): Promise<Attempt[]> => {
     const results = await probeServers(
       connection,
@@ -38,7 +48,7 @@ export async function findOtherMembers(
     return candidates.map((candidate, index) => ({ ...candidate, ...(results[index] as ProbedServer) }));
   };
   const attempts = await probeCandidates(listed.filter(({ id }) => !namedIds.includes(id)));
-  if (attempts.every(isReached)) return attempts;
+  if (attempts.every(isSettled)) return attempts;
   // A member that does not respond counts as down only if the far end can use the addresses in the configuration. The
   // listed address of a member that is known to be up shows that.
   const controls = attempts.some(isReached)
@@ -46,20 +56,40 @@ export async function findOtherMembers(
     : await probeCandidates(listed.filter(({ id }) => namedIds.includes(id)));
   const isDown = ({ isPortKnown, health }: Attempt): boolean =>
     isPortKnown && health.serverId === null && controls.some(isReached);
-  return attempts.filter((attempt) => isReached(attempt) || isDown(attempt));
+  return attempts.filter((attempt) => isSettled(attempt) || isDown(attempt));
 }
 
 const isReached = ({ id, health }: Attempt): boolean => health.serverId === id || health.probeFailure === 'not-serving';
 
+const isSettled = (attempt: Attempt): boolean =>
+  isReached(attempt) || (attempt.isPod && attempt.health.serverId === null);
+
+/**
+ * Returns the host of a member's pod, if the ids of the other members follow the ordinals of theirs. With
+ * `reconfigEnabled`, all servers adopt the list of their first leader, in which its own host may be a wildcard.
+ */
+function inferPodHost(id: number, lines: ServerList, { tunnel }: Address): string | undefined {
+  const hosts = new Set<string>();
+  for (const [otherId, { host = '' }] of lines) {
+    const [, name, ordinal, domain] = /^([^.]+)-(\d+)(\..+)$/.exec(host) ?? [];
+    if (name !== undefined) hosts.add(`${name}-${Number(ordinal) + id - otherId}${domain}`);
+  }
+  const [host = ''] = hosts;
+  return hosts.size === 1 && tunnel?.isPod?.(host) ? host : undefined;
+}
+
 /** Returns the address at which to try a listed member, or undefined if its line has no usable host. */
 function toCandidate(id: number, listed: ListedServer, known: Address): Candidate | undefined {
   const { clientHost, clientPort } = listed;
-  const host = [clientHost, listed.host].find((name) => name !== undefined && !WILDCARD.test(name));
+  const isPod = listed.host !== undefined && known.tunnel?.isPod?.(listed.host) === true;
+  // The tunnel ends inside a pod, so the address on which its server listens does not matter.
+  const hosts = isPod ? [listed.host] : [clientHost, listed.host];
+  const host = hosts.find((name) => name !== undefined && !isWildcardHost(name));
   if (host === undefined || !isPlainHost(host)) return undefined;
   if (isLoopback(host) && !isLoopback(known.host)) return undefined;
   // The configuration lists only the port without TLS.
   const isPortKnown = clientPort !== undefined && !known.tls;
   const address = { host, port: isPortKnown ? clientPort : known.port, tls: known.tls, tunnel: known.tunnel };
   const server = { name: formatServer(address), address, isBalanced: false, states: [], mayBeUnused: false };
-  return { id, server, isPortKnown };
+  return { id, server, isPortKnown, isPod };
 }

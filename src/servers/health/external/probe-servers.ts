@@ -1,7 +1,7 @@
 /** Probes external servers, and gives each of them the id under which the status lists it. */
 import type { Connection, DistinctServer, IdentifiedServer } from '../../connection/index.js';
 import { pause } from '../../../runtime/async/pause.js';
-import type { ListedServer, ServerList } from '../../../zookeeper/index.js';
+import { isWildcardHost, type ListedServer, type ServerList } from '../../../zookeeper/index.js';
 import {
   probeMember,
   probeTimeoutOf,
@@ -83,9 +83,11 @@ function withIdentity({ server, health }: ServerReport, identified: IdentifiedSe
   return { server, identified, health: { ...health, servers, serverId } };
 }
 
-/** Returns the members that any of the servers lists. */
-export const listedServers = (servers: readonly ServerReport[]): ServerList =>
-  new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
+/** Returns the members that any of the servers lists. A line with a host is preferred to one with a wildcard. */
+export function listedServers(servers: readonly ServerReport[]): ServerList {
+  const lines = servers.flatMap(({ health }) => [...(health.servers ?? [])]);
+  return new Map([...lines, ...lines.filter(([, { host }]) => !isWildcardHost(host))]);
+}
 
 /** Returns whether a host of the configuration is this one, which may be written without its domain. */
 const isSameHost = (listed: string | undefined, host: string): boolean => `${listed}.`.startsWith(`${host}.`);

@@ -1,7 +1,7 @@
 /** `wait --connect`: waits until external servers are healthy. */
 import type { ActionContext } from '../../../action-context.js';
 import type { Connection } from '../../connection/index.js';
-import { ZkdError } from '../../../errors.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { step } from '../../../runtime/step-observer.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
@@ -23,6 +23,12 @@ interface ReadyResult {
  */
 export const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
 
+/** Returns the error about a guessed port, which may still open. Throws any other error. */
+function keepPortError(error: unknown): ZkdError {
+  if (!hasReason(error, 'kube-port-unknown')) throw error;
+  return error as ZkdError;
+}
+
 /** Waits until servers that are known by their addresses are healthy. */
 export async function waitForServers(
   connection: Connection,
@@ -33,8 +39,12 @@ export async function waitForServers(
   const cluster = connection.servers.map(formatServer).join();
   const stepName = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
+  let portError: ZkdError | undefined;
   const poll = async (): Promise<HealthStatus | undefined> => {
-    const { status } = await checkExternalServers(connection, { probe, signal });
+    const check = await checkExternalServers(connection, { probe, signal }).catch(keepPortError);
+    portError = check instanceof ZkdError ? check : undefined;
+    if (check instanceof ZkdError) return undefined;
+    const { status } = check;
     causes = status.causes;
     observer.update(stepName, summarizeCauses(causes));
     return status.healthy ? status : undefined;
@@ -44,8 +54,9 @@ export async function waitForServers(
   const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
   if (!ready) {
     const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
-    throw new ZkdError('timeout', [headline, ...formatCauses(causes)].join('\n  '), {
-      suggestions: [cmd`zkd doctor`],
+    const findings = portError ? [portError.message] : formatCauses(causes);
+    throw new ZkdError('timeout', [headline, ...findings].join('\n  '), {
+      suggestions: portError?.suggestions ?? [cmd`zkd doctor`],
       details: { cluster, causes },
     });
   }

@@ -8,7 +8,7 @@ import { formatServer, type FourLetterProbe, type Tunnel } from '../../../../src
 const fail = (): never => {
   throw new Error('Only four-letter words are expected');
 };
-const TUNNEL: Tunnel = { setupMs: 0, connect: fail };
+const TUNNEL: Tunnel = { setupMs: 0, connect: fail, isPod: (host) => host.startsWith('pod-') };
 const WITH_PORTS = [1, 2, 3].map((id) => `zk${id}:2888:3888:participant;0.0.0.0:218${id}`);
 
 /** Returns the members found from `entry:2181`, which is member 1. `running` has the id at each other address. */
@@ -46,6 +46,16 @@ describe('the members that a connection string leaves out', () => {
   it('count at a guessed port only if they respond with their own id', async () => {
     const lines = [1, 2, 3, 4].map((id) => `zk${id}:2888:3888:participant`);
     expect((await findFromEntry(lines, { 'zk2:2181': 2, 'zk3:2181': 1 })).names).toEqual(['zk2:2181']);
+  });
+
+  it.each(['', ';127.0.0.1:2181'])('count as down if they are pods, with the client address "%s"', async (suffix) => {
+    const lines = ['0.0.0.0', 'pod-1.nodes'].map((host) => `${host}:2888:3888${suffix}`);
+    expect((await findFromEntry(lines, {})).names).toEqual(['pod-1.nodes:2181']);
+  });
+
+  it('include a pod that every server lists with a wildcard', async () => {
+    const lines = ['pod-0.nodes:2888:3888', '0.0.0.0:2888:3888'];
+    expect((await findFromEntry(lines, {})).names).toEqual(['pod-1.nodes:2181']);
   });
 
   it('are not queried at a wildcard, or at a host that is not a plain name', async () => {

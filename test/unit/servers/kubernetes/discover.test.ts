@@ -84,6 +84,21 @@ describe('the container and the port', () => {
     expect(pods).toMatchObject([{ container, port }]);
   });
 
+  it('need no shell if the pod declares the port', async () => {
+    const { env, readCalls } = await createFakeKubectl({ 'statefulsets.apps zk': statefulSet('zk', 3, BITNAMI) });
+    await discoverWorkload(REQUEST, { env, signal });
+    expect(await readCalls()).toHaveLength(2);
+  });
+
+  it('remain a guess if the configuration cannot be read', async () => {
+    const workload = await discover({
+      'statefulsets.apps zk': statefulSet('zk', 1, [{ name: 'zookeeper', ports: ports({ zk: 2282 }) }]),
+      exec: forbidden('create', 'pods/exec'),
+    });
+    expect(workload.pods).toMatchObject([{ port: 2282 }]);
+    expect(workload.portGuess?.reason).toContain('pods/exec');
+  });
+
   it('are not guessed among containers that look alike', async () => {
     const discovery = discover({ 'statefulsets.apps zk': statefulSet('zk', 1, [{ name: 'a' }, { name: 'b' }]) });
     await expect(discovery).rejects.toMatchObject({ suggestions: ['--kube-container a', '--kube-container b'] });
