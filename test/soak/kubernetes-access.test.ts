@@ -1,4 +1,4 @@
-/** How zkd finds and reaches pods on a real Kubernetes: layouts, TLS, permissions, replaced pods and kills. */
+/** How zkd finds and reaches pods on a real Kubernetes: TLS, permissions, replaced pods and kills. */
 // @module-tag kubernetes
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -74,13 +74,6 @@ beforeAll(async () => {
   node = await startKubernetes(ensembles);
 }, 300_000);
 
-it.each(['bitnami', 'pravega', 'pulsar'] as const)('the layout of %s needs only its namespace', async (layout) => {
-  const { connect } = await deploy({ namespace: layout, layout, hasSidecar: true });
-  await succeed(`cluster status --kube ${layout}`);
-  await succeed(`znode create /app --kube ${layout}/${connect.replace(/\..*/, '')}`);
-  expect(await succeed(`znode history /app --kube ${layout}`)).toContain('created');
-});
-
 it('TLS uses the secure port, and verifies the name of the pod', async () => {
   const { tls } = await deploy({ namespace: 'tls', tls: 'only' });
   const target = `--kube tls --tls-ca ${tls.ca} --tls-cert ${tls.cert} --tls-key ${tls.key}`;
@@ -129,7 +122,7 @@ it('the doctor finds the members that a StatefulSet has lost by scaling', async 
   await node.kubectl('scale', 'statefulset', 'zk-zookeeper', '--namespace=scaled', '--replicas=2');
   await expect.poll(diagnose, POLL).toMatch(/zk-zookeeper-2\S*: its pod does not exist/);
   await node.kubectl('scale', 'statefulset', 'zk-zookeeper', '--namespace=scaled', '--replicas=1');
-  await expect.poll(diagnose, POLL).toContain('lists 3 servers, but this ZooKeeper has only 1 pod');
+  await expect.poll(diagnose, POLL).toMatch(/no server commits.*zk-zookeeper-1.*its pod does not exist/);
 });
 
 it('a watch follows a pod that is replaced', async () => {

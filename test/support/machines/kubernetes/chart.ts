@@ -19,7 +19,7 @@ export interface ZooKeeperOptions {
   readonly storage?: 'claim' | 'emptyDir';
   /** The client ports do not listen on loopback, so `kubectl port-forward` cannot reach them. */
   readonly listensOnPodAddress?: boolean;
-  /** Adds the port `client-tls`, which requires a client certificate. With `only`, there is no plain port. */
+  /** Adds the port `client-tls`, which requires a client certificate. With `only`, no object has the plain port. */
   readonly tls?: 'also' | 'only';
   readonly logLevel?: 'ERROR' | 'WARN' | 'INFO' | 'DEBUG';
   /** Puts the container `metrics` before that of ZooKeeper, so that kubectl selects the wrong one by default. */
@@ -44,7 +44,14 @@ export const podHostOf = ({ layout, namespace }: Chart, pod: string): string =>
   `${pod}.${layout.headlessService}.${namespace}.svc.cluster.local`;
 
 export const serviceHostOf = ({ layout, namespace }: Chart): string =>
-  `${layout.clientService ?? layout.headlessService}.${namespace}.svc.cluster.local`;
+  `${layout.clientService}.${namespace}.svc.cluster.local`;
+
+const plainPortOf = ({ layout }: Chart): number => layout.plainPort ?? CLIENT_PORT;
+
+export const hasTls = ({ layout, tls }: Chart): boolean => (tls ?? layout.builtInTls) !== undefined;
+export const requiresTls = ({ layout, tls }: Chart): boolean => tls === 'only' || layout.builtInTls === 'mutual';
+/** Returns the port that clients in other pods use. */
+export const servicePortOf = (chart: Chart): number => (requiresTls(chart) ? chart.layout.tlsPort : plainPortOf(chart));
 
 /** Returns the ports of ZooKeeper's container by name. */
 export function portsOf({ layout, tls }: Chart): Record<string, number> {
@@ -63,25 +70,31 @@ export function renderZooCfg(chart: Chart): string {
     'syncLimit=5',
     `dataDir=${layout.dataDir}`,
     'admin.enableServer=false',
-    `4lw.commands.whitelist=${layout.whitelist}`,
+    ...(layout.whitelist === undefined ? [] : [`4lw.commands.whitelist=${layout.whitelist}`]),
     ...layout.config,
     ...plainPortLines(chart),
     ...tlsLines(chart),
     ...serverLines(chart),
+    ...weightLines(chart),
     ...(chart.config ?? []),
   ];
-  return `${lines.join('\n')}\n`;
+  // A line replaces an earlier one with the same key.
+  const byKey = new Map(lines.map((line) => [line.split('=')[0], line]));
+  const text = `${[...byKey.values()].join('\n')}\n`;
+  return layout.escapesColons ? text.replaceAll(':', String.raw`\:`) : text;
 }
 
-function plainPortLines({ tls, listensOnPodAddress }: Chart): string[] {
-  if (tls === 'only') return [];
-  return [`clientPort=${CLIENT_PORT}`, ...(listensOnPodAddress ? ['clientPortAddress=@POD_IP@'] : [])];
+function plainPortLines(chart: Chart): string[] {
+  const port = `clientPort=${plainPortOf(chart)}`;
+  if (chart.listensOnPodAddress) return [port, 'clientPortAddress=@POD_IP@'];
+  return chart.layout.omitsClientPort ? [] : [port];
 }
 
-function tlsLines({ layout, tls, listensOnPodAddress }: Chart): string[] {
-  if (!tls) return [];
+function tlsLines(chart: Chart): string[] {
+  const { layout, listensOnPodAddress } = chart;
+  if (!hasTls(chart)) return [];
   return [
-    `secureClientPort=${layout.tlsPort}`,
+    layout.builtInTls === 'unified' ? 'client.portUnification=true' : `secureClientPort=${layout.tlsPort}`,
     ...(listensOnPodAddress ? ['secureClientPortAddress=@POD_IP@'] : []),
     'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
     `ssl.keyStore.location=${TLS_FOLDER}/keystore.pem`,
@@ -96,7 +109,14 @@ function serverLines(chart: Chart): string[] {
   const { layout, pods } = chart;
   const isStandalone = pods.length === 1 && !layout.config.includes('standaloneEnabled=false');
   if (isStandalone) return [];
-  const listsClientPort = layout.listsClientPort && chart.tls !== 'only' && !chart.listensOnPodAddress;
-  const suffix = listsClientPort ? `;${CLIENT_PORT}` : '';
-  return pods.map((pod, index) => `server.${index + 1}=${podHostOf(chart, pod)}:2888:3888${suffix}`);
+  const { headlessService, domain = 'svc.cluster.local', memberSuffix = '' } = layout;
+  const suffix = chart.listensOnPodAddress ? '' : memberSuffix;
+  const subdomain = `${headlessService}.${chart.namespace}.${domain}`;
+  return pods.map((pod, index) => `server.${index + 1}=${pod}.${subdomain}:2888:3888${suffix}`);
+}
+
+function weightLines({ layout: { firstWeight }, pods }: Chart): string[] {
+  if (firstWeight === undefined || pods.length === 1) return [];
+  const ids = pods.map((_, index) => index + 1);
+  return [`group.1=${ids.join(':')}`, ...ids.map((id) => `weight.${id}=${id === 1 ? firstWeight : 1}`)];
 }

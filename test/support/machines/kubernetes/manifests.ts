@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { IMAGE } from '../../images.js';
-import { portsOf, renderZooCfg, TLS_FOLDER, type Chart } from './chart.js';
+import { hasTls, portsOf, renderZooCfg, servicePortOf, TLS_FOLDER, type Chart } from './chart.js';
 
 const START_SCRIPT = new URL('inside/start-member.sh', import.meta.url);
 const STORAGE = { storage: '8Gi' };
 const ACCESS_MODES = ['ReadWriteOnce'];
+const CLAIM_SPEC = { accessModes: ACCESS_MODES, resources: { requests: STORAGE } };
 /** By default, Java remembers for ten seconds that the name of another member did not resolve. */
 const JAVA_SECURITY = 'networkaddress.cache.negative.ttl=0\nnetworkaddress.cache.ttl=1\n';
 const JVM_FLAGS = [
@@ -31,7 +32,10 @@ const metadataOf = ({ namespace, layout }: Chart, name: string): object => ({ na
 /** Returns all objects except the Secret. */
 export function renderManifests(chart: Chart): object[] {
   const volumes = chart.storage === 'emptyDir' ? [] : chart.pods.map((pod) => persistentVolume(chart, pod));
-  return [...volumes, configMap(chart), ...services(chart), statefulSet(chart)];
+  const { podManagement, usesEnvFrom } = chart.layout;
+  const variables = usesEnvFrom ? [variablesMap(chart)] : [];
+  const workload = podManagement === 'operator' ? chart.pods.flatMap((pod) => podWithClaim(chart, pod)) : [statefulSet(chart)];
+  return [...volumes, configMap(chart), ...variables, ...services(chart), ...workload];
 }
 
 /** Returns a Secret with the files of `makeCertificates` in this folder. */
@@ -74,6 +78,13 @@ function configMap(chart: Chart): object {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadataOf(chart, chart.layout.name), data };
 }
 
+const variablesNameOf = ({ layout }: Chart): string => `${layout.name}-variables`;
+
+function variablesMap(chart: Chart): object {
+  const metadata = metadataOf(chart, variablesNameOf(chart));
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: variablesOf(chart) };
+}
+
 function services(chart: Chart): object[] {
   const { headlessService, clientService, servicePortPrefix, labels } = chart.layout;
   const ports = Object.entries(portsOf(chart)).map(([name, port]) => ({
@@ -87,18 +98,15 @@ function services(chart: Chart): object[] {
     metadata: metadataOf(chart, name),
     spec: { selector: labels, ...spec },
   });
-  const headless = service(headlessService, { clusterIP: 'None', publishNotReadyAddresses: true, ports });
-  if (clientService === undefined) return [headless];
-  const clientPorts = ports.filter(({ targetPort }) => targetPort.startsWith('client'));
+  const publishNotReadyAddresses = !chart.layout.publishesOnlyReadyPods;
+  const headless = service(headlessService, { clusterIP: 'None', publishNotReadyAddresses, ports });
+  const clientPorts = ports.filter(({ port }) => port === servicePortOf(chart) || port === chart.layout.tlsPort);
   return [headless, service(clientService, { ports: clientPorts })];
 }
 
 function statefulSet(chart: Chart): object {
   const { name, labels, claim, headlessService } = chart.layout;
-  const claimTemplate = {
-    metadata: { name: claim.name },
-    spec: { accessModes: ACCESS_MODES, resources: { requests: STORAGE } },
-  };
+  const claimTemplate = { metadata: { name: claim.name }, spec: CLAIM_SPEC };
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
@@ -106,7 +114,7 @@ function statefulSet(chart: Chart): object {
     spec: {
       replicas: chart.pods.length,
       serviceName: headlessService,
-      podManagementPolicy: 'Parallel',
+      podManagementPolicy: chart.layout.podManagement,
       updateStrategy: { type: 'OnDelete' },
       selector: { matchLabels: labels },
       volumeClaimTemplates: chart.storage === 'emptyDir' ? [] : [claimTemplate],
@@ -115,7 +123,18 @@ function statefulSet(chart: Chart): object {
   };
 }
 
-function podSpec(chart: Chart): object {
+function podWithClaim(chart: Chart, pod: string): object[] {
+  const { claim, headlessService } = chart.layout;
+  const claimName = claimNameOf(chart, pod);
+  const volume = { name: claim.name, persistentVolumeClaim: { claimName } };
+  const spec = { ...podSpec(chart, [volume]), hostname: pod, subdomain: headlessService };
+  return [
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadataOf(chart, claimName), spec: CLAIM_SPEC },
+    { apiVersion: 'v1', kind: 'Pod', metadata: metadataOf(chart, pod), spec },
+  ];
+}
+
+function podSpec(chart: Chart, claims: readonly object[] = []): object {
   const { layout } = chart;
   const sidecar = {
     name: 'metrics',
@@ -126,55 +145,63 @@ function podSpec(chart: Chart): object {
   return {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    securityContext: { runAsUser: layout.user, runAsGroup: layout.user, fsGroup: layout.user },
+    securityContext: { runAsUser: layout.user, runAsGroup: layout.group ?? layout.user, fsGroup: layout.user },
     containers: [...(chart.hasSidecar ? [sidecar] : []), zooKeeperContainer(chart)],
     volumes: [
       { name: 'chart', configMap: { name: layout.name } },
       { name: 'conf', emptyDir: {} },
       { name: 'tmp', emptyDir: {} },
-      ...(chart.storage === 'emptyDir' ? [{ name: layout.claim.name, emptyDir: {} }] : []),
-      ...(chart.tls ? [{ name: 'tls', secret: { secretName: secretNameOf(chart) } }] : []),
+      ...(chart.storage === 'emptyDir' ? [{ name: layout.claim.name, emptyDir: {} }] : claims),
+      ...(hasTls(chart) ? [{ name: 'tls', secret: { secretName: secretNameOf(chart) } }] : []),
     ],
   };
 }
 
 function zooKeeperContainer(chart: Chart): object {
   const { layout } = chart;
-  const probedPort = chart.tls === 'only' ? 'client-tls' : 'client';
+  const configFolder = dirname(layout.configFile);
+  const isConfigOnVolume = ['/tmp', layout.claim.mountPath].some((folder) => configFolder.startsWith(folder));
   return {
     name: layout.container,
     ...TEST_IMAGE,
     command: ['bash', '/chart/start.sh'],
     workingDir: layout.workingFolder,
-    env: variablesOf(chart),
+    ...environmentOf(chart),
     ports: Object.entries(portsOf(chart)).map(([name, containerPort]) => ({ name, containerPort })),
     resources: chart.memoryLimit === undefined ? {} : { limits: { memory: chart.memoryLimit } },
     securityContext: { readOnlyRootFilesystem: layout.hasReadOnlyRoot, allowPrivilegeEscalation: false },
     // As with the `ruok` of the charts, a pod is ready without a quorum. Later probes would only cost CPU time.
-    startupProbe: { tcpSocket: { port: probedPort }, periodSeconds: 1, failureThreshold: 600 },
+    startupProbe: { tcpSocket: { port: servicePortOf(chart) }, periodSeconds: 1, failureThreshold: 600 },
     volumeMounts: [
       { name: layout.claim.name, mountPath: layout.claim.mountPath },
       { name: 'chart', mountPath: '/chart' },
-      { name: 'conf', mountPath: dirname(layout.configFile) },
+      ...(isConfigOnVolume ? [] : [{ name: 'conf', mountPath: configFolder }]),
       { name: 'tmp', mountPath: '/tmp' },
-      ...(chart.tls ? [{ name: 'tls', mountPath: TLS_FOLDER }] : []),
+      ...(hasTls(chart) ? [{ name: 'tls', mountPath: TLS_FOLDER }] : []),
     ],
   };
 }
 
-function variablesOf({ layout, heapMb = 128, jvmFlags = [], logLevel }: Chart): object[] {
-  const values = {
+function variablesOf({ layout, heapMb = 128, jvmFlags = [], logLevel }: Chart): Record<string, string> {
+  return {
+    FIRST_PROCESS: layout.firstProcess,
+    WRITES_ID: layout.writesIdOnlyIfEmpty ? 'if-empty' : 'always',
+    OWN_HOST: layout.ownHost ?? '',
+    DYNAMIC_FILE: layout.dynamicFile ?? '',
     DATA_FOLDER: layout.dataDir,
     ZOOCFGDIR: dirname(layout.configFile),
     ZOOCFG: basename(layout.configFile),
     ZOO_LOG_DIR: '/tmp',
     ZOO_LOG_LEVEL: logLevel ?? layout.logLevel,
     ZK_SERVER_HEAP: String(heapMb),
-    SERVER_JVMFLAGS: [...JVM_FLAGS, ...jvmFlags].join(' '),
+    SERVER_JVMFLAGS: [...JVM_FLAGS, ...(layout.jvmFlags ?? []), ...jvmFlags].join(' '),
     JMXDISABLE: 'true',
   };
-  return [
-    ...Object.entries(values).map(([name, value]) => ({ name, value })),
-    { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
-  ];
+}
+
+function environmentOf(chart: Chart): object {
+  const address = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
+  if (chart.layout.usesEnvFrom) return { env: [address], envFrom: [{ configMapRef: { name: variablesNameOf(chart) } }] };
+  const variables = Object.entries(variablesOf(chart)).map(([name, value]) => ({ name, value }));
+  return { env: [...variables, address] };
 }

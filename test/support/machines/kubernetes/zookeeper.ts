@@ -1,8 +1,8 @@
-/** Deploys a ZooKeeper StatefulSet on the node, and waits for it. */
+/** Deploys a ZooKeeper on the node, and waits for it. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeCertificates } from '../../certificates.js';
-import { CLIENT_PORT, podHostOf, resolveChart, serviceHostOf, type Chart, type ZooKeeperOptions } from './chart.js';
+import { hasTls, podHostOf, requiresTls, servicePortOf, resolveChart, serviceHostOf, type Chart, type ZooKeeperOptions } from './chart.js';
 import { renderManifests, renderSecret, secretNameOf, volumeFolderOf } from './manifests.js';
 import type { KubernetesNode } from './node.js';
 
@@ -16,7 +16,7 @@ export interface DeployedZooKeeper {
   readonly dataFolder: string;
   /** The connection string for clients in other pods, through the service. */
   readonly connect: string;
-  /** The Secret and the client's files. They exist only with the option `tls`. */
+  /** The Secret and the client's files. They exist only if the servers have TLS. */
   readonly tls: { readonly secret: string; readonly ca: string; readonly cert: string; readonly key: string };
   /** Waits until these pods, or all pods, serve clients. */
   waitUntilServing(pods?: readonly string[]): Promise<void>;
@@ -39,7 +39,7 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
     node.exec('install', '--directory', `--owner=${layout.user}`, `--group=${layout.user}`, ...volumeFolders),
   ]);
   const tlsFolder = join(node.folder, tlsFolderNameOf(chart));
-  const secrets = chart.tls ? [createSecret(chart, tlsFolder)] : [];
+  const secrets = hasTls(chart) ? [createSecret(chart, tlsFolder)] : [];
   await node.apply(...secrets, ...renderManifests(chart));
   return {
     namespace,
@@ -47,7 +47,7 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
     container: layout.container,
     pods,
     dataFolder: resolve(layout.workingFolder, layout.dataDir),
-    connect: `${serviceHostOf(chart)}:${chart.tls === 'only' ? layout.tlsPort : CLIENT_PORT}`,
+    connect: `${serviceHostOf(chart)}:${servicePortOf(chart)}`,
     tls: {
       secret: secretNameOf(chart),
       ca: join(tlsFolder, 'ca.pem'),
@@ -78,7 +78,7 @@ async function checkServing(node: KubernetesNode, chart: Chart, pod: string): Pr
 }
 
 function srvrCommand(chart: Chart, address: string): string {
-  if (chart.tls !== 'only') return `exec 3<>/dev/tcp/${address}/${CLIENT_PORT}; printf srvr >&3; timeout 5 cat <&3`;
+  if (!requiresTls(chart)) return `exec 3<>/dev/tcp/${address}/${servicePortOf(chart)}; printf srvr >&3; timeout 5 cat <&3`;
   const folder = `/state/${tlsFolderNameOf(chart)}`;
   const options = `-quiet -cert ${folder}/cert.pem -key ${folder}/key.pem -connect ${address}:${chart.layout.tlsPort}`;
   return `printf srvr | timeout 5 openssl s_client ${options}`;
