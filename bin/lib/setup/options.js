@@ -29,7 +29,7 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 docker CLI, docker compose, sshd (its service is not started),
                 zsh, ShellCheck, actionlint, the programs of a Kubernetes node,
                 and the supported releases of Node
-  --with-soak   like --with-tests, and also Go and Traefik for the soak run
+  --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints
 what to do. With --with-tests it leaves out what is unavailable there, unless

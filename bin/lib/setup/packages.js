@@ -48,10 +48,11 @@ function missingTestPackages() {
  * @param {import('./engine-state.js').Engine} engine
  * @param {import('./options.js').Options} options
  */
-export async function installPackages(engine, { withTests, isPartial }) {
+export async function installPackages(engine, { withTests, withSoak, isPartial }) {
   const packages = [];
   if (engine.state !== 'ok') packages.push(...missingEnginePackages());
   if (withTests) packages.push(...missingTestPackages());
+  if (withSoak && process.platform === 'linux' && !hasProgram('journalctl')) packages.push('systemd');
   const names = packages.join(' ');
   if (packages.length === 0) {
     report('packages', 'none missing');

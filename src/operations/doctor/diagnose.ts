@@ -2,6 +2,7 @@
 import { checkClientLogs } from './checks/client-logs.js';
 import * as clients from './checks/clients.js';
 import { checkContainers } from './checks/containers.js';
+import { checkCopies } from './checks/copies.js';
 import { checkElections, checkSavedElections } from './checks/elections.js';
 import { checkExpiredSessions, checkSavedExpiries } from './checks/expired-sessions.js';
 import { checkSavedSettings, checkSettings } from './checks/settings.js';
@@ -27,6 +28,7 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   pods: checkPods,
   containers: checkContainers,
   log: checkLog,
+  copies: checkCopies,
   'one-ensemble': identity.checkOneEnsemble,
   settings: checkSettings,
   'non-members': ensemble.checkNonMembers,

@@ -17,6 +17,7 @@ import {
 } from '../../zookeeper/index.js';
 import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
+import { examineFiles } from './examine-files.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
@@ -95,7 +96,8 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   // Balancers are examined only if there is nothing else, because the servers behind them would be counted twice.
   const hasOnlyBalancers = direct.length === 0 && balancers.length > 0;
   if (hasOnlyBalancers) for (const { address } of balancers) inspector.ignoreContainer(addressOf(address));
-  const servers = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
+  const examined = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
+  const servers = await examineFiles(examined, addressOf, context);
 
   // The leader is sorted last. The sessions are read from the last server, because only the leader knows all of them.
   // The tree is read from the first, because a follower is less busy.

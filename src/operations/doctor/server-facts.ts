@@ -1,5 +1,6 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
 import type { CpuFacts, Disk, ServerAccess, ServerRuntime, Unavailable } from '../../servers/access/index.js';
+import type { ServerCopy } from '../../servers/copies/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
 import type { CauseKind } from '../../servers/health/index.js';
@@ -44,6 +45,13 @@ export interface Activity {
   readonly loginError?: string;
 }
 
+export interface FileFacts {
+  /** What the server has on disk. The files themselves can no longer be read. */
+  readonly copy: ServerCopy | Unavailable;
+  /** Why a restart would lose data that the server has in memory. */
+  readonly restartLoss?: string;
+}
+
 export interface ServerFacts extends Activity {
   /** `host:port` */
   readonly name: string;
@@ -77,6 +85,7 @@ export interface ServerFacts extends Activity {
   readonly clientHosts?: readonly string[];
   /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
+  readonly files?: FileFacts;
   readonly log: LogAnalysis | undefined;
   /** Only measured if a server is slow. */
   readonly cpu?: CpuFacts;

@@ -108,6 +108,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
     ensemble: container.labels['zkd.cluster'],
     logCommand: cmd`docker logs --tail 50 ${name}`,
     container: {
+      image: container.image,
       startedAtMs: parseTime(container.startedAt),
       finishedAtMs: parseTime(container.finishedAt),
       isRestarting: state === 'restarting',

@@ -16,6 +16,10 @@ export interface PodState {
   readonly mounts: readonly PodMount[];
   /** The command with which the user can see the pod's status and events. */
   readonly describeCommand: Suggestion;
+  /** The name of the server's container. */
+  readonly container: string;
+  /** Returns a command for the pod's context and namespace. */
+  readonly suggestKubectl: (args: readonly string[]) => Suggestion;
 }
 
 export interface PodObstacle {

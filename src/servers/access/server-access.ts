@@ -70,6 +70,7 @@ export interface ServerRuntime {
 
 /** What an engine knows about the runs of a server's container. Times are in Unix milliseconds. */
 export interface ContainerRun {
+  readonly image: string;
   readonly startedAtMs: number | undefined;
   /** When the last completed run has ended. */
   readonly finishedAtMs: number | undefined;

@@ -41,6 +41,8 @@ export function toPodRuntime(server: ServerPod, workload: Workload, { pod, warni
     probeFailures: warnings instanceof Unavailable ? warnings : findProbeFailures(ownEvents, server),
     heap: findHeap(container),
     mounts: pod ? findMounts(container, pod.spec) : [],
+    container: server.container,
+    suggestKubectl: (args) => suggestKubectl(workload, args),
     describeCommand: suggestKubectl(workload, pod ? ['describe', 'pod', name] : ['get', 'statefulsets,pods,events']),
   };
   // While a container waits for its restart, the log without --previous is that of its last run.

@@ -54,12 +54,14 @@ export interface SshHostsOptions {
   readonly size?: number;
   /** Additional lines of zoo.cfg. */
   readonly config?: readonly string[];
+  /** Whether a host may mount its own cgroups, from which journald gets the unit of a process. */
+  readonly canMount?: boolean;
 }
 
 /** Starts hosts that are removed with the ensembles of the test file. Their tests belong to `sshd` and `root`. */
 export async function startSshHosts(
   { name, defer }: Pick<Ensembles, 'name' | 'defer'>,
-  { size = 3, config = [] }: SshHostsOptions = {},
+  { size = 3, config = [], canMount = false }: SshHostsOptions = {},
 ): Promise<SshHosts> {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-ssh-hosts-'));
   defer(async () => rmSync(folder, { recursive: true, force: true }));
@@ -70,7 +72,7 @@ export async function startSshHosts(
   defer(() => docker('network', 'rm', network));
   const containers = Array.from({ length: size }, (_, index) => `${network}-${index + 1}`);
   defer(() => docker('rm', '--force', '--volumes', ...containers));
-  const hosts = await Promise.all(containers.map((container) => startHost(container, network, folder)));
+  const hosts = await Promise.all(containers.map((container) => startHost(container, network, folder, canMount)));
 
   const ssh = `ssh -F ${join(folder, 'config')}`;
   const zooCfg = renderZooCfg(hosts, config);
@@ -104,7 +106,7 @@ function writeSshFiles(folder: string): void {
   chmodSync(join(folder, 'authorized_keys'), 0o644);
 }
 
-async function startHost(container: string, network: string, folder: string): Promise<SshHost> {
+async function startHost(container: string, network: string, folder: string, canMount: boolean): Promise<SshHost> {
   const javaSettings = readdirSync('/etc').filter((entry) => entry.startsWith('java-'));
   const borrowed = ['/usr', '/etc/alternatives', ...javaSettings.map((entry) => `/etc/${entry}`)];
   const options = [
@@ -117,6 +119,7 @@ async function startHost(container: string, network: string, folder: string): Pr
     '--env=ZK_SERVER_HEAP=128',
     '--env=SERVER_JVMFLAGS=-XX:+UseSerialGC -XX:TieredStopAtLevel=1',
     '--env=JMXDISABLE=true',
+    ...(canMount ? ['--cap-add=SYS_ADMIN', '--security-opt=apparmor=unconfined', '--cgroupns=private'] : []),
     '--entrypoint=bash',
   ];
   await docker('run', '--detach', ...options, IMAGE, '-c', BOOT);

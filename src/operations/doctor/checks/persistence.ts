@@ -1,8 +1,13 @@
-/** Checks that the data outlives a server's container, pod or reboot. Pure. */
-import type { Disk, PodMount, PodState } from '../../../servers/access/index.js';
+/** Checks that the data outlives a restart of each server, and its container or pod. Pure. */
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { Unavailable, type Disk, type PodMount, type PodState } from '../../../servers/access/index.js';
+import type { Facts } from '../facts.js';
 import { checkEachServer, fail, pass, unknown, unknownWithoutAccess, warn, type Finding } from '../finding.js';
+import { isAvailable } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { NO_DISKS } from './machine.js';
+import { hasQuorumWithout } from './remaining-quorum.js';
+import { suggestResync } from './set-aside.js';
 
 /** Where the common charts and operators mount the volume for the data. */
 const USUAL_DATA_MOUNT =
@@ -10,9 +15,32 @@ const USUAL_DATA_MOUNT =
 const USE_CLAIM =
   'Take a backup, and put the data on a PersistentVolumeClaim: add volumeClaimTemplates, or enable persistence in the chart';
 
-export const checkPersistence = checkEachServer((server, { statusFixes }) => {
-  const { cause, causeKind, disks, runtime } = server;
-  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...statusFixes);
+export const checkPersistence = checkEachServer((server, facts) => {
+  const { cause, causeKind, files } = server;
+  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...facts.statusFixes);
+  if (files?.restartLoss !== undefined)
+    return fail(`its data would not survive a restart: ${files.restartLoss}`, ...suggestSaving(server, facts));
+  const storage = checkStorage(server);
+  if (storage.status !== 'pass' || !(files?.copy instanceof Unavailable)) return storage;
+  const { reason, fix } = files.copy;
+  return pass(`${storage.message}, but its files were not verified: ${reason}`, ...(fix === undefined ? [] : [fix]));
+});
+
+/** Suggests how to keep data that a server has only in memory. */
+function suggestSaving(server: ServerFacts, facts: Facts): Suggestion[] {
+  const cluster = server.runtime?.ensemble;
+  const id = server.settings.get('myid');
+  if (cluster !== undefined && id) return [cmd`zkd cluster up ${cluster} --rebuild ${id}`];
+  const unsafe = facts.servers.filter((other) => !isAvailable(other) || other.files?.restartLoss !== undefined);
+  const knowsAllVoters = facts.servers.filter(({ isVoter }) => isVoter).length >= facts.voters;
+  if (knowsAllVoters && hasQuorumWithout(unsafe, facts)) return suggestResync(server, facts);
+  if (!isAvailable(server))
+    return ['Do not restart this server. Bring the other members back, so that it can pass its data on'];
+  return [advice`Do not restart any server before you have saved the znodes: ${cmd`zkd znode export / znodes.jsonl`}`];
+}
+
+function checkStorage(server: ServerFacts): Finding {
+  const { disks, runtime } = server;
   if (runtime?.pod) return checkPodVolumes(server, runtime.pod);
   if (disks && server.runsIn === 'host') return checkHostDisks(disks);
   if (!disks || !runtime) return unknownWithoutAccess(server, NO_DISKS);
@@ -31,7 +59,7 @@ export const checkPersistence = checkEachServer((server, { statusFixes }) => {
       ? 'Restore a backup into an ensemble without --ephemeral'
       : `Copy the files to named volumes, and create the container with ${volumes}`,
   );
-});
+}
 
 const isInside = (folder: string, parent: string): boolean => `${folder}/`.startsWith(`${parent}/`);
 

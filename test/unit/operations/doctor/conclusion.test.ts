@@ -22,6 +22,7 @@ const plain = { bad: String, warning: String, faint: String, good: String } as u
 const container = {
   startedAtMs: 0,
   finishedAtMs: factsWith({}).nowMs - 40_000,
+  image: 'zookeeper',
   isRestarting: false,
   healthCheckOutput: '',
 };

@@ -46,7 +46,14 @@ const factsWithLogs = (incident: string, more: Partial<Facts> = {}): Facts => {
 };
 
 function inContainer(runtime: Partial<ServerRuntime>, run: Partial<ContainerRun> = {}): Partial<ServerFacts> {
-  const container = { startedAtMs: 0, finishedAtMs: undefined, isRestarting: false, healthCheckOutput: '', ...run };
+  const container = {
+    startedAtMs: 0,
+    finishedAtMs: undefined,
+    image: 'zookeeper',
+    isRestarting: false,
+    healthCheckOutput: '',
+    ...run,
+  };
   return { runtime: { ...RUNTIME, ...runtime, container }, log: undefined };
 }
 

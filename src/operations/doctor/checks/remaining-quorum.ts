@@ -1,0 +1,14 @@
+/** Decides whether an ensemble can do without some of its servers. Pure. */
+import { isQuorum, quorumOf } from '../../../zookeeper/index.js';
+import type { Facts } from '../facts.js';
+import type { ServerFacts } from '../server-facts.js';
+
+export function hasQuorumWithout(lost: readonly ServerFacts[], { membership, voters }: Facts): boolean {
+  const lostIds = lost.flatMap(({ id }) => id ?? []);
+  if (!membership || lostIds.length < lost.length)
+    return voters - lost.filter(({ isVoter }) => isVoter).length >= quorumOf(voters);
+  return isQuorum(
+    membership,
+    [...membership.keys()].filter((id) => !lostIds.includes(id)),
+  );
+}

@@ -1,0 +1,81 @@
+/** Verifies the files that each running server needs for a restart, and compares all copies if a server is down. */
+import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import { ifAvailable, limitOf, RAISE_TIMEOUT, Unavailable } from '../../servers/access/index.js';
+import { findRestartLoss, readCopy, type NamedServer, type ServerCopy } from '../../servers/copies/index.js';
+import { maxZxid } from '../../zookeeper/files/index.js';
+import { isTransaction, type Address } from '../../zookeeper/index.js';
+import type { ExaminationContext } from './examine-server.js';
+import { isAvailable, isResponding } from './members.js';
+import type { FileFacts, ServerFacts } from './server-facts.js';
+
+/** Someone is waiting for the report, so large files are left unverified. */
+const READ_TIMEOUT_MS = 10_000;
+
+type Purpose = Parameters<typeof readCopy>[1];
+
+/** Returns the servers with the facts of their files. Call it after the measurements, which it would disturb. */
+export async function examineFiles(
+  servers: readonly ServerFacts[],
+  addressOf: (name: string) => Address,
+  context: ExaminationContext,
+): Promise<ServerFacts[]> {
+  if (servers.some(({ isKeeper, status }) => isKeeper || status?.version?.startsWith('3.4.'))) return [...servers];
+  // `cluster status` compares the members of a managed ensemble.
+  const isManaged = servers.some(({ runtime }) => runtime?.ensemble !== undefined);
+  const purpose = isManaged || servers.every(isAvailable) ? 'restart' : 'comparison';
+  const selected = purpose === 'restart' ? servers.filter(isResponding) : servers;
+  const files = new Map<ServerFacts, FileFacts>();
+  const examineAll = (group: readonly ServerFacts[]): Promise<unknown> =>
+    settleAll(
+      group.map(async (server) =>
+        files.set(server, await examineCopy(server, addressOf(server.name), purpose, context)),
+      ),
+    );
+  // In the other order, a member that is catching up could seem to be ahead of the quorum.
+  await examineAll(selected.filter((server) => !isAvailable(server)));
+  await examineAll(selected.filter(isAvailable));
+  return servers.map((server) => ({ ...server, files: files.get(server) }));
+}
+
+async function examineCopy(
+  server: ServerFacts,
+  address: Address,
+  purpose: Purpose,
+  { inspector, signal }: ExaminationContext,
+): Promise<FileFacts> {
+  const [access, facts] = await Promise.all([inspector.accessTo(address), inspector.readProcessFacts(address)]);
+  const canBeCopied = server.runtime?.container !== undefined && server.runtime.state !== 'running';
+  if (facts instanceof Unavailable && !canBeCopied) return { copy: facts };
+  const read = async (): Promise<FileFacts> => {
+    const copy = await readInTime({ name: server.name, access, facts: ifAvailable(facts) }, purpose, signal);
+    // An observer may be configured not to write transactions.
+    if (copy instanceof Unavailable || !isResponding(server) || server.status?.mode === 'observer') return { copy };
+    return { copy, restartLoss: findRestartLoss(copy.inventory, findAppliedZxid(server)) };
+  };
+  const first = await read();
+  // A purge may have removed a file after it was listed, and a follower may apply a write before it logs it.
+  return first.restartLoss === undefined ? first : read();
+}
+
+/** Uses the earliest samples, whose writes have had time to reach the disk. */
+const findAppliedZxid = ({ status, samples }: ServerFacts): bigint =>
+  maxZxid([status, samples[0]].map((sample) => sample?.zxid ?? 0n).filter(isTransaction));
+
+async function readInTime(
+  server: NamedServer,
+  purpose: Purpose,
+  interruption: AbortSignal,
+): Promise<ServerCopy | Unavailable> {
+  const limitMs = limitOf(server.access.options, READ_TIMEOUT_MS);
+  const finished = new AbortController();
+  const signal = AbortSignal.any([interruption, finished.signal]);
+  try {
+    const reading = withCleanUp((defer) => readCopy(server, purpose, { signal, defer }));
+    const copy = await waitAtMost(limitMs, reading);
+    return copy ?? new Unavailable(`reading them takes more than ${limitMs / 1000}s`, { fix: RAISE_TIMEOUT });
+  } finally {
+    finished.abort();
+  }
+}

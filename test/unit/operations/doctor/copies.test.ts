@@ -1,0 +1,141 @@
+/** The doctor's verdicts on the servers' files, and its advice about damaged data. */
+import { Readable } from 'node:stream';
+import { describe, expect, it } from 'vitest';
+import { createReport } from '../../../../src/operations/doctor/index.js';
+import type { ServerFacts } from '../../../../src/operations/doctor/server-facts.js';
+import { Unavailable } from '../../../../src/servers/access/index.js';
+import { findRestartLoss } from '../../../../src/servers/copies/index.js';
+import { readInventory } from '../../../../src/zookeeper/files/index.js';
+import { flipped, logOf, snapshotOf, type Files } from '../../../support/data-files.js';
+import { DOWN, factsWith, HEALTHY, status } from '../../../support/doctor-facts.js';
+
+const FIRST = 0x1_0000_0001n;
+const EMPTY = { 'snapshot.0': snapshotOf('') };
+const upTo = (count: number): Files => ({ ...EMPTY, 'log.100000001': logOf(FIRST, count) });
+const DAMAGED = { ...EMPTY, 'log.100000001': flipped(logOf(FIRST, 5), 8 * 50) };
+
+const inventoryOf = (files: Files) =>
+  readInventory(
+    Readable.from(Object.entries(files).map(([name, bytes]) => ({ name, content: Readable.from([bytes]) }))),
+  );
+
+const STATES = {
+  serving: { ...HEALTHY, runtime: undefined, ...status({ nodeCount: 9 }) },
+  looking: { ...DOWN, isLooking: true },
+  down: DOWN,
+};
+type Server = readonly [keyof typeof STATES, Files?];
+
+async function toFacts([state, files]: Server, index: number): Promise<ServerFacts> {
+  const name = `zk${index + 1}:2181`;
+  if (!files) return { ...STATES[state], name, files: { copy: new Unavailable('no shell') } };
+  const location = { folders: new Map(), read: () => Readable.from([]) };
+  const copy = { name, inventory: await inventoryOf(files), settings: new Map(), dataFolders: ['/zk'], location };
+  const restartLoss = state === 'serving' ? findRestartLoss(copy.inventory, FIRST) : undefined;
+  return { ...STATES[state], name, files: { copy, restartLoss } };
+}
+
+const examine = async (servers: readonly Server[]) =>
+  createReport(factsWith({}, { servers: await Promise.all(servers.map(toFacts)) }));
+
+describe('the next step', () => {
+  const continued = { ...upTo(4), 'log.200000001': logOf(0x2_0000_0001n, 1) };
+  it.each<[string, RegExp, ...Server[]]>([
+    [
+      'one damaged member',
+      /zk1:2181\n.* mv \/zk\/version-2 \/zk\/damaged-/,
+      ['down', DAMAGED],
+      ['serving', upTo(5)],
+      ['serving', upTo(5)],
+    ],
+    ['two damaged members', /^zkd cluster rescue/, ['down', DAMAGED], ['down', DAMAGED], ['looking', upTo(5)]],
+    ['two damaged members and an unknown one', /^zkd cluster rescue/, ['down', DAMAGED], ['down', DAMAGED], ['down']],
+    [
+      'two emptied members that are stopped',
+      /^zkd cluster rescue.*$/,
+      ['down', {}],
+      ['down', {}],
+      ['looking', upTo(5)],
+    ],
+    [
+      'a quorum that is behind',
+      /^zkd cluster rescue/,
+      ['serving', upTo(2)],
+      ['serving', upTo(2)],
+      ['looking', upTo(5)],
+    ],
+    [
+      'a damaged member and a stopped one',
+      /^Bring the other members back/,
+      ['down', DAMAGED],
+      ['down', upTo(5)],
+      ['looking', upTo(5)],
+    ],
+    [
+      'three members without usable data',
+      /^zkd cluster restore/,
+      ['down', DAMAGED],
+      ['down', DAMAGED],
+      ['down', DAMAGED],
+    ],
+    [
+      "a crashed leader's last proposal",
+      /^(?!.*(rescue|mv )).*start/s,
+      ['down', upTo(5)],
+      ['serving', continued],
+      ['serving', continued],
+    ],
+    [
+      'one running member without files',
+      /^Stop the server zk1/,
+      ['serving', {}],
+      ['serving', upTo(5)],
+      ['serving', upTo(5)],
+    ],
+    [
+      'two running members without files',
+      /^Do not restart.*export/,
+      ['serving', {}],
+      ['serving', {}],
+      ['serving', upTo(5)],
+    ],
+  ])('for %s matches %s', async (_, pattern, ...servers) => {
+    expect((await examine(servers)).conclusion.nextSteps.join('\n')).toMatch(pattern);
+  });
+});
+
+it('an outage lists what each server has, and names the most complete copy', async () => {
+  const { checks } = await examine([['looking', upTo(3)], ['down', upTo(5)], ['down']]);
+  expect(checks.find(({ id }) => id === 'copies')).toMatchObject({
+    status: 'unknown',
+    message: expect.stringMatching(
+      /zk1:2181 has data up to 0x100000003.*zk3:2181 are unknown: no shell.*is on zk2:2181$/,
+    ),
+  });
+});
+
+describe('the files of a server at 0x100000005', () => {
+  const findLoss = async (files: Files) => findRestartLoss(await inventoryOf(files), FIRST + 4n);
+
+  it.each<[string, Files]>([
+    ['complete', upTo(5)],
+    [
+      'being written',
+      { ...EMPTY, 'log.100000001': logOf(FIRST, 6).subarray(0, -205), 'snapshot.100000004': Buffer.from('ZKSN') },
+    ],
+    ['only a current snapshot', { 'snapshot.100000005': snapshotOf('') }],
+  ])('survive a restart if they are %s', async (_, files) => {
+    expect(await findLoss(files)).toBeUndefined();
+  });
+
+  it.each<[string, Files]>([
+    ['no snapshot and no transaction log', {}],
+    ['it has no snapshot', { 'log.100000001': logOf(FIRST, 5) }],
+    ['none of its snapshots is intact', { ...upTo(5), 'snapshot.0': Buffer.from('ZKSN') }],
+    ['data up to 0x100000004', upTo(4)],
+    ['after a gap', { ...upTo(2), 'log.100000005': logOf(FIRST + 4n, 1) }],
+    ['damaged: log.100000001', DAMAGED],
+  ])('do not survive it with "%s"', async (text, files) => {
+    expect(await findLoss(files)).toContain(text);
+  });
+});
