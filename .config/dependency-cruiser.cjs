@@ -23,7 +23,7 @@ const LAYERS = {
     'engine|zookeeper',
     'runtime',
   ],
-  'src/operations': ['backup|disk|doctor', 'top'],
+  'src/operations': ['runbook', 'backup|disk|doctor', 'top'],
   'src/services': ['deployment', 'balancer|configuration|recipes', 'registry'],
   'src/services/balancer': ['haproxy', 'servers', 'model'],
   'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],

@@ -186,6 +186,10 @@ export interface ContainerDetails extends ContainerSummary {
   } | null;
   /** Whether the container has its own PID namespace. If not, process 1 belongs to the host or to another container. */
   readonly hasOwnPidNamespace: boolean;
+  /** Whether the engine removes the container when it stops. */
+  readonly autoRemove?: boolean;
+  /** The paths at which files or folders of the host are mounted. */
+  readonly bindMounts?: readonly string[];
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */
   readonly configuredPorts: readonly PortBinding[];

@@ -60,7 +60,6 @@ describe('a rejected flag or argument', () => {
     ['cluster exec zk ls', '-- COMMAND'],
     ['cluster status --host zoo:2181', '--connect HOST:PORT'],
     ['cluster status zoo:2181', '--connect HOST:PORT'],
-    ['cluster restore --connect zoo:2181', 'zkd cluster backup FILE --connect HOST:PORT'],
     [
       'cluster down --connect zoo:2181',
       '--connect is not supported, because this command works only on ensembles managed by zkd',

@@ -161,6 +161,8 @@ const fewest = (all: readonly (readonly string[])[]): readonly string[] | undefi
  * field that the released document does not have.
  */
 const NEW_CALLS: Readonly<Record<string, string>> = {
+  'cluster rescue': 'runbook',
+  'cluster restore': 'runbook',
   'containers run': 'plan',
   'lb up': 'name',
   'leader inspect': 'elections',

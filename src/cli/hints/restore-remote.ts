@@ -11,6 +11,7 @@ export function remoteTargetError(name: string, file: string | undefined): ZkdEr
     `"${name}" is a remote, and zkd cannot replace the files of servers that it does not manage`,
     {
       suggestions: [
+        advice`To write a script that replaces them: ${cmd`zkd cluster restore ${backup} ${name} --runbook recover.sh`}`,
         advice`To write a tree from a backup into the remote: ${writeTree}`,
         'To open the data in an ensemble on this engine, run the same command with another name',
       ],

@@ -1,8 +1,10 @@
+import { stat } from 'node:fs/promises';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import type { ParserOutput } from '@oclif/core/interfaces';
-import { restore, type DataOrigin, type RestoreResult } from '../../operations/backup/index.js';
-import { ClusterCommand } from '../../cli/base/cluster-command.js';
+import { restore, type DataOrigin, type RestoreResult, type UnpackOrigin } from '../../operations/backup/index.js';
+import { RecoveryCommand } from '../../cli/base/recovery-command.js';
+import { runbookFlags } from '../../cli/flags/cluster/runbook.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
@@ -16,7 +18,9 @@ import { renderUp } from '../../cli/render/cluster.js';
 import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import type { RunbookResult } from '../../operations/runbook/index.js';
 import { findRemote } from '../../servers/remotes/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatCount } from '../../runtime/text/plural.js';
@@ -48,13 +52,28 @@ function repeatableFlags(tokens: ParserOutput['raw']): string[] {
   });
 }
 
-export default class ClusterRestore extends ClusterCommand<RestoreResult> {
+/** Rejects an origin that a script could not read again later. */
+async function toLocalOrigin(from: DataOrigin): Promise<UnpackOrigin> {
+  if ('places' in from && from.places.every(({ kind }) => kind === 'dir'))
+    return { folders: from.places.map(({ name }) => name) };
+  if ('file' in from && !from.stdin) {
+    const stats = await stat(from.file).catch(ignoreError('A missing backup is reported when it is read'));
+    if (!stats || stats.isFile() || stats.isDirectory()) return from;
+  }
+  throw new ZkdError(
+    'usage',
+    'A runbook reads only a backup file or --from-dir, so save the data on this machine first',
+  );
+}
+
+export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
     'zookeeper-unavailable',
     'timeout',
     'partial',
+    'denied',
     'refused',
   ];
   static override changes = true;
@@ -95,6 +114,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
       summary:
         'Use the intact part of damaged data. With --replace, also continue if the current data cannot be backed up.',
     }),
+    ...runbookFlags,
     ...dryRunFlag,
     ...yesFlag,
     ...advanced({
@@ -111,9 +131,17 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     }),
   };
 
-  async run(): Promise<RestoreResult> {
+  async run(): Promise<RestoreResult | RunbookResult> {
     const { args, flags, raw } = await this.parse(ClusterRestore);
     const { from, argument } = this.#chooseOrigin(args, flags);
+    if (this.hasExternalFlags) {
+      this.#checkRunbookInput(argument);
+      const { before, 'accept-data-loss': acceptDataLoss, 'allow-downgrade': allowDowngrade } = flags;
+      return this.writeRunbook(
+        { kind: 'restore', from: await toLocalOrigin(from), before, acceptDataLoss, allowDowngrade },
+        flags,
+      );
+    }
     const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.invocation.isExplicit('cluster') });
     if ('cluster' in from) this.#checkSource(from.cluster);
     if (name !== undefined) this.#checkTarget(name, from);
@@ -144,6 +172,13 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     this.output.targetName = `ensemble "${target}"`;
     this.#showResult(target, result);
     return result;
+  }
+
+  #checkRunbookInput(argument: string | undefined): void {
+    if (argument !== this.targets.selection.argument)
+      throw new ZkdError('usage', 'With --from-dir, pass the name of a remote to --cluster, and not as an argument');
+    const setting = Object.keys(restoreSettingFlags).find(this.invocation.isExplicit);
+    if (setting !== undefined) throw new ZkdError('usage', `--${setting} applies only to ensembles that zkd manages`);
   }
 
   #checkSource(name: string): void {

@@ -73,6 +73,7 @@ export interface InspectedContainer {
     readonly PortBindings?: PortMap;
     readonly NetworkMode?: string;
     readonly PidMode?: string;
+    readonly AutoRemove?: boolean;
   };
   readonly NetworkSettings: { readonly Ports?: PortMap; readonly Networks?: Networks };
   readonly Mounts?: Mounts;
@@ -142,6 +143,8 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     stopSignal: config.StopSignal || 'SIGTERM',
     lastHealthCheck: toLastHealthCheck(state.Health?.Log?.at(-1)),
     hasOwnPidNamespace: !host.PidMode,
+    autoRemove: host.AutoRemove,
+    bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
     command: config.Cmd ?? [],
     configuredPorts: toPortBindings(host.PortBindings),
   };

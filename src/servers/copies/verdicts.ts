@@ -1,5 +1,6 @@
 /** Draws conclusions from the files of servers. Pure. */
 import {
+  areUnrelated,
   describeCopy,
   isLoadable,
   logsSince,
@@ -47,7 +48,8 @@ export function findLostHistory<S extends Source>(
   const { state } = served;
   const hasMore = (copy: LoadableCopy<S>): boolean => {
     const missing = stock.findMissingChange(state, copy);
-    return missing !== undefined && (missing > state.zxid || state.intactUntil === 0n);
+    const hasStartedOver = state.intactUntil === 0n || areUnrelated(state.timeline, copy.state.timeline);
+    return missing !== undefined && (missing > state.zxid || hasStartedOver);
   };
   const others = stock.copies.filter(isLoadable).filter((copy) => !isServing(copy));
   return stock.findBest(others.filter(hasMore))[0];

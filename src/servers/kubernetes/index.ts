@@ -2,7 +2,7 @@
 export { checkContainerName, checkContextName, checkPort, formatKubeAddress, parseKubeAddress } from './address.js';
 export type { KubeRequest } from './discover.js';
 export type { Kubectl, KubectlEnvironment } from './kubectl.js';
-export { describeContext } from './scope.js';
+export { describeContext, scopeOptions } from './scope.js';
 export { addressOfPod, findPodOfHost, type ServerPod, type Workload } from './workload.js';
 
 /** These load the code that runs kubectl, which only commands with --kube need. */

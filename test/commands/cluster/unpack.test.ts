@@ -154,5 +154,6 @@ describe('unpacking the copies of servers', () => {
     expect((await unpack(...flags)).document).toMatchObject({ requiredSettings: ['extendedTypesEnabled=true'] });
   });
 
-  it('rejects copies without data', async () => expectRejection(await copies({ a: {}, b: {} }), { code: 'refused' }));
+  it('rejects copies without data', async () =>
+    expectRejection(await copies({ a: {}, b: { 'snapshot.0': snapshotOf('') } }), { code: 'refused' }));
 });

@@ -202,12 +202,6 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   // zkCli.sh
   instead('--host', hasFlag('connect'), 'use --connect HOST:PORT'),
   unsupported(
-    `${SERVER_FLAGS} --host --connect --kube`,
-    isCommand('cluster restore'),
-    'this command restores only into ensembles managed by zkd. To move the data of other servers into one, first back ' +
-      'them up: zkd cluster backup FILE --connect HOST:PORT',
-  ),
-  unsupported(
     '-server --server --connect',
     isForManagedEnsembles,
     'this command works only on ensembles managed by zkd. To list them: zkd cluster ls',

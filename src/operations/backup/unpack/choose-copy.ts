@@ -34,7 +34,7 @@ export function chooseCopy(
   const selected = combined.filter(({ name }) => choice === undefined || resolve(name) === resolve(choice));
   if (selected.length === 0)
     throw new ZkdError('usage', `"${choice}" is not one of the copies`, { suggestions: candidates.map(suggestChoice) });
-  const histories = stock.findBest(selected);
+  const histories = stock.findBest(selected.filter(({ state }) => state?.zxid !== 0n));
   const [best] = histories;
   if (best && histories.length === 1) return best;
   const lines = candidates.map((copy) => `  ${copy.name}: ${describeCopy(copy)}`);

@@ -1,0 +1,90 @@
+/** The base class of `cluster rescue` and `restore`, which write a runbook for servers that zkd does not manage. */
+import { join } from 'node:path';
+import { ZkdError } from '../../errors.js';
+import type { Recovery, RunbookResult, RunbookRoute } from '../../operations/runbook/index.js';
+import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import type { EngineFlagValues } from '../flags/target/engine.js';
+import { withImplied } from '../output/suggestion.js';
+import { ACCESS_FLAGS, type TargetFlags } from '../output/target-flags.js';
+import type { Target } from '../target/target.js';
+import { ClusterCommand } from './cluster-command.js';
+
+function routeOf({ route, execVia }: Target, { 'docker-host': host, context }: TargetFlags): RunbookRoute {
+  if (route?.kind === 'kube')
+    return { kind: 'kubernetes', kubectl: route.kubectl, container: route.workload.pods[0]?.container ?? '' };
+  if (execVia !== undefined) return { kind: 'hosts', execVia };
+  if (host !== undefined) return { kind: 'containers', docker: ['docker', `--host=${host}`] };
+  return { kind: 'containers', docker: context === undefined ? ['docker'] : ['docker', `--context=${context}`] };
+}
+
+export abstract class RecoveryCommand<Result extends object> extends ClusterCommand<Result | RunbookResult> {
+  // For a remote, these commands only write a file.
+  static override changesOnlyFiles = true;
+
+  /** Whether a flag on the command line is about servers that zkd does not manage. */
+  protected get hasExternalFlags(): boolean {
+    return ['runbook', 'connect', 'kube', ...ACCESS_FLAGS].some(this.invocation.isExplicit);
+  }
+
+  protected async writeRunbook(
+    recovery: Recovery,
+    flags: EngineFlagValues & { readonly runbook?: string },
+  ): Promise<RunbookResult> {
+    const file = this.#checkFlags(flags.runbook);
+    const target = await this.targets.first();
+    const targetFlags = withImplied(this.output.suggestions.target);
+    const request = {
+      file,
+      recovery,
+      connection: await this.targets.connect(target),
+      route: routeOf(target, targetFlags),
+      targetName: target.name,
+      targetFlags: Object.entries(targetFlags).flatMap(([name, value]) => (value ? [`--${name}`, value] : [])),
+      program: [process.execPath, join(this.config.root, 'bin', 'run.js')],
+    };
+    const context = {
+      signal: this.interruption(),
+      observer: await this.output.observer(),
+      probe: this.context.queryServer,
+      openEngine: () => this.engine(flags),
+    };
+    const { planRunbook } = await import('../../operations/runbook/index.js');
+    const result = await withCleanUp(async (defer) => this.execute(await planRunbook(request, { ...context, defer })));
+    this.#showRunbook(result);
+    return result;
+  }
+
+  #checkFlags(file: string | undefined): string {
+    const { remote, connect, access, chroot } = this.targets.selection;
+    if ((remote ?? connect ?? access.kube) === undefined)
+      throw new ZkdError('usage', '--runbook and the connection flags require --kube, --connect or --cluster REMOTE', {
+        suggestions: ['For an ensemble that zkd manages, run the same command without them'],
+      });
+    if (chroot !== null)
+      throw new ZkdError(
+        'usage',
+        `A recovery replaces the data of the whole ensemble, not only of the chroot ${chroot}`,
+        {
+          suggestions: ['Select the servers without a chroot'],
+        },
+      );
+    if (file !== undefined) return file;
+    throw new ZkdError(
+      'usage',
+      'zkd does not change servers that it does not manage, but it can write a script that does',
+      {
+        suggestions: ['Run the same command with --runbook recover.sh'],
+        details: { remote: remote?.name },
+      },
+    );
+  }
+
+  #showRunbook({ runbook, servers, preparations, dryRun }: RunbookResult): void {
+    this.output.print(servers.map(({ name, content }) => `${name}: ${content ?? 'can be read only after the stop'}`));
+    this.output.print(`${runbook}: ${dryRun ? 'would be written' : 'written; no server was changed'}`);
+    if (dryRun) return;
+    for (const preparation of preparations) this.output.suggestNext(preparation);
+    this.output.suggestNext(advice`Read the script, and run it: ${cmd`bash ${runbook}`}`);
+  }
+}

@@ -1,0 +1,68 @@
+/** The runbook for servers in plain containers. */
+import type { ContainerDetails, Engine } from '../../engine/index.js';
+import { ifAvailable } from '../../servers/access/index.js';
+import { manualRecoveryError, noRunbookError } from './no-runbook.js';
+import FUNCTIONS from './script/containers.sh';
+import { assign, checkMounts, type Site } from './site.js';
+import type { Survey, SurveyedServer } from './survey.js';
+
+const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
+
+export async function describeContainers(
+  survey: Survey,
+  docker: readonly string[],
+  openEngine: () => Promise<Engine>,
+): Promise<Site> {
+  const containers: ContainerDetails[] = [];
+  const volumes: string[] = [];
+  for (const server of survey.servers) {
+    const container = await findContainer(server, openEngine);
+    checkStoppable(container);
+    const paths = [...Object.keys(container.volumes), ...(container.bindMounts ?? [])];
+    volumes.push(
+      ...checkMounts(
+        server,
+        survey,
+        paths.map((path) => ({ path })),
+      ),
+    );
+    containers.push(container);
+  }
+  const column = (name: string, valueOf: (container: ContainerDetails) => string): string =>
+    assign(name, containers.map(valueOf));
+  return {
+    names: containers.map(({ name }) => name),
+    volumes,
+    preparations: [],
+    variables: [
+      assign('DOCKER', docker),
+      column('CONTAINER_IDS', ({ id }) => shortId(id)),
+      column('IMAGES', ({ imageId }) => shortId(imageId)),
+      column('USERS', ({ user }) => user || '0'),
+    ],
+    functions: FUNCTIONS,
+  };
+}
+
+async function findContainer(
+  { name, access }: SurveyedServer,
+  openEngine: () => Promise<Engine>,
+): Promise<ContainerDetails> {
+  const runtime = ifAvailable(await access.readRuntime());
+  const container = runtime && (await (await openEngine()).findContainer(runtime.name));
+  if (container) return container;
+  throw manualRecoveryError(
+    `no container of this engine was found for ${name}`,
+    "For servers on hosts, run the same command with --exec-via 'ssh %h'",
+    'For a stopped container, pass the address at which it publishes its client port',
+  );
+}
+
+function checkStoppable({ name, labels, autoRemove }: ContainerDetails): void {
+  const cluster = labels['zkd.cluster'];
+  if (cluster !== undefined)
+    throw noRunbookError(`zkd manages container "${name}"`, [`Name the ensemble "${cluster}", and omit --runbook`]);
+  if (autoRemove) throw manualRecoveryError(`container "${name}" was started with --rm, so a stop removes it`);
+  if ('com.docker.swarm.task.id' in labels)
+    throw manualRecoveryError(`a swarm replaces container "${name}" if it stops`);
+}

@@ -1,0 +1,74 @@
+/** Builds the zkd commands with which a runbook checks the servers and prepares the data. */
+import { resolve } from 'node:path';
+import { ZkdError } from '../../errors.js';
+import { compareVersions } from '../../runtime/text/versions.js';
+import { formatPoint, prepareData, type SourceContext } from '../backup/index.js';
+import type { Recovery, Restore } from './request.js';
+import type { Survey } from './survey.js';
+
+export interface DataCommands {
+  /** The words after `zkd cluster` that ask for this runbook. */
+  readonly request: readonly string[];
+  /** The words after `zkd cluster` that prepare the data, without any folders. */
+  readonly unpack: readonly string[];
+  /** The flag that passes the copy of a server to `unpack`. */
+  readonly copiesFlag: string;
+}
+
+/** The settings that data can require, with ZooKeeper's defaults. */
+const DATA_SETTINGS = {
+  extendedTypesEnabled: 'false',
+  emulate353TTLNodes: 'false',
+  'jute.maxbuffer': '1048575',
+  'jute.maxbuffer.extrasize': undefined,
+};
+
+/** Only a running process shows all of its settings, because some are options of Java. */
+function findSettings({ stock }: Survey): Record<string, string> {
+  const settings = stock.copies.find((copy) => copy.settings.has('pid'))?.settings;
+  const pairs = Object.entries(DATA_SETTINGS).flatMap(([key, fallback]) => {
+    const value = settings && (settings.get(key) ?? fallback);
+    return value === undefined ? [] : [[key, value] as const];
+  });
+  return Object.fromEntries(pairs);
+}
+
+function findOldestVersion({ servers }: Survey): string | null {
+  const versions = servers.flatMap(({ status }) => /^\d+\.\d+\.\d+/.exec(status?.version ?? '')?.[0] ?? []);
+  return versions.sort(compareVersions)[0] ?? null;
+}
+
+/** Rejects now, while the servers are still running, if they could not be given the data. */
+export async function checkRestoredData(restore: Restore, survey: Survey, context: SourceContext): Promise<void> {
+  const servers = { version: findOldestVersion(survey), settings: { set: findSettings(survey) } };
+  try {
+    await prepareData({ ...restore, ...servers, replaces: [] }, context);
+  } catch (error) {
+    if (!(error instanceof ZkdError)) throw error;
+    const { setting, override } = error.details;
+    if (typeof setting === 'string')
+      throw error.suggesting([`Configure the servers with ${setting}, and restart them`]);
+    throw override === '--choose' ? error.suggesting(['Run the same command with only one of these folders']) : error;
+  }
+}
+
+export function buildDataCommands(recovery: Recovery, survey: Survey): DataCommands {
+  if (recovery.kind === 'rescue') {
+    const choice = recovery.fromMember === undefined ? [] : ['--from-member', String(recovery.fromMember)];
+    // The script shows the loss, and asks.
+    return { request: ['rescue', ...choice], unpack: ['unpack', '--accept-data-loss'], copiesFlag: '--from-dir' };
+  }
+  const { from, before, acceptDataLoss, allowDowngrade } = recovery;
+  const shared = [
+    ...('file' in from ? [resolve(from.file)] : from.folders.flatMap((folder) => ['--from-dir', resolve(folder)])),
+    ...(before ? ['--before', formatPoint(before)] : []),
+    ...(acceptDataLoss ? ['--accept-data-loss'] : []),
+    ...(allowDowngrade ? ['--allow-downgrade'] : []),
+  ];
+  const version = findOldestVersion(survey);
+  const servers = [
+    ...(version === null ? [] : ['--server-version', version]),
+    ...Object.entries(findSettings(survey)).flatMap(([key, value]) => ['--set', `${key}=${value}`]),
+  ];
+  return { request: ['restore', ...shared], unpack: ['unpack', ...shared, ...servers], copiesFlag: '--replaces' };
+}

@@ -1,0 +1,80 @@
+/** Assembles a runbook. Every name and path is a quoted value at its top, and the code below is always the same. */
+import { ZkdError } from '../../errors.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
+import { buildDataCommands } from './data-commands.js';
+import type { Recovery, RunbookRequest } from './request.js';
+import ON_SERVER from './script/on-server.sh';
+import STEPS from './script/steps.sh';
+import { assign, type Site } from './site.js';
+import { foldersOf, idOf, type Survey } from './survey.js';
+
+type ScriptRequest = Omit<RunbookRequest, 'connection' | 'route' | 'file'>;
+
+const PURPOSES = { rescue: 'the most complete data that any of them has', restore: 'the data that REQUEST names' };
+
+const toRunbookCode = (code: string): string => code.replace(/^#!.*\n/, '').replaceAll(/^( *)## /gm, '$1# ');
+
+export function formatScript(request: ScriptRequest, survey: Survey, site: Site): string {
+  const { recovery, targetName } = request;
+  const id = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
+  const commands = buildDataCommands(recovery, survey);
+  return [
+    '#!/usr/bin/env bash',
+    `# Recovers the ZooKeeper ${escapeLine(targetName)}.`,
+    `# It stops all servers, gives them ${PURPOSES[recovery.kind]}, and starts them. All sessions end.`,
+    '# It asks before it stops them, and again before it replaces their data. It deletes none of their files.',
+    '# If it is interrupted, run it again. To review it, read the variables and "main".',
+    ...site.preparations.map((text) => `# BEFORE YOU RUN IT: ${escapeLine(text)}.`),
+    'set -euo pipefail',
+    '',
+    ...site.variables,
+    '',
+    ...formatServers(recovery, survey, site),
+    '',
+    '# WORK gets the copies, the prepared data and the progress. Keep it until the script has finished.',
+    assign('ID', id),
+    assign('BASE', process.cwd()),
+    'WORK=$BASE/zkd-recovery-$ID',
+    '',
+    assign('ZKD', request.program),
+    assign('TARGET', request.targetFlags),
+    assign('TARGET_NAME', escapeLine(targetName)),
+    assign('REQUEST', commands.request),
+    assign('UNPACK', commands.unpack),
+    assign('COPIES_FLAG', commands.copiesFlag),
+    '',
+    ...[STEPS, site.functions, ON_SERVER].map(toRunbookCode),
+    'main "$@"',
+    '',
+  ].join('\n');
+}
+
+function formatServers(recovery: Recovery, survey: Survey, { names, volumes }: Site): string[] {
+  const { servers } = survey;
+  const folders = servers.map((server) => foldersOf(server, survey));
+  const ids = servers.map((server, index) => idOf(server, names[index] ?? '', survey));
+  const isStandalone = servers.length === 1 && servers.every(({ copy, members }) => copy && !members);
+  const unknownId = isStandalone ? 'none' : '';
+  const fromMember = recovery.kind === 'rescue' ? recovery.fromMember : undefined;
+  if (fromMember !== undefined && !ids.includes(fromMember))
+    throw new ZkdError('not-found', `None of the servers is known to be member ${fromMember}`);
+  return [
+    "# The dataDir and the dataLogDir of each server, which may be the same. Fill in any that zkd could not read ('').",
+    assign('SERVERS', names),
+    assign(
+      'DATA_DIRS',
+      folders.map(([data = '']) => data),
+    ),
+    assign(
+      'LOG_DIRS',
+      folders.map(([, datalog = '']) => datalog),
+    ),
+    assign('VOLUMES', [...new Set(volumes)]),
+    '# An id is needed only if the server has lost its myid.',
+    assign(
+      'IDS',
+      ids.map((id) => String(id ?? unknownId)),
+    ),
+    assign('CHOICE', fromMember === undefined ? '' : `stopped/${names[ids.indexOf(fromMember)]}`),
+  ];
+}

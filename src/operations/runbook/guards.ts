@@ -1,0 +1,84 @@
+/** Decides, on every platform, whether the servers may be stopped and whether they have to be. Pure. */
+import { ZkdError } from '../../errors.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { findRestartLoss } from '../../servers/copies/index.js';
+import { hasLaterSnapshot, isLoadable } from '../../zookeeper/files/index.js';
+import { manualRecoveryError, noRunbookError } from './no-runbook.js';
+import type { Survey, SurveyedServer } from './survey.js';
+
+const QUORUM_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
+
+export const isServing = ({ status }: SurveyedServer): boolean => QUORUM_MODES.includes(status?.mode);
+
+/** Throws unless the servers are exactly one ensemble. Members that keep their old data could form a second quorum. */
+export function checkMembers({ servers }: Survey): void {
+  const lists = new Set(
+    servers.flatMap(({ members }) => (members ? [[...members.keys()].sort((a, b) => a - b).join()] : [])),
+  );
+  const leaders = servers.filter(({ status }) => status?.mode === 'leader' || status?.mode === 'standalone');
+  if (lists.size > 1 || leaders.length > 1)
+    throw noRunbookError('they are not configured as one ensemble', [
+      'Pass the servers of one ensemble, and give all of them the same "server.N" lines',
+    ]);
+  const size = servers.find(({ members }) => members)?.members?.size ?? 0;
+  if (size > servers.length)
+    throw manualRecoveryError(
+      `the ensemble has ${size} members, and the target has only ${servers.length}`,
+      'Select all members',
+    );
+}
+
+/** Throws if a running server may have data that no file has. */
+export function checkDataIsOnDisk(survey: Survey): void {
+  for (const server of survey.servers) {
+    const { name, status, unread } = server;
+    if (status && unread)
+      throw manualRecoveryError(
+        `${name} is running, but its files are unknown: ${unread.reason}`,
+        ...(unread.fix ? [unread.fix] : []),
+      );
+    const loss = findMemoryLoss(server, survey);
+    if (loss === undefined) continue;
+    throw noRunbookError(`${name} may have data that is only in its memory, because ${loss}`, [
+      ...(isServing(server)
+        ? []
+        : ['Keep it running. Stop the others, rename their version-2, and start only as many as its quorum needs']),
+      advice`Once it serves clients, save its znodes: ${cmd`zkd znode export / saved.jsonl`}`,
+      'If you do not need its data, or have saved it, restart that server, and run the same command again',
+    ]);
+  }
+}
+
+function findMemoryLoss({ status, copy }: SurveyedServer, { stock }: Survey): string | undefined {
+  if (!status || !copy) return undefined;
+  const { zxid } = status;
+  if (zxid !== null) {
+    const isOnDisk = stock.copies.some(({ state }) => state && stock.includes(state, zxid));
+    return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid);
+  }
+  // Without a quorum, a server does not report how far it has got.
+  const isDamaged = copy.inventory.logs.at(-1)?.end === 'damaged';
+  return isDamaged ? 'its last transaction log is damaged' : findRestartLoss(copy.inventory, 0n);
+}
+
+/** Throws `negative` if a quorum serves the most complete history. Otherwise returns why a quorum does not count. */
+export function checkRescueIsNeeded({ servers, stock }: Survey): string | undefined {
+  const serving = servers.filter(isServing).flatMap(({ copy }) => copy ?? []);
+  const [served, diverged] = stock.findBest(serving);
+  if (!served) return undefined;
+  const others = stock.copies.filter((copy) => !serving.includes(copy));
+  const better =
+    diverged ??
+    serving.filter(isLoadable).find(hasLaterSnapshot) ??
+    others.find((copy) => stock.findMissingChange(served.state, copy) !== undefined);
+  if (better) return `A quorum is serving, but the files of ${better.name} have other writes`;
+  const unknown = servers.filter(({ unread }) => unread).map(({ name }) => name);
+  if (unknown.length > 0)
+    return `A quorum is serving. A rescue interrupts it, and helps only if it is missing writes that ${unknown.join(' or ')} has`;
+  throw new ZkdError('negative', 'No rescue is needed: a quorum serves the most complete history', {
+    suggestions: [
+      advice`To repair a single member, see: ${cmd`zkd doctor`}`,
+      advice`If all servers have lost their data: ${cmd`zkd cluster restore FILE --runbook recover.sh`}`,
+    ],
+  });
+}

@@ -1,0 +1,37 @@
+/** The runbook for servers that `--exec-via` reaches. Pure. */
+import { expandCommand } from '../../servers/connection/index.js';
+import { manualRecoveryError } from './no-runbook.js';
+import FUNCTIONS from './script/hosts.sh';
+import { assign, type Site } from './site.js';
+import type { Survey, SurveyedServer } from './survey.js';
+
+const COMMAND_VARIABLES = [
+  '# SET THESE: the commands that stop and start one server. They run on this machine, with its host in place of %h',
+  "# and its client port in place of %p. For example: STOP_COMMAND='ssh %h sudo -n systemctl stop zookeeper'",
+  ...['STOP_COMMAND', 'START_COMMAND'].map((name) => `${name}=\${${name}-}`),
+];
+
+export function describeHosts({ servers }: Survey, execVia: string): Site {
+  for (const { name, unread } of servers)
+    if (unread)
+      throw manualRecoveryError(`${name} cannot be read: ${unread.reason}`, ...(unread.fix ? [unread.fix] : []));
+  const column = (name: string, valueOf: (server: SurveyedServer) => string): string =>
+    assign(name, servers.map(valueOf));
+  const hosts = servers.map(({ address }) => address.host);
+  const sharesHosts = new Set(hosts).size < hosts.length;
+  return {
+    names: sharesHosts ? servers.map(({ address }) => `${address.host}-${address.port}`) : hosts,
+    volumes: ['/'],
+    preparations: ['Set STOP_COMMAND and START_COMMAND at the top of the script'],
+    variables: [
+      ...COMMAND_VARIABLES,
+      '',
+      assign('HOSTS', hosts),
+      column('PORTS', ({ address }) => String(address.port)),
+      column('SHELLS', ({ address }) => expandCommand(execVia, address)),
+      column('CONFIGS', ({ copy }) => copy?.settings.get('config') ?? ''),
+      column('LOCAL_PORTS', ({ address, copy }) => String(Number(copy?.settings.get('clientPort')) || address.port)),
+    ],
+    functions: FUNCTIONS,
+  };
+}

@@ -1,0 +1,93 @@
+/** Checks the servers, and writes their runbook. It only reads from them. */
+import { stat, writeFile } from 'node:fs/promises';
+import { messageOf, ZkdError } from '../../errors.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { checkReplaceable } from '../../runtime/replace-file.js';
+import { step } from '../../runtime/step-observer.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { describeCopy } from '../../zookeeper/files/index.js';
+import type { SourceContext } from '../backup/index.js';
+import { describeContainers } from './container-site.js';
+import { checkRestoredData } from './data-commands.js';
+import { formatScript } from './format-script.js';
+import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded, isServing } from './guards.js';
+import { describeHosts } from './host-site.js';
+import { describeKubernetes } from './kubernetes-site.js';
+import type { RunbookRequest } from './request.js';
+import type { Site } from './site.js';
+import { foldersOf, surveyServers, type Survey } from './survey.js';
+
+export interface RunbookResult {
+  readonly runbook: string;
+  readonly servers: readonly RunbookServer[];
+  /** What the user has to do before running the script. */
+  readonly preparations: readonly string[];
+  readonly dryRun: boolean;
+}
+
+interface RunbookServer {
+  readonly name: string;
+  /** What its files contain, or null if they can be read only after the stop. */
+  readonly content: string | null;
+}
+
+const SET_FOLDERS = 'Set DATA_DIRS and LOG_DIRS at the top of the script, because zkd could not read the configuration';
+
+/** Rejects with `refused` if a stop could destroy data, and with `negative` if no rescue is needed. */
+export async function planRunbook(request: RunbookRequest, context: SourceContext): Promise<ChangePlan<RunbookResult>> {
+  const { file } = request;
+  await checkFile(file);
+  const survey = await step(context, 'read the files of the servers', () => surveyServers(request, context));
+  const site = await describeSite(request, survey, context);
+  await checkRecovery(request, survey, context);
+  const hasAllFolders = survey.servers.every((server) => foldersOf(server, survey).length > 0);
+  const preparations = [...site.preparations, ...(hasAllFolders ? [] : [SET_FOLDERS])];
+  const text = formatScript(request, survey, { ...site, preparations });
+  const servers = survey.servers.map(({ name, copy }, index) => ({
+    name: site.names[index] ?? name,
+    content: copy ? describeCopy(copy) : null,
+  }));
+  const result = { runbook: file, servers, preparations };
+  return {
+    preview: () => ({ ...result, dryRun: true }),
+    async apply() {
+      // The command of --exec-via may contain a token.
+      await writeFile(file, text, { mode: 0o700 }).catch((error: unknown) => Promise.reject(toWriteError(error)));
+      return { ...result, dryRun: false };
+    },
+  };
+}
+
+const toWriteError = (cause: unknown): ZkdError =>
+  new ZkdError('usage', `Cannot write the runbook: ${messageOf(cause)}`, { cause });
+
+/** An earlier runbook is never replaced, because only it can finish what it has started. */
+async function checkFile(file: string): Promise<void> {
+  if (file === '' || file === '-') throw new ZkdError('usage', '--runbook requires the name of a file');
+  const existing = await stat(file).catch(ignoreError('The file is usually new'));
+  if (existing?.isFile())
+    throw new ZkdError('conflict', `"${file}" already exists`, {
+      suggestions: [
+        advice`If it is the runbook of an unfinished recovery, run it again: ${cmd`bash ${file}`}`,
+        'Otherwise, pass another name to --runbook',
+      ],
+    });
+  await checkReplaceable(file, { toWriteError });
+}
+
+async function describeSite({ route }: RunbookRequest, survey: Survey, context: SourceContext): Promise<Site> {
+  if (route.kind === 'kubernetes') return describeKubernetes(survey, route.kubectl, route.container);
+  if (route.kind === 'hosts') return describeHosts(survey, route.execVia);
+  return describeContainers(survey, route.docker, context.openEngine);
+}
+
+async function checkRecovery({ recovery }: RunbookRequest, survey: Survey, context: SourceContext): Promise<void> {
+  checkMembers(survey);
+  checkDataIsOnDisk(survey);
+  if (recovery.kind === 'restore') await checkRestoredData(recovery, survey, context);
+  if (!survey.servers.some(isServing)) return;
+  const usesBestCopy = recovery.kind === 'rescue' && recovery.fromMember === undefined;
+  const reason = usesBestCopy ? checkRescueIsNeeded(survey) : undefined;
+  context.observer.warn(reason ?? 'A quorum is serving. The runbook interrupts it, and replaces its data');
+}

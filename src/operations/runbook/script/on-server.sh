@@ -1,0 +1,77 @@
+#!/bin/bash
+# shellcheck disable=SC2154,SC2164 # `call` sets the variables, and "set -e"
+## ---- What runs on a server, for one $folder ----
+
+fail() {
+  printf 'Error: %s\n' "$1" >&2
+  exit 1
+}
+
+checksums() {
+  local parent file
+  for parent; do
+    for file in "$parent"/*; do
+      if [[ -f $file ]]; then (cd "$parent" && cksum "./${file##*/}") || exit; fi
+    done
+  done | LC_ALL=C sort
+}
+
+## version-2 may be a link to another disk.
+real_path() { readlink -f "$folder/version-2" || printf '%s\n' "$folder/version-2"; }
+list_current() { checksums "$folder/version-2"; }
+list_staged() { checksums "$(real_path).new-$ID"; }
+receive() { cat >"$(real_path).new-$ID/$1"; }
+
+## tar exits with 1 if a running server writes meanwhile. An archive of zeros is empty.
+pack() {
+  if [[ -e $folder/version-2 || -L $folder/version-2 ]]; then
+    cd "$folder/version-2"
+    tar -chf - . || (($? == 1))
+  else
+    head -c 10240 /dev/zero
+  fi | if command -v gzip >/dev/null; then gzip -1; else cat; fi
+}
+
+## Besides the $1 KiB of the data, a starting server needs room for a snapshot and a log.
+create_staging() {
+  local real free needed=$((2 * $1 + 65536))
+  mkdir -p "$folder"
+  real=$(real_path)
+  [[ ! -e $real.before-$ID ]] || fail "This script has already installed data on $server. Write a new runbook."
+  if grep -qF " $real " /proc/mounts; then
+    fail "$real on $server is a mount point, so it cannot be set aside."
+  fi
+  rm -rf "$real.new-$ID"
+  read -r _ _ _ free _ <<<"$(df -Pk "${real%/*}/" | tail -n 1)"
+  ((free >= needed)) || fail "$folder on $server has $free KiB free, but needs $needed KiB."
+  mkdir "$real.new-$ID"
+  if [[ -d $real ]]; then chmod "$(stat -c %a "$real")" "$real.new-$ID"; fi
+}
+
+ensure_myid() {
+  [[ -s $folder/myid || $1 == none ]] && return
+  [[ $1 ]] || fail "$server has no myid. Set its id in IDS at the top of this script."
+  echo "$1" >"$folder/myid"
+  give_to_owner "$folder/myid"
+}
+
+give_to_owner() {
+  local model
+  ((EUID == 0)) || return 0
+  for model in "$folder/version-2" "$(real_path).before-$ID" "$folder"; do [[ -d $model ]] && break; done
+  chown -R "$(stat -Lc %u:%g "$model")" "$1"
+}
+
+swap() {
+  local real
+  real=$(real_path)
+  [[ -d $real.new-$ID ]] || return 0
+  give_to_owner "$real.new-$ID"
+  sync "$real.new-$ID"/*
+  if [[ -e $real ]]; then
+    [[ ! -e $real.before-$ID ]] || fail "$real on $server has reappeared after it was set aside."
+    mv "$real" "$real.before-$ID"
+  fi
+  mv "$real.new-$ID" "$real"
+  sync "${real%/*}/"
+}

@@ -1,0 +1,98 @@
+/** Reads the state, the configuration and the files of each server. */
+import { ignoreError } from '../../runtime/ignore-error.js';
+import type { ServerAccess, Unavailable } from '../../servers/access/index.js';
+import { loadServerInspector } from '../../servers/connection/index.js';
+import { compareServers, type ServerCopy } from '../../servers/copies/index.js';
+import type { Copy, Stock } from '../../zookeeper/files/index.js';
+import {
+  parseServerConfiguration,
+  parseServerStatus,
+  type Address,
+  type ServerList,
+  type ServerStatus,
+} from '../../zookeeper/index.js';
+import type { SourceContext } from '../backup/index.js';
+import { noRunbookError } from './no-runbook.js';
+import type { RunbookRequest } from './request.js';
+
+export interface SurveyedServer {
+  readonly name: string;
+  readonly address: Address;
+  readonly access: ServerAccess;
+  /** The response to `srvr`, from before the files were read. */
+  readonly status: ServerStatus | undefined;
+  readonly copy: Copy<ServerCopy> | undefined;
+  /** Why there is no copy. */
+  readonly unread: Unavailable | undefined;
+  /** The members in the server's configuration, if that was read. */
+  readonly members: ServerList | undefined;
+}
+
+export interface Survey {
+  readonly servers: readonly SurveyedServer[];
+  readonly stock: Stock<ServerCopy>;
+}
+
+const PROBE_TIMEOUT_MS = 5000;
+
+export async function surveyServers({ connection }: RunbookRequest, context: SourceContext): Promise<Survey> {
+  const { signal, observer } = context;
+  const distinct = await connection.findServers(signal);
+  const balancer = distinct.find(({ isBalanced }) => isBalanced);
+  if (balancer) throw noRunbookError(`${balancer.name} is a load balancer`, ['Pass the address of each server']);
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, {
+    adminUrls: [],
+    warn: (text) => observer.warn(text),
+    queryEngine: async (query) =>
+      connection.tunnel
+        ? undefined
+        : context.openEngine().then(query).catch(ignoreError('The servers may be on hosts')),
+  });
+  const readStatus = (address: Address): Promise<ServerStatus | undefined> =>
+    connection
+      .probe(address, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal })
+      .then(parseServerStatus)
+      .catch(ignoreError('A server that does not respond may still have files'));
+  const reached = await Promise.all(
+    distinct
+      .filter(({ mayBeUnused }) => !mayBeUnused)
+      .map(async ({ name, address }) => ({
+        name,
+        address,
+        access: await inspector.accessTo(address),
+        status: await readStatus(address),
+      })),
+  );
+  const { stock, unread } = await compareServers(reached, context);
+  const servers = reached.map((server) => {
+    const copy = stock.copies.find(({ name }) => name === server.name);
+    return { ...server, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
+  });
+  return { servers, stock };
+}
+
+function listMembers({ settings }: ServerCopy): ServerList | undefined {
+  const lines = Array.from(settings, ([key, value]) => `${key.replace(/^configured /, '')}=${value}`);
+  const { servers } = parseServerConfiguration(lines.filter((line) => line.startsWith('server.')).join('\n'));
+  return servers.size > 0 ? servers : undefined;
+}
+
+/** Returns a server's `dataDir` and `dataLogDir`. One that cannot be read has those on which all others agree. */
+export function foldersOf({ copy }: SurveyedServer, { stock }: Survey): readonly string[] {
+  const known = (copy ? [copy] : stock.copies).map(({ dataFolders }) => dataFolders);
+  const [data, datalog] = known[0] ?? [];
+  const isCertain = data !== undefined && new Set(known.map(String)).size === 1;
+  return isCertain ? [data, datalog ?? data] : [];
+}
+
+/** Returns a server's id from its `myid`, or else from the member that has its host or this other name. */
+export function idOf({ copy, address }: SurveyedServer, alias: string, { servers }: Survey): number | undefined {
+  const myid = copy?.settings.get('myid') ?? '';
+  if (/^\d+$/.test(myid)) return Number(myid);
+  const names = [address.name ?? address.host, address.host, alias];
+  const listed = servers.flatMap(({ members }) => [...(members ?? [])]);
+  const matches = listed.filter(([, { host }]) => names.some((name) => `${host}.`.startsWith(`${name}.`)));
+  const [id, other] = new Set(matches.map(([each]) => each));
+  return other === undefined ? id : undefined;
+}

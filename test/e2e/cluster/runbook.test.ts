@@ -1,0 +1,67 @@
+/** Runbooks for plain containers. test/soak/runbook-*.test.ts run them on Kubernetes and on hosts. */
+import { existsSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { itInSoak } from '../../support/run/long-forms.js';
+import { docker, useEnsembles } from '../../support/scenario.js';
+import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.js';
+import { runPlainServers } from '../../support/scenarios/plain-servers.js';
+
+const ensembles = useEnsembles();
+const SETTINGS = ['ZOO_CFG_EXTRA=preAllocSize=64', 'ZOO_ADMINSERVER_ENABLED=false', 'ZOO_SYNC_LIMIT=10'].map(
+  (setting) => `--env=${setting}`,
+);
+
+async function startServers(count: number, ...options: string[]) {
+  const { containers, addresses, connect } = await runPlainServers(ensembles, count, ...SETTINGS, ...options);
+  const ledger = new Ledger(addresses);
+  await ledger.write(addresses.at(-1));
+  return { containers, ledger, operator: new Operator(['--connect', connect]) };
+}
+
+describe('a runbook for containers', () => {
+  it('rescues two damaged members despite a kill, and keeps later writes if it runs again', async () => {
+    const { containers, ledger, operator } = await startServers(3);
+    const lock = await ledger.holdLock();
+    const damaged = containers.slice(0, 2);
+    for (const container of damaged) await docker('exec', container, 'sh', '-c', damageLogsIn('/datalog'));
+    await docker('kill', ...damaged);
+
+    await operator.write(['rescue']);
+    await operator.run('SIGKILL', { killAt: 'Installed ' });
+    await operator.run(0, { answers: '' });
+    await lock.check('ended');
+    await ledger.write();
+    await operator.run(0, { answers: '' });
+    await ledger.check();
+    for (const container of containers)
+      await docker('exec', container, 'sh', '-c', 'ls /datalog/version-2.before-*/log.*');
+    await operator.write(['rescue'], 10);
+  });
+
+  itInSoak('restores a single server, can go back, and does not stop one whose files have gone since', async () => {
+    const { containers, ledger, operator } = await startServers(1);
+    await operator.zkd(['backup', 'night.tar.gz', '--no-verify']);
+    await ledger.write();
+    await operator.write(['restore', 'night.tar.gz']);
+    const output = await operator.run();
+    expect(output).toMatch(/^loss: .* left out/m);
+    await expect(ledger.check()).rejects.toMatchObject({ code: 'not-found' });
+
+    await operator.write(['restore', '--from-dir', `${/zkd-recovery-\w+/.exec(output)?.[0]}/stopped/${containers[0]}`]);
+    await operator.run();
+    await ledger.check();
+
+    await operator.write(['restore', 'night.tar.gz']);
+    await docker('exec', ...containers, 'sh', '-c', 'rm /data/version-2/* /datalog/version-2/*');
+    expect(await operator.run(12)).toContain('only in its memory');
+    await ledger.check();
+  });
+
+  itInSoak('is not written if a stop would destroy the data', async () => {
+    for (const [option, reason] of Object.entries({ '--rm': '--rm', '--tmpfs=/datalog': 'in memory' })) {
+      const { operator } = await startServers(1, option);
+      expect((await operator.write(['rescue'], 12)).stderr).toContain(reason);
+      expect(existsSync(operator.runbook)).toBe(false);
+    }
+  });
+});

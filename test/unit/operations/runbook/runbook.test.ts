@@ -1,0 +1,197 @@
+import { Readable } from 'node:stream';
+import { execa } from 'execa';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { formatScript } from '../../../../src/operations/runbook/format-script.js';
+import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded } from '../../../../src/operations/runbook/guards.js';
+import { describeHosts } from '../../../../src/operations/runbook/host-site.js';
+import { describeKubernetes } from '../../../../src/operations/runbook/kubernetes-site.js';
+import type { Site } from '../../../../src/operations/runbook/site.js';
+import type { Survey } from '../../../../src/operations/runbook/survey.js';
+import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
+import { findLostHistory, type ServerCopy } from '../../../../src/servers/copies/index.js';
+import { cmd } from '../../../../src/runtime/text/suggestion.js';
+import { readInventory, Stock } from '../../../../src/zookeeper/files/index.js';
+import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
+import { parseServerConfiguration, type ServerStatus } from '../../../../src/zookeeper/index.js';
+import { logOf, snapshotOf, stepsOf, type Files } from '../../../support/data-files.js';
+
+const FIRST = 0x1_0000_0001n;
+const HOSTILE = `a'"\n$(exit 1) \`exit 1\` *`;
+const withWrites = (count: number): Files => ({ 'snapshot.0': snapshotOf(''), 'log.100000001': logOf(FIRST, count) });
+
+interface Server {
+  /** Without files, the server cannot be read. */
+  readonly files?: Files;
+  readonly status?: Pick<ServerStatus, 'mode' | 'zxid'>;
+  readonly ids?: readonly number[];
+}
+
+const STOPPED: Server = { files: withWrites(2) };
+const FOLLOWER: Server = { ...STOPPED, status: { mode: 'follower', zxid: FIRST + 1n } };
+const LOOKING = { mode: null, zxid: null };
+
+async function surveyOf(all: readonly Server[], folder = '/data/zk'): Promise<Survey> {
+  const copies: ServerCopy[] = [];
+  for (const [index, { files }] of all.entries()) {
+    if (!files) continue;
+    const entries = Object.entries(files).map(([name, bytes]) => ({ name, content: Readable.from([bytes]) }));
+    const location = { folders: new Map(), read: () => Readable.from([]) };
+    const inventory = await readInventory(Readable.from(entries));
+    copies.push({ name: `zk-${index}`, inventory, location, settings: new Map(), dataFolders: [folder] });
+  }
+  const stock = new Stock(copies);
+  const servers = all.map(({ status, ids = [] }, index) => {
+    const name = `zk-${index}`;
+    const copy = stock.copies.find((each) => each.name === name);
+    const lines = ids.map((id, ordinal) => `server.${id}=zk-${ordinal}.zk.prod:2888:3888`);
+    const members = ids.length > 0 ? parseServerConfiguration(lines.join('\n')).servers : undefined;
+    const unread = copy ? undefined : new Unavailable('it has no shell');
+    return {
+      name,
+      address: { host: name, port: 2181 },
+      access: NO_CONTAINER,
+      status: status as ServerStatus,
+      copy,
+      unread,
+      members,
+    };
+  });
+  return { servers, stock };
+}
+
+interface Objects {
+  readonly metadata?: object;
+  readonly spec?: object;
+  readonly claim?: object;
+}
+
+function onKubernetes(survey: Survey, { metadata, spec, claim }: Objects = {}): Promise<Site> {
+  const volumeMounts = [
+    { name: 'data', mountPath: '/data' },
+    { name: 'scratch', mountPath: '/data/scratch' },
+  ];
+  const containers = [{ name: 'sidecar' }, { name: 'zk', image: HOSTILE, volumeMounts }];
+  const template = {
+    spec: { containers, securityContext: { runAsUser: 1001 }, volumes: [{ name: 'scratch', emptyDir: {} }] },
+  };
+  const set = {
+    metadata: { name: 'zk', uid: '1', ...metadata },
+    spec: {
+      replicas: survey.servers.length,
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+      template,
+      ...spec,
+    },
+  };
+  const claims = survey.servers.map(({ name }) => ({ metadata: { name: `data-${name}`, ...claim } }));
+  const kubectl = {
+    scope: { context: HOSTILE, namespace: 'prod' },
+    get: async <T>([resource]: readonly string[]) =>
+      ({ items: resource === 'persistentvolumeclaims' ? claims : [set] }) as T,
+    suggest: (args: readonly string[]) => cmd`kubectl ${args}`,
+  };
+  return describeKubernetes(survey, kubectl, 'zk');
+}
+
+/** Runs shell code with the variables and functions of a runbook, in place of its steps. */
+async function evaluate(survey: Survey, site: Site, code: string): Promise<string> {
+  const recovery = { kind: 'rescue', fromMember: undefined } as const;
+  const text = formatScript(
+    { recovery, targetName: HOSTILE, targetFlags: [HOSTILE], program: ['false'] },
+    survey,
+    site,
+  );
+  return (await execa('bash', { input: `${text.slice(0, text.lastIndexOf('main'))}${code}` })).stdout;
+}
+
+describe('a rescue', () => {
+  it('is not needed if a quorum has all writes', async () => {
+    const survey = await surveyOf([FOLLOWER, FOLLOWER, { files: withWrites(1) }]);
+    expect(() => checkRescueIsNeeded(survey)).toThrow(expect.objectContaining({ code: 'negative' }));
+  });
+
+  it('is possible despite a quorum if a member cannot be read', async () => {
+    expect(checkRescueIsNeeded(await surveyOf([FOLLOWER, FOLLOWER, {}]))).toContain('zk-2');
+  });
+
+  it('is needed if emptied members have passed the zxid of the survivor', async () => {
+    const log = formatLog(
+      [0n, 1n, 2n].map((count) => ({ ...stepsOf(count).open(), zxid: FIRST + count, timeMs: Date.now() })),
+    );
+    const emptied = { ...FOLLOWER, files: { ...withWrites(0), 'log.100000001': log } };
+    const survey = await surveyOf([emptied, emptied, STOPPED]);
+    expect(checkRescueIsNeeded(survey)).toContain('zk-2');
+    expect(findLostHistory(survey.stock, ({ name }) => name !== 'zk-2')?.name).toBe('zk-2');
+  });
+});
+
+describe('no runbook is written', () => {
+  it.each<[string, Server]>([
+    ['has served more than its files have', { ...FOLLOWER, files: withWrites(1) }],
+    ['has no quorum and no files', { files: {}, status: LOOKING }],
+    ['cannot be read', { status: LOOKING }],
+  ])('if a running server %s', async (_title, server) => {
+    const survey = await surveyOf([server]);
+    expect(() => checkDataIsOnDisk(survey)).toThrow(expect.objectContaining({ code: 'refused' }));
+  });
+
+  it.each<[string, Server[]]>([
+    ['are only some of the members', [{ ids: [1, 2, 3] }, {}]],
+    ['list different members', [{ ids: [1] }, { ids: [1, 2] }]],
+  ])('if the servers %s', async (_title, servers) => {
+    const survey = await surveyOf(servers);
+    expect(() => checkMembers(survey)).toThrow(expect.objectContaining({ code: 'refused' }));
+  });
+
+  it.each<[string, Objects, string?]>([
+    ['emptyDir', {}, '/data/scratch/zk'],
+    ['not on a volume', {}, '/database'],
+    ['whenScaled: Delete', { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } }],
+    ['will be deleted', { claim: { deletionTimestamp: '2026-01-01T00:00:00Z' } }],
+    ['does not exist', { claim: { name: 'other' } }],
+    ['one StatefulSet', { metadata: { name: 'other' } }],
+  ])('on Kubernetes, with the reason "%s"', async (reason, objects, folder = '/data') => {
+    await expect(onKubernetes(await surveyOf([STOPPED], folder), objects)).rejects.toThrow(reason);
+  });
+});
+
+describe('a runbook', () => {
+  it('keeps names and paths as text, also on their way to a server', async () => {
+    const folder = `/missing/${HOSTILE}`;
+    const survey = await surveyOf([STOPPED], folder);
+    const code = 'locate() { on_server real_path; }; each_folder locate; echo "${TARGET[@]}"';
+    expect(await evaluate(survey, describeHosts(survey, 'echo Welcome; env'), code)).toBe(
+      `${folder}/version-2\n${HOSTILE}`,
+    );
+  });
+
+  it('takes the folders and the id of a crashed pod from the others', async () => {
+    const survey = await surveyOf([{ ...STOPPED, ids: [7, 8] }, {}]);
+    expect(await evaluate(survey, await onKubernetes(survey), 'echo "${IDS[@]}" "${LOG_DIRS[1]}"')).toBe(
+      '7 8 /data/zk',
+    );
+  });
+
+  it('stops while the folders are unknown', async () => {
+    const survey = await surveyOf([{}]);
+    await expect(evaluate(survey, await onKubernetes(survey), 'each_folder check_folder_is_set')).rejects.toThrow(
+      'DATA_DIRS',
+    );
+  });
+
+  it("names the operator, and gives the helper pod the server's image, user and claim", async () => {
+    const survey = await surveyOf([STOPPED]);
+    const site = await onKubernetes(survey, {
+      metadata: { ownerReferences: [{ kind: 'ZookeeperCluster', name: HOSTILE }] },
+    });
+    expect(site.preparations).toEqual([expect.stringContaining('ZookeeperCluster')]);
+    expect(parse(await evaluate(survey, site, 'helper_pods'))).toMatchObject({
+      spec: {
+        securityContext: { runAsUser: 1001 },
+        containers: [{ image: HOSTILE, volumeMounts: [{ mountPath: '/data' }] }],
+        volumes: [{ persistentVolumeClaim: { claimName: 'data-zk-0' } }],
+      },
+    });
+  });
+});
