@@ -1,4 +1,4 @@
-/** Measures the CPU of the servers if one is slow. Throttling without a symptom is no problem, and measuring takes time. */
+/** Measures the CPU of the servers if one is slow. Throttling without a symptom is no problem. */
 import { ifAvailable, measureCpu } from '../../servers/access/index.js';
 import { checkElections } from './checks/elections.js';
 import { checkWrites } from './checks/ensemble.js';
@@ -33,6 +33,5 @@ export async function addCpuFacts(
 function seemsSlow(server: ServerFacts): boolean {
   if (server.log?.findings.some(({ kind }) => STALL_KINDS.includes(kind))) return true;
   if (server.runtime?.state !== 'running') return server.runsIn === 'host' && server.hasTimedOut;
-  // Under a low limit, the script that reads the process times out too.
-  return !isAvailable(server) || server.unavailable.process !== undefined;
+  return !isAvailable(server);
 }

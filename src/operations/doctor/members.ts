@@ -59,9 +59,20 @@ export function isHostOf({ name, runtime }: ServerFacts, host: string): boolean 
 
 /** Returns the id of the only line that has the server's own host. */
 export function findExpectedId(server: ServerFacts): number | undefined {
-  const own = readMemberLines(server).filter(({ host }) => host === '0.0.0.0' || isHostOf(server, host));
+  const lines = readMemberLines(server);
+  const named = lines.filter(({ host }) => isHostOf(server, host));
+  // With dynamic reconfiguration, a member adopts the lines of its leader, including the leader's 0.0.0.0.
+  const own = named.length > 0 ? named : lines.filter(({ host }) => host === '0.0.0.0');
   return own.length === 1 ? own[0]?.id : undefined;
 }
 
 export const findMember = ({ servers }: Facts, id: number): ServerFacts | undefined =>
   servers.find((server) => (findExpectedId(server) ?? findActualId(server)) === id);
+
+/** Returns whether all members commit writes, each under an id of its own. */
+export function hasDistinctIds({ servers, voters }: Facts): boolean {
+  const ids = new Set(
+    servers.filter(({ hasCommitted }) => hasCommitted).flatMap((server) => findActualId(server) ?? []),
+  );
+  return ids.size === servers.length && ids.size >= voters;
+}

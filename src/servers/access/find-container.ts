@@ -29,8 +29,8 @@ export async function findContainerAccess(
 }
 
 /**
- * Returns the container behind an address. A stopped or disconnected container is found by the port that it would publish, if it is the
- * only ZooKeeper container with that port.
+ * Returns the container behind an address. A stopped or disconnected container is found by the port that it would
+ * publish, if it is the only ZooKeeper container with that port.
  */
 async function findServerContainer(engine: Engine, server: Address): Promise<ContainerDetails | undefined> {
   const { host, port, name: configuredName = host } = server;

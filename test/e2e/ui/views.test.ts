@@ -138,6 +138,7 @@ itInSoak('the overview shows the busiest clients and paths, and the values under
   await page.locator('.u-over').first().hover();
   await see(page, /Requests per second at \d\d:\d\d:\d\d/);
   await see(page, 'checks passed');
+  await see(page, 'the server is serving');
   await expectHarmless(page);
   await expectAccessible(page);
 });

@@ -1,5 +1,6 @@
 /** Finds the mistakes in ids and addresses that keep members from reaching each other. Pure. */
 import { isLoopback } from '../../../runtime/loopback.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { appliesVariables } from '../finding.js';
@@ -19,9 +20,13 @@ function explainWrongId(server: ServerFacts, { servers }: Facts): Explanation | 
   const env = server.runtime?.env ?? {};
   const folder = server.settings.get('dataDir') ?? env['ZOO_DATA_DIR'] ?? 'dataDir';
   const variable = env['ZOO_MY_ID'] === String(actual) ? `, and use ZOO_MY_ID=${expected} when you recreate it` : '';
+  const write = `Write ${expected} to ${folder}/myid of ${labelOf(server)}${variable}`;
+  // Unlike `docker exec`, this also works while the container is stopped.
+  const copy = cmd`docker cp myid ${labelOf(server)}:${folder}/myid`;
+  const canCopy = server.runtime?.container !== undefined && folder.startsWith('/');
   return {
     cause: `its myid is ${actual}${twin ? `, like that of ${labelOf(twin)}` : ''}, but its own line is server.${expected}`,
-    fixes: [`Write ${expected} to ${folder}/myid of ${labelOf(server)}${variable}`, ...suggestStart(server)],
+    fixes: [canCopy ? advice`${write}: echo ${expected} >myid && ${copy}` : write, ...suggestStart(server)],
   };
 }
 

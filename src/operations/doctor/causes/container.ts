@@ -60,7 +60,7 @@ export function explainSuspension({ cpu, settings, runtime, name }: ServerFacts)
 /** Explains the outage of a container that is missing from the network on which the other members reach each other. */
 export function explainDisconnection(server: ServerFacts, { servers }: Facts): Explanation | undefined {
   const own = server.runtime?.container?.networks;
-  if (!own || server.runtime?.state !== 'running') return undefined;
+  if (!own || server.runtime.state !== 'running') return undefined;
   const others = servers.filter((other) => other !== server && isResponding(other));
   const isShared = (name: string): boolean =>
     others.every(({ runtime }) => runtime?.container?.networks?.includes(name));

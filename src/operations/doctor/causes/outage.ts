@@ -1,12 +1,14 @@
 /** Finds the best explanation for each server that is unavailable. Pure. */
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import { receivesNoVotes } from '../../../servers/server-log/elections/index.js';
 import { explainClosedPort, SAVE_LOGS } from '../checks/ensemble.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
+import { CHECK_NETWORK } from '../checks/log-significance.js';
 import { explainMemoryKill, suggestMoreResources } from '../checks/machine.js';
 import { explainPodOutage } from '../checks/pods.js';
 import type { Facts } from '../facts.js';
-import { fail, OUTAGE_SYMPTOMS, ranked, type Finding, type Significance } from '../finding.js';
-import { isAvailable, isResponding } from '../members.js';
+import { fail, OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
+import { findActualId, isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { explainConfiguration } from './configuration.js';
 import {
@@ -32,8 +34,8 @@ export function findOutageCauses(facts: Facts): Finding[] {
       : explainServer(server, facts);
     if (!finding) return [];
     // The fixes of `cluster status` take the other members into account.
-    const cures = facts.statusFixes.length > 0 ? facts.statusFixes : finding.cures;
-    return ranked({ ...finding, cures }, { server: server.name });
+    const fixes = facts.statusFixes.length > 0 ? facts.statusFixes : finding.cures;
+    return ranked({ ...finding, cures: fixes }, { server: server.name });
   });
 }
 
@@ -48,6 +50,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainFatalFault(server, facts), LOGGED) ??
     report(findOutageFault(server) ? undefined : explainMissingProcess(server), FACT) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
+    reportIsolation(server, facts) ??
     describeSymptom(server, facts)
   );
 }
@@ -62,6 +65,22 @@ function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | und
   if (fault.remedy?.action === 'rebuild') return explainOutage(server, facts);
   const fix = suggestMoreResources(server, fault.kind);
   return withStart(fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] }, server);
+}
+
+function reportIsolation(server: ServerFacts, { servers }: Facts): Finding | undefined {
+  const id = findActualId(server);
+  const peers = servers
+    .filter((other) => other !== server && other.isVoter && isResponding(other))
+    .map(({ name }) => name);
+  if (!server.isLooking || !server.log || id === undefined || peers.length === 0) return undefined;
+  if (findOutageFault(server) || !receivesNoVotes(server.log, id)) return undefined;
+  const cause = 'it receives no votes from the members that are running, so the network between them drops packets';
+  return ranked(fail(cause, CHECK_NETWORK), {
+    rank: 'log',
+    kind: 'no-response',
+    peers,
+    explains: [...STALL_SYMPTOMS, 'peer-unreachable'],
+  });
 }
 
 function describeSymptom(server: ServerFacts, facts: Facts): Finding {
@@ -93,6 +112,6 @@ function describeFailure(server: ServerFacts): string {
 
 function suggestInspection(server: ServerFacts): Suggestion[] {
   if (server.runtime) return [server.runtime.logCommand];
-  const steps = isResponding(server) ? [] : ['Check the address, and start the server if it is not running'];
+  const steps = isResponding(server) ? [] : ['Check the address, and start the server if it was stopped or removed'];
   return server.log ? steps : [...steps, SAVE_LOGS];
 }

@@ -8,11 +8,20 @@ import type { ServerFacts } from '../server-facts.js';
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
 const PEER_SYMPTOMS = ['quorum', 'containers', ...STALL_SYMPTOMS];
 
+export const CHECK_NETWORK =
+  'Look for a firewall rule or a network fault between these members, on both ports of the server.N lines';
+
 export function weighLogFinding({ kind, scope, explainsOutage }: LogFinding): Significance {
   if (SYMPTOM_KINDS.includes(kind)) return { kind, rank: 'symptom' };
   if (kind === 'slow-fsync' || kind === 'jvm-pause') return { kind, rank: 'log', explains: STALL_SYMPTOMS };
   if (!explainsOutage) return { kind, rank: 'log' };
   return { kind, rank: 'log', explains: scope === 'peer' ? PEER_SYMPTOMS : OUTAGE_SYMPTOMS };
+}
+
+/** A start script that fails logs no exit, so only the runtime shows that its error has stopped the server. */
+export function relateToExit(finding: Finding, { runtime }: ServerFacts): Finding {
+  const isFatal = runtime?.state === 'stopped' && finding.significance?.rank === 'log';
+  return isFatal ? ranked(finding, { explains: OUTAGE_SYMPTOMS }) : finding;
 }
 
 /** Adds what zkd knows about the other member to a fault between two members. */
@@ -44,8 +53,8 @@ function suggestForRunningPeer(
   if (kind !== 'peer-unreachable') return undefined;
   if (ownLine && ownLine.electionPort !== line.electionPort)
     return `${correct}: the election port of ${labelOf(peer)} is ${ownLine.electionPort}`;
-  const network = `Look for a firewall rule or a network fault between ${labelOf(server)} and the other members, on both ports of the server.N lines`;
+
   return isHostOf(peer, line.host)
-    ? network
+    ? CHECK_NETWORK
     : `Check that ${line.host} in server.${id} is the address of ${labelOf(peer)}, and that no firewall blocks it`;
 }

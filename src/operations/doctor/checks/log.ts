@@ -17,11 +17,12 @@ import {
   type Check,
   type Finding,
 } from '../finding.js';
+import { findActualId, hasDistinctIds, readMemberLines } from '../members.js';
 import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';
 import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { evaluateGroups } from './log-groups.js';
-import { relateToPeer, weighLogFinding } from './log-significance.js';
+import { relateToExit, relateToPeer, weighLogFinding } from './log-significance.js';
 import { excuseRestarts, explainTimeouts } from './symptoms.js';
 
 const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
@@ -55,9 +56,18 @@ export const checkLog: Check = (facts) => {
 
 function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts: Facts): Finding {
   if (!server.log) return unknownWithoutLog(server);
-  const fromPatterns = server.log.findings.map((logFinding) => evaluateLive(logFinding, server, facts));
+  // A member also logs a duplicate id if it reaches itself at the address 0.0.0.0 of a peer.
+  const reachesItself = readMemberLines(server).some(
+    ({ id, host }) => host === '0.0.0.0' && id !== findActualId(server),
+  );
+  const faults = server.log.findings.filter(
+    ({ kind }) => !(kind === 'duplicate-id' && reachesItself && hasDistinctIds(facts)),
+  );
+  const fromPatterns = faults.map((logFinding) => evaluateLive(logFinding, server, facts));
   const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
-  const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited);
+  const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited).map((finding) =>
+    relateToExit(finding, server),
+  );
   // The fixes of `cluster status` take the other members into account.
   const usesStatusFixes = !server.hasCommitted && facts.statusFixes.length > 0;
   const findings = [

@@ -80,7 +80,7 @@ function explainOutages(outages: readonly MemberOutage[], logs: readonly SavedLo
   return [ranked(finding, { rank: 'log', explains: OUTAGE_SYMPTOMS })];
 }
 
-/** Points to the timeline of the elections. The command is plain text, because it must not get the flags of a target. */
+/** Points to the timeline. The command is plain text, because it must not get the flags of a target. */
 export function suggestTrace(logs: SavedLogs): string | undefined {
   const members = logs.servers.filter(
     ({ memberIds, analysis }) => memberIds.length === 1 && analysis.entries.some(({ level }) => level === 'INFO'),

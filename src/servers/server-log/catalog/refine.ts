@@ -16,10 +16,8 @@ function refine(finding: LogFinding): LogFinding {
   if (known?.fix === undefined || root === undefined) return finding;
   const quote = quoteLog(root.replace(/^(?:\w+[.$])+/, ''));
   const note = /\w[ \t]+$/.test(root) ? ', which ends with a space' : '';
-  return {
-    ...finding,
-    kind: kind === 'exception' ? 'other' : kind,
-    cause: `${known.explanation} ("${quote}"${note})`,
-    fix: known.family === kind ? { ...finding.fix, general: known.fix } : { general: known.fix },
-  };
+  const cause = `${known.explanation} ("${quote}"${note})`;
+  if (kind === 'exception') return { ...finding, kind: 'other', cause, fix: { general: known.fix } };
+  if (known.family === kind && note === '') return { ...finding, fix: { ...finding.fix, general: known.fix } };
+  return { ...finding, cause: `its configuration is not valid: ${cause}`, fix: { general: known.fix } };
 }

@@ -2,3 +2,4 @@
 export { EnsembleHistory, type Election } from './elections.js';
 export type { MemberLog, ProcessEvent } from './member-history.js';
 export type { Reason } from './reasons.js';
+export { receivesNoVotes } from './isolation.js';

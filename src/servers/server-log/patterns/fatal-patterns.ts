@@ -173,7 +173,11 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     // If the script continues after such a line, it does not need the file.
     requires: (lines) => SCRIPT_DENIED.test(lines.findLast((line) => line.trim() !== '')?.trimEnd() ?? ''),
     cause: ({ message }) => `its start script cannot write a file${formatDetail(message)}`,
-    fix: () => GRANT_WRITE_ACCESS,
+    fix: () => ({
+      general: 'Make that path and the data folders writable for the user that runs the server',
+      image:
+        'Make that path, /data and /datalog writable for the user of the container (by default 1000), or recreate it without --user',
+    }),
   },
   {
     kind: 'read-only-disk',

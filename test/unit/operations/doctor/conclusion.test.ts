@@ -168,6 +168,41 @@ describe('the conclusion', () => {
     expect(concludeFrom(servers)).toMatch(expected);
   });
 
+  it('names a partition only if no vote of another member arrives', () => {
+    const withVotesFrom = (id: number): Server => {
+      const round = [
+        { line: 'INFO - Notification time out: 400 ms' },
+        { line: `INFO - Notification: my state:LOOKING; n.sid:${id}, n.state:LOOKING` },
+      ];
+      return { ...looking([], undefined, { serverId: 1 }), log: analyzeLog([round, round, round, round].flat()) };
+    };
+    expect(concludeFrom([withVotesFrom(1), {}, {}])).toMatch(/zoo1: it receives no votes.*\nNext: .*firewall/);
+    expect(concludeFrom([withVotesFrom(2), {}, {}])).toContain('Cause: unknown');
+  });
+
+  it('names the network from which a container was disconnected', () => {
+    const on = (...networks: string[]): Server => ({ runtime: { ...RUNTIME, container: { ...container, networks } } });
+    expect(concludeFrom([on('zk'), on('zk'), { ...DOWN, ...on() }])).toContain('docker network connect zk zoo3');
+  });
+
+  it('names the error of a start script', () => {
+    const log = analyzeLog([{ line: 'ZOOKEEPER_CLIENT_PORT is required.' }], { state: 'stopped' });
+    expect(concludeFrom([{ ...down({ exitCode: 1 }), log }, {}, {}])).toMatch(/Cause: zoo1: a variable/);
+  });
+
+  it('does not start a server that has crashed on its data', () => {
+    expect(concludeFrom([crashed('log-damaged'), {}, {}])).not.toMatch(/^Next: docker start/m);
+  });
+
+  it("does not blame the id of a member that has adopted its leader's 0.0.0.0", () => {
+    const log = analyzeLog([{ line: 'WARN - We got a connection request from a server with our own ID.' }], {
+      state: 'serving',
+    });
+    const lines = { ...LINES, serverId: 1, 'server.3': '0.0.0.0:2888:3888' };
+    expect(concludeFrom([{ ...settings(lines), log }, {}, {}])).toMatch(/^Healthy/);
+    expect(concludeFrom([{ log }, {}, {}])).toContain('same id');
+  });
+
   it('has at most six lines if every server has another fault', () => {
     const servers = ['disk-full', 'permissions', 'heap-full', 'myid-missing', 'invalid-config'].map(crashed);
     expect(concludeFrom(servers, { voters: 5 }).split('\n')).toHaveLength(6);
