@@ -38,6 +38,18 @@ describe('the last outage of a saved log', () => {
     expect(exitCode).toBe(0);
   });
 
+  it.each(['disk-full', 'permissions', 'log-damaged', 'epoch-ahead', 'id-not-listed', 'invalid-config', 'port-in-use'])(
+    'has the same cause after the recovery as before: %s',
+    async (name) => {
+      const recovery = (start('01:00:00') + serve('01:00:01')).replaceAll('2025', '2035').replaceAll('myid:1', 'myid:');
+      const [, cause] = (await report(sample(name))).split('\n');
+      expect((await report(sample(name) + recovery)).split('\n', 2)).toEqual([
+        expect.stringMatching(/^Recovered/),
+        cause,
+      ]);
+    },
+  );
+
   it('can be a long election', async () => {
     const stdout = await report(FULL_DISK + missPeer('04:00:00') + missPeer('04:01:00') + serve('04:01:30'));
     expect(stdout).toMatch(/^Recovered: .*04:00:00.*\nCause: the name zk2 [^]*last of 2 outages/);

@@ -61,7 +61,7 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
 function addReservation(conclusion: Conclusion, checks: readonly CheckFinding[]): Conclusion {
   const { summary, causes, evidence, nextSteps } = conclusion;
   const check = checks.find(({ status, cures }) => status === 'pass' && cures.length > 0);
-  if (!check) return conclusion;
+  if (!check || conclusion.state === 'degraded') return conclusion;
   const steps = [...nextSteps, ...check.cures].slice(0, MAX_LINES - causes.length - evidence.length);
   return { ...conclusion, summary: `${summary}. Note that ${check.message}`, nextSteps: steps };
 }

@@ -14,6 +14,7 @@ const MAX_TASKS_PER_CORE = 3;
 const STARVATION_SYMPTOMS = [
   ...STALL_SYMPTOMS,
   'slow-disk',
+  'host-load',
   'slow-fsync',
   'jvm-pause',
   'no-response',
@@ -59,5 +60,5 @@ function checkHostLoad(
   if (!isOverloaded || !(hasCommitted || hasTimedOut)) return undefined;
   const message = `its host is short of CPU time, with a load of ${Math.round(hostLoad)} on ${formatCount(hostCores, 'core')}`;
   const fix = 'Stop or move the programs that use the CPUs of that host (top shows them)';
-  return ranked(warn(message, fix), { kind: 'cpu', rank: 'log', explains: STALL_SYMPTOMS });
+  return ranked(warn(message, fix), { kind: 'host-load', rank: 'log', explains: STALL_SYMPTOMS });
 }

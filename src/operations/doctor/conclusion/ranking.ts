@@ -29,7 +29,7 @@ const SYMPTOM_CHECKS = [
   'expired-sessions',
 ];
 /** A fault of any member can cause these symptoms on all others. */
-const SHARED_SYMPTOMS = ['writes', 'load', 'sync-timeout', 'init-timeout', 'log-symptom'];
+const SHARED_SYMPTOMS = ['host-load', 'writes', 'load', 'sync-timeout', 'init-timeout', 'log-symptom'];
 
 /** Returns the warnings and failures, the most important first. Only an earlier one can explain a later one. */
 export function rankFindings(checks: readonly CheckFinding[]): Problem[] {

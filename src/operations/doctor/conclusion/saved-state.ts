@@ -36,7 +36,7 @@ export function describeSavedState(
   // The restart of a member whose log is missing leaves the elections unknown.
   const hasPassed = problems.length === 0 && checks.every(({ id, status }) => status === 'pass' || id === 'elections');
   if (serving.length > 0) return report(hasPassed ? 'healthy' : 'serving', `${nameServers(serving.length)} serving`);
-  if (servers.length > 0) return report('unknown', 'no line shows whether a server was serving');
+  if (servers.length > 0) return report('unknown', 'no recent line shows whether a server was serving');
   if (hasPassed) return report('healthy', 'the client was connected');
   if (problems.length === 0) return report('unknown', 'no line shows whether the client was connected');
   return { state: 'degraded', summary: 'a client has logged problems with ZooKeeper', isOutage: false };

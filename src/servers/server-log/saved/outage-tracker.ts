@@ -22,11 +22,12 @@ const MAX_LINE_LENGTH = 1000;
 const MAX_ELECTION_MS = 20_000;
 /** After its own start, a server may have to wait for the others to start. */
 const MAX_FIRST_ELECTION_MS = 100_000;
-/** A timeout that makes a member leave its quorum is at most this much older than the election. */
-const MAX_TIMEOUT_AGE_MS = 5000;
+/** An error that makes a member leave its quorum is at most this much older than the election. */
+const MAX_ERROR_AGE_MS = 5000;
 
 const CLEAN_EXIT = /Exiting JVM with code 0|environment:/;
-const TIMEOUT = /SocketTimeoutException: Read timed out|due to transaction timeout/;
+const QUORUM_ERROR =
+  /SocketTimeoutException: Read timed out|due to transaction timeout|No space left on device|Disk quota exceeded|Read-only file system|version-2.*Permission denied|OutOfMemoryError|Too many open files|is less than accepted epoch/;
 /** This is the only sign of an election at log level WARN. */
 const DEPARTURE = /PeerState set to LOOKING/;
 const PEER_FAULT = /Cannot open (?:secure )?channel to/;
@@ -41,7 +42,7 @@ export class OutageTracker {
   #current: LoggedOutage | undefined;
   #recent: SavedLine[] = [];
   #lastFaultMs = NaN;
-  #lastTimeoutMs = NaN;
+  #lastErrorMs = NaN;
   #electionDeadlineMs: number | undefined;
   #isStarting = false;
 
@@ -53,8 +54,8 @@ export class OutageTracker {
     else if (SERVER_START_LINE.test(text) || SCRIPT_START_LINE.test(text)) this.#recordStart();
     else if (showsExit({ text }) && !CLEAN_EXIT.test(text)) this.#recordFault(timeMs, true);
     else if (showsElection({ text })) this.#recordElection(timeMs);
-    else if (timeMs - this.#lastTimeoutMs < MAX_TIMEOUT_AGE_MS && DEPARTURE.test(text)) this.#recordFault(timeMs, true);
-    else if (TIMEOUT.test(text)) this.#lastTimeoutMs = timeMs;
+    else if (timeMs - this.#lastErrorMs < MAX_ERROR_AGE_MS && DEPARTURE.test(text)) this.#recordFault(timeMs, true);
+    else if (QUORUM_ERROR.test(text)) this.#lastErrorMs = timeMs;
     else if (this.#electionDeadlineMs !== undefined && PEER_FAULT.test(text)) this.#recordFault(timeMs, false);
   }
 
@@ -81,7 +82,7 @@ export class OutageTracker {
     // A server without a quorum logs at least once a minute, so after a longer gap this is another election.
     if (timeMs - this.#lastFaultMs > RECENT_LOG_MS) this.#electionDeadlineMs = undefined;
     this.#electionDeadlineMs ??= timeMs + (this.#isStarting ? MAX_FIRST_ELECTION_MS : MAX_ELECTION_MS);
-    this.#recordFault(timeMs, timeMs > this.#electionDeadlineMs || timeMs - this.#lastTimeoutMs < MAX_TIMEOUT_AGE_MS);
+    this.#recordFault(timeMs, timeMs > this.#electionDeadlineMs || timeMs - this.#lastErrorMs < MAX_ERROR_AGE_MS);
   }
 
   #recordFault(timeMs: number, isOutage: boolean): void {
