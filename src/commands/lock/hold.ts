@@ -29,7 +29,7 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
     {
       description: 'Hold a lock for the rest of a bash script',
       command:
-        'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$) && read -r node <&3 && echo "held as $node"',
+        'exec 3< <(<%= config.bin %> lock hold /locks/deploy --pid $$); read -r node <&3 || exit; echo "held as $node"',
     },
     {
       description: 'Acquire the lock only if it is free, and print its details',
@@ -51,6 +51,7 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
   };
 
   protected override isStream = true;
+  readonly #end = new AbortController();
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(LockHold);
@@ -78,5 +79,15 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
       if (loss !== null) throw lockLostError('lock', acquired, loss);
     }).finally(() => holding.stop());
     return {};
+  }
+
+  /** Also aborts at the end of the command. The wait for the lock or for `--pid` would otherwise keep zkd running. */
+  protected override interruption(): AbortSignal {
+    return AbortSignal.any([super.interruption(), this.#end.signal]);
+  }
+
+  override async finally(): Promise<void> {
+    this.#end.abort(new ZkdError('interrupted', 'The command has ended'));
+    await super.finally();
   }
 }

@@ -38,20 +38,22 @@ Without PATH, it searches the whole tree and shows all locks.`;
     { description: 'Show all locks with their queues', command: '<%= config.bin %> lock inspect' },
     {
       description: 'Test in a script whether the lock is free',
-      command: '<%= config.bin %> lock inspect /locks/migrate --check',
+      command: '<%= config.bin %> lock inspect /locks/migrate --check --missing-ok',
     },
   ];
   static override args = optionalPathArgument;
   static override flags = {
     ...adminFlag,
     check: boolean({ env: 'ZKD_CHECK', summary: 'Exit with 10 if the lock is held.' }),
+    'missing-ok': boolean({ summary: 'Report the lock as free if PATH does not exist, instead of exiting with 3.' }),
   };
 
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LockInspect);
     const result = await this.withLookup(flags, async (lookup): Promise<InspectResult> => {
       const { reportLock, reportLocks } = await loadInspection();
-      return args.path === undefined ? { locks: await reportLocks(lookup, '/') } : reportLock(lookup, args.path);
+      if (args.path === undefined) return { locks: await reportLocks(lookup, '/') };
+      return reportLock(lookup, args.path, { allowsMissing: flags['missing-ok'] });
     });
     const selectedLocks = 'locks' in result ? result.locks : [result.lock];
     const others = 'locks' in result ? [] : (result.others ?? []);

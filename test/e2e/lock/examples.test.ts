@@ -90,6 +90,24 @@ it('the examples of lock:hold work', async () => {
   await interrupt(forScript, /"node":"\/locks\/deploy\//);
 });
 
+it('the examples do no work while another client holds the lock', async () => {
+  const holders = ['/locks/deploy', '/locks/backup'].map((path) => typing.start(`zkd lock hold ${path}`));
+  await Promise.all([reaches(1, '/locks/deploy'), reaches(1, '/locks/backup')]);
+  const [inScript = '', forScript = ''] = examplesOf('lock:hold');
+  const script = await typing.type(`set -e; export ZKD_WAIT=1s; ${inScript}; echo unprotected`);
+  expect(script.exitCode, script.output).toBe(1);
+  expect(script.output).not.toContain('unprotected');
+  for (const example of [forScript, examplesOf('lock:run')[1] ?? ''])
+    expect(await typing.type(example)).toMatchObject({ exitCode: 7 });
+  for (const running of holders) running.kill('SIGINT');
+  await Promise.all(holders.map(({ end }) => end));
+});
+
+it('the example of --check succeeds for a lock without a znode', async () => {
+  const example = examplesOf('lock:inspect').find((line) => line.includes('--check')) ?? '';
+  expect(await typing.type(example.replace('migrate', 'unused'))).toMatchObject({ exitCode: 0 });
+});
+
 it('the examples of leader:run work', async () => {
   const [command = '', led = '', hooks = '', ...others] = examplesOf('leader:run');
   expect(others).toEqual([]);

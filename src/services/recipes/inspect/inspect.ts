@@ -71,6 +71,17 @@ function findMinimumHold({ children, nowMs }: Snapshot): Pick<LockState, 'warnin
   }
 }
 
+export const unusedLock = (path: string): LockState<QueuedNode> => ({
+  path,
+  recipe: 'unknown',
+  kind: 'mutex',
+  held: false,
+  capacity: null,
+  holders: [],
+  waiters: [],
+  warnings: [],
+});
+
 function inspectContenders(snapshot: Snapshot): PathState<LockState<QueuedNode>> {
   const { path } = snapshot;
   const found = lockStateOf(snapshot);
@@ -81,14 +92,11 @@ function inspectContenders(snapshot: Snapshot): PathState<LockState<QueuedNode>>
   const holders = ephemeralNodeAsHolder(snapshot, 'exclusive');
   return {
     state: {
-      path,
+      ...unusedLock(path),
       recipe: isSemaphore ? 'curator-semaphore' : 'unknown',
       kind: isSemaphore ? 'semaphore' : 'mutex',
       held: holders.length > 0,
-      capacity: null,
       holders,
-      waiters: [],
-      warnings: [],
     },
     others: [],
   };

@@ -5,8 +5,17 @@ import { contenderName, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
 import { buildWaitGraph, sessionsOf, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
-import { declarationOf, inspectElection, inspectLock, addElectionOwners, addLockOwners, withOwner } from './inspect.js';
+import {
+  declarationOf,
+  inspectElection,
+  inspectLock,
+  addElectionOwners,
+  addLockOwners,
+  withOwner,
+  unusedLock,
+} from './inspect.js';
 import { watchHolder } from './watch-holder.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 
 export interface GraphResult extends WaitGraph {
   /** The owner of each session. */
@@ -37,8 +46,15 @@ export async function reportLocks(lookup: LookupContext, root: string) {
   return states.map((state) => addLockOwners(state, ownerOf));
 }
 
-export async function reportLock(lookup: LookupContext, path: string) {
-  const { state, others } = await inspectLock(lookup.session, path);
+const MISSING_LOCK_ADVICE =
+  'ZooKeeper removes the znode of a free lock. To report such a lock as free, run the same command with --missing-ok';
+
+export async function reportLock(lookup: LookupContext, path: string, { allowsMissing = false } = {}) {
+  const { state, others } = await inspectLock(lookup.session, path).catch((error: unknown) => {
+    if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) throw error;
+    if (!allowsMissing) throw error.suggesting([MISSING_LOCK_ADVICE, ...error.suggestions]);
+    return { state: unusedLock(path), others: [] };
+  });
   const contenders = [state, ...others].flatMap(({ holders, waiters }) => [...holders, ...waiters]);
   const ownerOf = await lookUpOwners(lookup, contenders);
   return {
