@@ -24,7 +24,7 @@ const LAYERS = {
     'runtime',
   ],
   'src/operations': ['runbook', 'backup|disk|doctor', 'top'],
-  'src/services': ['deployment', 'balancer|configuration|recipes', 'registry'],
+  'src/services': ['deployment', 'balancer|recipes', 'configuration', 'registry'],
   'src/services/balancer': ['haproxy', 'servers', 'model'],
   'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],
   'src/services/recipes': ['hold', 'inspect'],

@@ -99,7 +99,7 @@ type DataReason =
   | 'unloadable'
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
-type DeliveryReason = 'gone' | 'unwell';
+type DeliveryReason = 'gone' | 'no-agent' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
 
 /** The tunnel to the servers is broken, so nothing is known about them. */

@@ -212,7 +212,7 @@ export interface ContainerCalls {
    * Stops a container like `stopContainer` and starts it again. Both steps are one engine request, so the container is
    * started even if zkd exits in between.
    */
-  restartContainer(id: string, options: { readonly timeoutMs: number }): Promise<void>;
+  restartContainer(id: string, options?: { readonly timeoutMs: number }): Promise<void>;
   /** Sends a signal to a container. Rejects with `not-running` if the container is not running. */
   killContainer(id: string, signal: string): Promise<void>;
   pauseContainer(id: string): Promise<void>;

@@ -63,7 +63,7 @@ describe('a balancer that is replaced', () => {
 describe('records of a newer zkd', () => {
   it('are reported by config status, which shows the other targets and exits with 9', async () => {
     const world = await createBalancerWorld();
-    world.znodes.put('/zkd/config/targets/web-1:%2Fapp.env@E', { data: '{"version":2}' });
+    world.znodes.put('/zkd/config/targets/web-1:%2Fapp.env@E', { data: '{"version":3}' });
     const options = { env: { ZKD_CONNECT: CONNECT } };
     const { exitCode, stderr } = await runCommand(
       'config:status',

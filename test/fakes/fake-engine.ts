@@ -293,7 +293,7 @@ export class FakeEngine implements port.Engine {
     });
   }
 
-  restartContainer(id: string, options: { readonly timeoutMs: number }): Promise<void> {
+  restartContainer(id: string, options?: { readonly timeoutMs: number }): Promise<void> {
     return this.#call('restartContainer', [id, options], `restart container "${id}"`, async () => {
       const container = this.#get(id);
       if (isAlive(container)) this.#stop(container);

@@ -13,7 +13,7 @@ const SOURCES = fileURLToPath(new URL('../../src', import.meta.url));
 const WITH_USER_COMMANDS = [
   'servers/connection/tunnel/command-carrier.ts',
   'services/configuration/delivery/run-in-container.ts',
-  'services/configuration/files/file-commands.ts',
+  'runtime/process/run-hook.ts',
   'services/recipes/hold/lead.ts',
 ];
 /** The files with a function that runs the script of its caller. `inline-scripts.ts` must find those scripts. */

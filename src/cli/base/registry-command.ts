@@ -9,6 +9,8 @@ import type { EngineFlagValues } from '../flags/target/engine.js';
 import { SessionCommand } from './session-command.js';
 
 export abstract class RegistryCommand<Result extends object> extends SessionCommand<Result> {
+  readonly #warnings = new Set<string>();
+
   /**
    * Reads the registry and the engine in parallel. If the engine is unavailable, prints a warning and returns the
    * registrations without container states.
@@ -20,10 +22,15 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
   ): Promise<Registrations> {
     const view = this.engineView(flags);
     const registrations = await listRegistrations(session, query, view);
-    for (const warning of registrations.warnings) this.output.printWarning(warning);
-    for (const path of registrations.denied) this.output.printWarning(`"${path}" is not shown: its ACL denies access`);
+    for (const warning of registrations.warnings) this.#warnOnce(warning);
+    for (const path of registrations.denied) this.#warnOnce(`"${path}" is not shown: its ACL denies access`);
     if (registrations.denied.length > 0) this.setExitCode('partial');
     return registrations;
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(text)) this.output.printWarning(text);
+    this.#warnings.add(text);
   }
 
   /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */

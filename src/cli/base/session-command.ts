@@ -10,7 +10,7 @@ import {
   type InspectorOptions,
 } from '../../servers/connection/index.js';
 import type { Engine } from '../../engine/index.js';
-import { hasCode, messageOf, type ZkdError } from '../../errors.js';
+import { hasCode, messageOf, isUnavailable, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -25,8 +25,14 @@ import { FIRST_SIDE } from '../target/side.js';
 import { mayBeOnEngine, type Target } from '../target/target.js';
 import { ZkdCommand } from './base-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { RetryBackoff } from '../../runtime/async/backoff.js';
+import { FailureReporter } from '../../runtime/async/failure-reporter.js';
+import { systemClock } from '../../runtime/async/retry-until.js';
 
 export type Flags = SessionFlagValues & EngineFlagValues;
+
+/** The longest delay between two attempts of `--retry-start`. It is short, because a service may be down meanwhile. */
+const MAX_START_DELAY_MS = 5000;
 
 export abstract class SessionCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
@@ -189,6 +195,27 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
         throw error;
       }
     };
+  }
+
+  /**
+   * Runs the work of a command that keeps running. With `--retry-start`, starts it again for as long as it fails
+   * because something is unavailable or does not exist yet.
+   */
+  protected async retryStart<T>(work: () => Promise<T>): Promise<T> {
+    if (this.input['retry-start'] !== true || this.isDryRun) return work();
+    this.runsUntilInterrupted = true;
+    const backoff = new RetryBackoff();
+    const failures = new FailureReporter((error) => this.#reportOutage(messageOf(error)));
+    for (;;) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!isUnavailable(error) && !hasCode(error, 'not-found')) throw error;
+        failures.report(error);
+      }
+      await this.sessions.close();
+      await systemClock.sleep(Math.min(backoff.nextDelayMs(), MAX_START_DELAY_MS), this.interruption());
+    }
   }
 
   #reportOutage(cause: string): void {

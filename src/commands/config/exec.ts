@@ -6,9 +6,10 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { parseSignal } from '../../cli/flags/sessions/hold.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import {
-  followConfiguration,
+  describeLoneProfile,
+  followDespiteErrors,
   parseKey,
   readConfiguration,
   runWithKeys,
@@ -18,18 +19,24 @@ import {
   type RunWithKeysRequest,
 } from '../../services/configuration/index.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
-import { ZkdError } from '../../errors.js';
+import { ZkdError, messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
+import type { InferredFlags } from '@oclif/core/interfaces';
+import { PREFIXES_DESCRIPTION } from '../../cli/flags/config/keys.js';
 
 /** The JSON document that `--result` writes. */
 interface ExecResult extends ChildResult {
+  /** The last of the prefixes. */
   readonly prefix: string;
   /** The revision of the configuration with which the command was last started. */
   readonly revision: number;
   readonly restarts: number;
 }
+
+type ExecFlags = Flags & InferredFlags<typeof ConfigExec.flags>;
 
 export default class ConfigExec extends SessionCommand<ExecResult> {
   static override takesChild = true;
@@ -41,7 +48,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     'refused',
   ];
   static override summary = 'Run a command with keys as environment variables.';
-  static override usage = 'config exec PREFIX -- COMMAND...';
+  static override usage = 'config exec PREFIX... -- COMMAND...';
   static override description = `Each key below PREFIX becomes a variable: with the prefix shop, the key shop/db.url becomes db_url. When a key changes, zkd restarts the command. zkd exits with the command's exit code.`;
   static override examples = [
     {
@@ -59,7 +66,8 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
   ];
   static override args = {
     prefix: stringArg({
-      description: 'Application or key prefix, such as shop or shop/db.',
+      description: PREFIXES_DESCRIPTION,
+      multiple: true,
       required: true,
       ignoreStdin: true,
     }),
@@ -82,6 +90,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
         summary: 'Time between SIGTERM and SIGKILL when the command is restarted.',
         default: '10s',
       }),
+      ...retryStartFlag(),
       ...settleFlag,
       ...configurationRootFlag,
     }),
@@ -91,17 +100,31 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
 
   async run(): Promise<ExecResult> {
     const { args, flags } = await this.parse(ConfigExec);
-    const { root, upcase, pristine, grace: graceMs, settle: settleMs, 'on-change': onChange } = flags;
-    const prefix = parseKey(args.prefix);
     const [file, ...rest] = this.invocation.child ?? [];
     if (file === undefined) {
       throw new ZkdError('usage', 'No command was specified: put it after "--"', {
         suggestions: ['Add -- COMMAND at the end'],
       });
     }
+    const prefixes = args.prefix.map(parseKey);
     await this.childReport.open(flags.result);
     rejectOnWindows(this.context.platform, '"zkd config exec"', 'process-tree');
+    return this.retryStart(() => this.#start(flags, prefixes, [file, ...rest]));
+  }
+
+  async #start(
+    flags: ExecFlags,
+    prefixes: readonly string[],
+    command: RunWithKeysRequest['command'],
+  ): Promise<ExecResult> {
+    const { root, upcase, pristine, grace: graceMs, settle: settleMs, 'on-change': onChange } = flags;
+    const prefix = prefixes.at(-1) ?? '';
     this.childReport.failureFields = { prefix };
+    const open = this.sessionOpener(flags);
+    const warning = await describeLoneProfile(open, root, prefixes);
+    if (warning !== undefined) this.output.printWarning(warning);
+    const onError = (error: unknown): void =>
+      this.output.printWarning(`The command keeps running unchanged: ${messageOf(error)}; retrying`);
     const finished = new AbortController();
     const signal = AbortSignal.any([this.interruption(), finished.signal]);
     const onConnection = (isConnected: boolean): void =>
@@ -110,22 +133,22 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
       );
     const configurations =
       onChange === 'ignore'
-        ? this.#readOnce(flags, prefix)
-        : followConfiguration({ open: this.sessionOpener(flags), signal, onConnection }, { root, prefix, settleMs });
+        ? this.#readOnce(flags, prefixes)
+        : followDespiteErrors({ open, signal, onConnection }, { root, prefix: prefixes, settleMs }, onError);
     const { context } = this;
     try {
       const request: RunWithKeysRequest = {
-        command: [file, ...rest],
+        command,
         env: pristine ? {} : context.env,
         hasOwnGroup: context.stdin.isTTY !== true,
-        prefix,
+        prefix: prefixes,
         upcase,
         graceMs,
         onChange: onChange === 'ignore' ? 'restart' : onChange,
       };
       const outcome = await runWithKeys(request, configurations, this.#createListener(request.onChange, finished));
       if (outcome.startError !== null)
-        context.stderr.write(`Error: Cannot run ${JSON.stringify(file)}: ${outcome.startError}\n`);
+        context.stderr.write(`Error: Cannot run ${JSON.stringify(command[0])}: ${outcome.startError}\n`);
       const { exitCode: code, revision, restarts } = outcome;
       return await this.childReport.exitAsChild({ prefix, revision, restarts, source: 'child', code });
     } finally {
@@ -150,10 +173,7 @@ export default class ConfigExec extends SessionCommand<ExecResult> {
     };
   }
 
-  async *#readOnce(
-    flags: Parameters<ConfigExec['session']>[0] & { readonly root: string },
-    prefix: string,
-  ): AsyncGenerator<Configuration> {
+  async *#readOnce(flags: ExecFlags, prefix: readonly string[]): AsyncGenerator<Configuration> {
     const configuration = await this.inSession(flags, async (session, signal) => {
       const read = await readConfiguration(session, { root: flags.root, prefix, signal });
       await session.close();

@@ -17,6 +17,7 @@ import {
   readSources,
   renderTemplate,
   TEMPLATE_SIZE_LIMIT,
+  keepFileCurrent,
   type OutputFile,
   type Sources,
 } from '../../services/configuration/index.js';
@@ -24,6 +25,7 @@ import { rejectOnWindows, warnIfUnprotected } from '../../cli/native-windows.js'
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
 
 interface RenderResult extends Partial<DataDocument> {
   readonly out: string | null;
@@ -35,9 +37,16 @@ interface RenderResult extends Partial<DataDocument> {
 }
 
 type RenderFunction = (sources: Sources) => Promise<RenderResult>;
+type FollowFunction = (signal: AbortSignal) => AsyncIterable<Sources>;
+
+interface WatchedFile {
+  readonly path: string;
+  readonly follow: FollowFunction;
+  readonly retriesFirst: boolean;
+}
 
 /** These flags would have no effect without --out, so they are rejected. */
-const FLAGS_THAT_REQUIRE_OUT = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'dry-run'];
+const FLAGS_THAT_REQUIRE_OUT = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'hook-timeout', 'dry-run'];
 
 export default class ConfigRender extends SessionCommand<RenderResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -71,7 +80,13 @@ With --out, the file is replaced atomically, and only if its content changes. If
     ...outFileFlags,
     watch: boolean({ summary: 'Keep running, and update the file until Ctrl-C.' }),
     ...dryRunFlag,
-    ...advanced({ ...settleFlag, ...configurationRootFlag, ...registryFlag, ...ignoredYesFlag }),
+    ...advanced({
+      ...retryStartFlag({ dependsOn: ['watch'] }),
+      ...settleFlag,
+      ...configurationRootFlag,
+      ...registryFlag,
+      ...ignoredYesFlag,
+    }),
   };
 
   async run(): Promise<RenderResult> {
@@ -86,8 +101,18 @@ With --out, the file is replaced atomically, and only if its content changes. If
     const { env } = this.context;
     const signal = this.interruption();
     const request = { templates: [template], root, registry, env };
-    const outFile = out === undefined ? undefined : await filePlacementOf(out, flags, { env, signal });
+    const hookContext = {
+      env,
+      signal,
+      timeoutMs: flags['hook-timeout'],
+      warn: (text: string) => this.output.printWarning(text),
+    };
+    const resolveOutFile = async (): Promise<OutputFile | undefined> =>
+      out === undefined ? undefined : filePlacementOf(out, flags, hookContext);
+    // Invalid flags are rejected before zkd connects. Each write resolves the owner's name again.
+    await resolveOutFile();
     const write: RenderFunction = async (sources) => {
+      const outFile = await resolveOutFile();
       const { revision } = sources.configuration;
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
       const { isDryRun: dryRun } = this;
@@ -95,7 +120,7 @@ With --out, the file is replaced atomically, and only if its content changes. If
       if (!this.output.isJson) await this.output.writeFile(content);
       return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
-    if (!watch || this.isDryRun) {
+    if (!watch || out === undefined || this.isDryRun) {
       const result = await this.inSession(flags, async (session) => write(await readSources(session, request, signal)));
       return this.#reportResult(result);
     }
@@ -103,12 +128,10 @@ With --out, the file is replaced atomically, and only if its content changes. If
       this.output.printInfo(
         isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the file is left unchanged',
       );
-    const isUnfinished = outFile && (() => isReloadDue(outFile));
-    const updates = followSources(
-      { open: this.sessionOpener(flags), signal, onConnection },
-      { ...request, settleMs, isUnfinished },
-    );
-    return this.#watch(updates, write);
+    const open = this.sessionOpener(flags);
+    const follow: FollowFunction = (until) =>
+      followSources({ open, signal: until, onConnection }, { ...request, settleMs });
+    return this.retryStart(() => this.#watch({ path: out, follow, retriesFirst: flags['retry-start'] }, write));
   }
 
   #checkPlatform(out: string, flags: Partial<Record<'check' | 'exec' | 'signal', unknown>>): void {
@@ -138,26 +161,16 @@ With --out, the file is replaced atomically, and only if its content changes. If
     return rendered;
   }
 
-  async #watch(updates: AsyncIterable<Sources>, write: RenderFunction): Promise<RenderResult> {
+  async #watch(file: WatchedFile, render: RenderFunction): Promise<RenderResult> {
     this.isStream = true;
-    const signal = this.interruption();
     let isFirst = true;
-    let lastErrorMessage = '';
-    await this.stream(async () => {
-      for await (const sources of updates) {
-        const rendered = await write(sources).catch((error: unknown) => {
-          if (isFirst || signal.aborted) throw error;
-          // Report the same problem only once, not at every retry.
-          if (messageOf(error) !== lastErrorMessage) this.output.printWarning(messageOf(error));
-          lastErrorMessage = messageOf(error);
-        });
-        if (!rendered) continue;
-        const shouldReport = isFirst || lastErrorMessage !== '' || rendered.changed === true;
-        if (shouldReport && !(await this.#writeEvent(rendered, isFirst))) break;
-        isFirst = false;
-        lastErrorMessage = '';
-      }
-    });
+    const write = async (sources: Sources, isRetry: boolean): Promise<void> => {
+      const rendered = await render(sources);
+      if (isFirst || isRetry || rendered.changed === true) await this.#writeEvent(rendered, isFirst);
+      isFirst = false;
+    };
+    const onError = (error: unknown): void => this.output.printWarning(messageOf(error));
+    await this.stream((signal) => keepFileCurrent({ ...file, write, onError, signal }));
     return {} as RenderResult;
   }
 

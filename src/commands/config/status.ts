@@ -87,6 +87,8 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
     const { targetList } = await import('../../cli/render/delivery.js');
     const style = this.output.style.stdout;
     await this.output.printList(targets, result, targetList(style, new Date()), flags.output);
+    if (targets.some(({ rejected }) => rejected))
+      this.output.printInfo('Correct the rejected value, or run "zkd config sync" without --watch to try it again');
     this.output.explainIfEmpty(targets, {
       explanation: 'No deliveries to containers are recorded',
       next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,

@@ -3,14 +3,17 @@ import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/config/delivery.js';
-import { prefixArgument } from '../../cli/flags/config/keys.js';
+import { prefixesArgument } from '../../cli/flags/config/keys.js';
 import { registryFlag } from '../../cli/flags/services/registry.js';
 import { settleFlag } from '../../cli/flags/common/settle.js';
 import { readInput } from '../../cli/flags/znode/znode.js';
 import { renderDelivery, renderPlannedDelivery } from '../../cli/render/delivery.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import {
-  deliver,
+  describeLoneProfile,
+  GuardedDelivery,
+  keysSource,
+  parseKey,
   failedRollbackOf,
   planDelivery,
   previewDelivery,
@@ -32,6 +35,8 @@ import { formatCount } from '../../runtime/text/plural.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
+import type { InferredFlags } from '@oclif/core/interfaces';
 
 interface SyncDocument {
   readonly container: string;
@@ -49,6 +54,8 @@ interface SyncResult {
   readonly containers: readonly SyncDocument[];
   readonly dryRun: boolean;
 }
+
+type SyncFlags = Flags & InferredFlags<typeof ConfigSync.flags>;
 
 export default class ConfigSync extends SessionCommand<SyncResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -79,12 +86,18 @@ Containers are updated one at a time, and each must be healthy again before the 
       command: `<%= config.bin %> config sync --template nginx.conf.hbs --service web --path /etc/nginx/nginx.conf --exec 'nginx -t && nginx -s reload' --max-unavailable 25%`,
     },
   ];
-  static override args = prefixArgument;
+  static override args = prefixesArgument;
   static override flags = {
     ...deliveryFlags,
     watch: boolean({ summary: 'Keep running, and deliver each change until Ctrl-C.' }),
     ...dryRunFlag,
-    ...advanced({ ...settleFlag, ...configurationRootFlag, ...registryFlag, ...protectionYesFlag }),
+    ...advanced({
+      ...retryStartFlag(),
+      ...settleFlag,
+      ...configurationRootFlag,
+      ...registryFlag,
+      ...protectionYesFlag,
+    }),
   };
 
   #delivering: Promise<unknown> | undefined;
@@ -93,7 +106,16 @@ Containers are updated one at a time, and each must be healthy again before the 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
     const selector = desiredTargetsOf(flags);
-    const source = await this.#readSource(args.prefix, flags);
+    const prefixes = (args.prefix ?? []).map(parseKey);
+    const source = await this.#readSource(prefixes, flags);
+    return this.retryStart(async () => {
+      const warning = await describeLoneProfile(() => this.session(flags), flags.root, prefixes);
+      if (warning !== undefined) this.output.printWarning(warning);
+      return this.#sync(flags, selector, source);
+    });
+  }
+
+  async #sync(flags: SyncFlags, selector: DeliverySpec['selector'], source: DeliverySource): Promise<SyncResult> {
     const by = readDeclaration(declareSelf(this.context.env));
     const roots = { root: flags.root, registry: flags.registry };
     const rules = deliveryRulesOf(flags);
@@ -114,7 +136,7 @@ Containers are updated one at a time, and each must be healthy again before the 
       });
       const apply = (): Promise<DeliveryOutcome[]> => {
         signal.throwIfAborted();
-        const delivering = deliver(session, engine, plan);
+        const delivering = new GuardedDelivery().deliver(session, engine, plan);
         this.#delivering = delivering;
         return delivering;
       };
@@ -133,7 +155,7 @@ Containers are updated one at a time, and each must be healthy again before the 
     return { version, containers: outcomes.map(documentOf), dryRun };
   }
 
-  async #watch(request: ReconcileRequest, engine: Engine, flags: Parameters<ConfigSync['session']>[0]): Promise<void> {
+  async #watch(request: ReconcileRequest, engine: Engine, flags: Flags): Promise<void> {
     this.isStream = true;
     await this.stream((signal) =>
       reconcileDeliveries(request, {
@@ -152,12 +174,12 @@ Containers are updated one at a time, and each must be healthy again before the 
   }
 
   async #readSource(
-    prefix: string | undefined,
+    prefixes: readonly string[],
     { template, format = 'dotenv' }: { template?: string; format?: Format },
   ): Promise<DeliverySource> {
-    if (template !== undefined && prefix !== undefined)
+    if (template !== undefined && prefixes.length > 0)
       throw new ZkdError('usage', 'PREFIX cannot be used with --template');
-    if (prefix !== undefined) return { kind: 'keys', prefix, format };
+    if (prefixes.length > 0) return keysSource(prefixes, format);
     if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
     return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
   }

@@ -1,11 +1,13 @@
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { prefixArgument } from '../../cli/flags/config/keys.js';
 import { renderKeyEvent } from '../../cli/render/configuration.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../services/configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
 
 export default class ConfigWatch extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied', 'refused'];
@@ -19,12 +21,16 @@ export default class ConfigWatch extends SessionCommand<Streamed> {
     },
   ];
   static override args = prefixArgument;
-  static override flags = configurationRootFlag;
+  static override flags = { ...configurationRootFlag, ...advanced(retryStartFlag()) };
 
   protected override isStream = true;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ConfigWatch);
+    return this.retryStart(() => this.#watch(flags, args.prefix));
+  }
+
+  async #watch(flags: Flags & { readonly root: string }, prefix: string | undefined): Promise<Streamed> {
     const signal = this.interruption();
     const events = watchKeys(
       {
@@ -35,7 +41,7 @@ export default class ConfigWatch extends SessionCommand<Streamed> {
         onDenied: (denied) => this.output.printWarning(`No permission to read "${denied}", so it is not watched`),
         onStart: (count) => this.output.printInfo(`Watching ${formatCount(count, 'key')}`),
       },
-      { root: flags.root, prefix: args.prefix },
+      { root: flags.root, prefix },
     );
     await this.stream(async () => {
       for await (const event of events) if (!(await this.#writeEvent(event))) break;

@@ -5,7 +5,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { ZkdError } from '../../errors.js';
@@ -18,6 +18,8 @@ import {
   type RegisterOnceResult,
 } from '../../services/registry/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
+import type { InferredFlags } from '@oclif/core/interfaces';
 
 interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
@@ -28,6 +30,8 @@ interface PassResult extends RegisterOnceResult {
  * empty.
  */
 type AgentResult = PassResult | Record<string, never>;
+
+type AgentFlags = Flags & InferredFlags<typeof ContainersAgent.flags>;
 
 export default class ContainersAgent extends SessionCommand<AgentResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -72,6 +76,7 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
         default: 'deregister',
         summary: 'Remove the records when the agent exits, or keep them until its session expires.',
       })(),
+      ...retryStartFlag(),
       ...rootFlag,
       ...protectionYesFlag,
     }),
@@ -79,6 +84,10 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
 
   async run(): Promise<AgentResult> {
     const { flags } = await this.parse(ContainersAgent);
+    return this.retryStart(() => this.#start(flags));
+  }
+
+  async #start(flags: AgentFlags): Promise<AgentResult> {
     const engine = await this.engine(flags);
     const { advertise, explicit: isExplicit, payload, network, root, resync: resyncMs, 'on-exit': onExit } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;

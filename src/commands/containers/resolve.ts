@@ -2,10 +2,18 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
 import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { ZkdError } from '../../errors.js';
+import { ZkdError, hasCode, isUnavailable, messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from '../../services/registry/index.js';
-import { formatServer } from '../../zookeeper/index.js';
+import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
+import type { Flags } from '../../cli/base/session-command.js';
+import { FailureReporter } from '../../runtime/async/failure-reporter.js';
+import { retryUntil } from '../../runtime/async/retry-until.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+
+const POLL_INTERVAL_MS = 500;
 
 interface ResolvedInstance {
   readonly service: string;
@@ -24,7 +32,13 @@ const toResolvedInstance = ({ service, address, port, id }: AddressedRegistratio
 });
 
 export default class ContainersResolve extends RegistryCommand<ResolveResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'zookeeper-unavailable',
+    'timeout',
+    'partial',
+    'denied',
+  ];
   static override summary = 'Print the address of an instance of a service.';
   static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.`;
   static override examples = [
@@ -33,6 +47,10 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
       command: 'curl "http://$(<%= config.bin %> containers resolve web)/"',
     },
     { description: 'Print all instances, one per line', command: '<%= config.bin %> containers resolve web --all' },
+    {
+      description: 'Wait up to two minutes for an instance',
+      command: '<%= config.bin %> containers resolve web --wait --timeout 2m',
+    },
     {
       description: 'Always choose the same instance for the same user',
       command: '<%= config.bin %> containers resolve web --strategy hash --key alice',
@@ -43,6 +61,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
   };
   static override flags = {
     all: boolean({ env: 'ZKD_ALL', summary: 'Print every usable instance.' }),
+    wait: boolean({ summary: 'Wait until the service has an instance. Only an explicit --timeout limits the wait.' }),
     strategy: option({
       options: STRATEGIES,
       env: 'ZKD_STRATEGY',
@@ -60,14 +79,43 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
-    const found = await this.inSession(flags, async (session) => {
+    const resolve = async (session: ZooKeeperSession): Promise<AddressedRegistration[]> => {
       const { registrations } = await this.registrations(flags, session, { root, service });
       const usable = selectUsable(registrations);
       if (flags.all && usable.length > 0) return usable;
       return [await chooseInstance(service, registrations, { strategy, key }, { session, root })];
-    });
+    };
+    const found = flags.wait ? await this.#waitFor(flags, service, resolve) : await this.inSession(flags, resolve);
     this.output.print(found.map(({ address, port }) => formatServer({ host: address, port })));
     const [first] = found;
     return flags.all || !first ? { instances: found.map(toResolvedInstance) } : toResolvedInstance(first);
+  }
+
+  /** Calls `resolve` as soon as the service has a usable instance. The wait survives outages of ZooKeeper. */
+  async #waitFor<T>(flags: Flags, service: string, resolve: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+    const signal = this.interruption();
+    const timeoutMs = (this.invocation.isExplicit('timeout') ? flags.timeout : undefined) ?? Infinity;
+    let session: ZooKeeperSession | undefined;
+    let lastError: unknown;
+    const failures = new FailureReporter((error) => this.output.printInfo(`${messageOf(error)}; waiting`));
+    const poll = async (): Promise<T | undefined> => {
+      try {
+        if (!session || session.state === 'expired') session = await this.session(flags);
+        return await resolve(session);
+      } catch (error) {
+        const isMissing = session !== undefined && hasCode(error, 'not-found');
+        if (!isMissing && !isUnavailable(error)) throw error;
+        lastError = error;
+        failures.report(error);
+        return undefined;
+      }
+    };
+    const found = await unlessAborted(retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }), signal);
+    if (found !== undefined) return found;
+    if (isUnavailable(lastError)) throw lastError;
+    throw new ZkdError('timeout', `Service "${service}" has no usable instance after ${formatDurationMs(timeoutMs)}`, {
+      details: { service },
+      suggestions: [cmd`zkd containers ls`],
+    });
   }
 }

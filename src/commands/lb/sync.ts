@@ -16,6 +16,9 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { identifyRegistry } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { retryStartFlag } from '../../cli/flags/common/unattended.js';
+import { advanced } from '../../cli/flags/common/help-group.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface SyncResult {
   readonly balancers: readonly SyncedBalancer[];
@@ -50,6 +53,7 @@ export default class LbSync extends SessionCommand<SyncResult> {
   };
   static override flags = {
     watch: boolean({ summary: 'Keep running, and apply each change until Ctrl-C.' }),
+    ...advanced(retryStartFlag({ dependsOn: ['watch'] })),
     ...dryRunFlag,
     ...protectionYesFlag,
   };
@@ -57,7 +61,7 @@ export default class LbSync extends SessionCommand<SyncResult> {
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(LbSync);
     const names = args.name ?? [];
-    if (flags.watch && !this.isDryRun) return this.#watch(flags, names);
+    if (flags.watch && !this.isDryRun) return this.retryStart(() => this.#watch(flags, names));
     const balancers = await this.inSession(flags, async (session) => {
       const engine = await this.engine(flags);
       const followers = await findRegistryBalancers(session, engine, await this.registryIdentity(engine), names);
@@ -90,10 +94,18 @@ export default class LbSync extends SessionCommand<SyncResult> {
       this.output.printInfo(this.output.withTarget(`Watching: ${formatCount(followers.length, 'balancer')}`));
       return { registry: { ...identity, registryId }, windowMs: session.timeoutMs };
     });
+    // The id is read for each session, because a restore may have changed it.
+    const open = async (): Promise<ZooKeeperSession> => {
+      const session = await this.session(flags);
+      registry.registryId = await identifyRegistry(session).catch(
+        ignoreError('The last known id is used', { fallback: registry.registryId }),
+      );
+      return session;
+    };
     await this.stream((signal) =>
       reconcileBalancers({
         engine,
-        open: () => this.session(flags),
+        open,
         registry: () => registry,
         windowMs,
         isSelected: ({ name, creation }) =>

@@ -9,6 +9,7 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runAsLeader } from '../../services/recipes/index.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
+import { hookTimeoutFlag, retryStartFlag } from '../../cli/flags/common/unattended.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -57,7 +58,11 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
       summary: 'Shell command to run at the start of each term.',
     }),
     'on-lost': string({ env: 'ZKD_ON_LOST', helpValue: 'LINE', summary: 'Shell command to run after each term.' }),
-    ...advanced(holdFlags),
+    ...advanced({
+      ...holdFlags,
+      ...hookTimeoutFlag('--on-elected or --on-lost'),
+      ...retryStartFlag({ exclusive: ['wait', 'no-wait'] }),
+    }),
     ...graceFlags,
     ...protectionYesFlag,
   };
@@ -75,22 +80,25 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election.`;
     const runsCommand = hasCommand || flags['on-elected'] !== undefined;
     this.checkCanStopWork('"zkd leader run"', { runsCommand });
     const command = file === undefined ? undefined : ([file, ...rest] as const);
-    const { grant, end } = await runAsLeader(this.holder(flags), {
-      path: args.path,
-      target: command ?? {
-        name: flags.container ?? '',
-        engine: await this.engine(flags),
-        engineOptions: engineChoice(flags, this.invocation.isExplicit),
-      },
-      waitMs: waitMsOf(flags),
-      graceMs: flags.grace,
-      sessionMs: flags['session-timeout'],
-      once: flags.once,
-      hasOwnGroup: this.context.stdin.isTTY !== true,
-      suspendSignal: flags['on-suspend'],
-      onElected: flags['on-elected'],
-      onLost: flags['on-lost'],
-    });
+    const lead = async (): ReturnType<typeof runAsLeader> =>
+      runAsLeader(this.holder(flags), {
+        path: args.path,
+        target: command ?? {
+          name: flags.container ?? '',
+          engine: await this.engine(flags),
+          engineOptions: engineChoice(flags, this.invocation.isExplicit),
+        },
+        waitMs: waitMsOf(flags),
+        graceMs: flags.grace,
+        sessionMs: flags['session-timeout'],
+        once: flags.once,
+        hasOwnGroup: this.context.stdin.isTTY !== true,
+        suspendSignal: flags['on-suspend'],
+        onElected: flags['on-elected'],
+        onLost: flags['on-lost'],
+        hookTimeoutMs: flags['hook-timeout'],
+      });
+    const { grant, end } = await this.retryStart(lead);
     return this.finishRun('leader', grant, end);
   }
 }

@@ -33,7 +33,9 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
     ),
 
   restartContainer: (id, options) =>
-    link.execute(`restart container "${id}"`, (docker) => docker.getContainer(id).restart(toTimeoutQuery(options))),
+    link.execute(`restart container "${id}"`, (docker) =>
+      docker.getContainer(id).restart(options && toTimeoutQuery(options)),
+    ),
 
   killContainer: (id, signal) =>
     link.execute(`send ${signal} to container "${id}"`, (docker) => docker.getContainer(id).kill({ signal })),

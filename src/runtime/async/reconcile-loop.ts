@@ -8,8 +8,6 @@ import { pause } from './pause.js';
 
 /** The interval at which all containers are listed again, in addition to following the engine's events. */
 export const RESYNC_MS = 30_000;
-/** The delay before a failed pass is repeated. */
-export const RETRY_MS = 1000;
 /** Changes within this time lead to a single pass. */
 const DEBOUNCE_MS = 5;
 

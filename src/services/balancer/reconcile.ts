@@ -17,13 +17,14 @@ import {
   type RegistryView,
 } from '../registry/index.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
-import { ReconcileLoop, RESYNC_MS, RETRY_MS } from '../../runtime/async/reconcile-loop.js';
+import { ReconcileLoop, RESYNC_MS } from '../../runtime/async/reconcile-loop.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';
 import { follows } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { selectBalanced, serverKey } from './servers/servers.js';
 import { syncBalancer, type SyncOutcome } from './sync.js';
+import { RetryBackoff } from '../../runtime/async/backoff.js';
 
 export interface ReconcileRequest {
   readonly engine: Engine;
@@ -70,6 +71,7 @@ class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #roots = new Map<string, WatchedRoot>();
   readonly #lastErrors = new Map<string, string>();
+  readonly #backoffs = new Map<string, RetryBackoff>();
   /** The names of the balancers whose HAProxy did not respond in their last pass. */
   readonly #unresponsive = new Set<string>();
   /** The servers that each balancer keeps although they are no longer registered, as last logged, by balancer name. */
@@ -133,11 +135,14 @@ class Reconciler {
       const activeNames = new Set([REGISTRY_SUBJECT, ...selected.map(({ name }) => name)]);
       for (const name of this.#lastErrors.keys()) if (!activeNames.has(name)) this.#lastErrors.delete(name);
       for (const name of this.#unresponsive) if (!activeNames.has(name)) this.#unresponsive.delete(name);
+      // A balancer that starts again must not inherit the delay from before its stop.
+      const running = selected.filter(({ container }) => container.state === 'running').map(({ name }) => name);
+      for (const name of this.#backoffs.keys()) if (!running.includes(name)) this.#backoffs.delete(name);
       for (const balancer of selected) this.#start(balancer);
     } catch (error) {
       if (signal.aborted) return;
       this.#reportFailure(ENGINE_SUBJECT, error);
-      this.#nextPassAtMs.set(ENGINE_SUBJECT, Date.now() + RETRY_MS);
+      this.#nextPassAtMs.set(ENGINE_SUBJECT, this.#nextRetryAtMs(ENGINE_SUBJECT));
     }
   }
 
@@ -197,8 +202,14 @@ class Reconciler {
       if (hasReason(error, 'no-answer')) this.#unresponsive.add(name);
       const mayBeStopping = this.#unresponsive.has(name) && !wasUnresponsive;
       if (!signal.aborted && !isStopping && !mayBeStopping) this.#reportFailure(name, error);
-      return Date.now() + RETRY_MS;
+      return this.#nextRetryAtMs(name);
     }
+  }
+
+  #nextRetryAtMs(name: string): number {
+    const backoff = this.#backoffs.get(name) ?? new RetryBackoff();
+    this.#backoffs.set(name, backoff);
+    return Date.now() + backoff.nextDelayMs();
   }
 
   #isHolding(): boolean {
@@ -219,6 +230,7 @@ class Reconciler {
   }
 
   #reportRecovery(name: string): void {
+    this.#backoffs.delete(name);
     if (this.#lastErrors.delete(name)) this.#request.log.recovered(name);
   }
 

@@ -5,8 +5,10 @@ export type { AfterDelivery } from './delivery/after-delivery.js';
 export type { RestartDrain, RestartDrainRequest } from './delivery/restart-drain.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
 export { planDelivery, type DeliverySpec } from './delivery/plan-delivery.js';
-export { deliver, previewDelivery, type DeliveryOutcome, type DeliveryRules } from './delivery/deliver.js';
-export { templateSource, type DeliverySource } from './delivery/delivery-source.js';
+export type { DeliveryOutcome, DeliveryRules } from './delivery/container-rollout.js';
+export { previewDelivery } from './delivery/deliver.js';
+export { GuardedDelivery } from './delivery/guarded-delivery.js';
+export { keysSource, templateSource, type DeliverySource } from './delivery/delivery-source.js';
 export {
   findGoneTargets,
   findNamedTargets,
@@ -27,9 +29,9 @@ export {
   type KeyDifference,
 } from './formats/differences.js';
 export type { KeyEvent } from './store/events.js';
-export { checkFile, runReloadCommand, sendReloadSignal } from './files/file-commands.js';
+export { checkFile, runReloadCommand, sendReloadSignal, type FileCommand } from './files/file-commands.js';
 export { resolveOwner } from './files/file-owner.js';
-export { followConfiguration, type FollowRequest } from './store/follow.js';
+export { followConfiguration, followDespiteErrors, type FollowRequest } from './store/follow.js';
 export { formatYaml } from './formats/format-yaml.js';
 export { getKey } from './store/get-key.js';
 export { reconcileDeliveries, type ReconcileRequest } from './delivery/reconcile-deliveries.js';
@@ -50,6 +52,9 @@ export { findSecrets } from './store/secrets.js';
 export { followSources, readSources } from './templates/sources.js';
 export type { Sources } from './templates/template-data.js';
 export { TEMPLATE_SIZE_LIMIT } from './templates/template-limits.js';
+export { listConfigurationRoots } from './store/state.js';
+export { describeLoneProfile } from './store/profiles.js';
+export { keepFileCurrent } from './files/keep-file.js';
 export { watchKeys } from './store/watch-keys.js';
 
 /** The default root of the configuration. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ServerState } from '../balancer/index.js';
 import { ZkdError } from '../../errors.js';
-import { awaitRegistered, effectiveHealth, readLogTail } from '../registry/index.js';
+import { awaitRegistered, effectiveHealth, readLogTail, isRestartedOnPurpose } from '../registry/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -60,7 +60,7 @@ export async function awaitServing(
     const current = await engine.findContainer(id);
     if (current?.state !== 'running' || current.restarts > restarts) {
       cause = current?.exitCode ? `it exited with code ${current.exitCode}` : 'it has exited';
-      return 'exited';
+      return (await isRestartedOnPurpose(session, engine, id)) ? undefined : 'exited';
     }
     if (effectiveHealth(current) === 'unhealthy') problems.push('it is unhealthy');
     cause = `after ${formatDurationMs(timeoutMs)}, ${problems.join(', and ')}`;

@@ -8,6 +8,7 @@ import {
   findLeaseHolder,
   isDrained,
   effectiveHealth,
+  hasAnnouncedRestart,
   type Marks,
 } from '../registry/index.js';
 import { createBalancerQuery, findInstance, type DeploymentContext, type Instance } from './instance.js';
@@ -48,6 +49,8 @@ export async function readCondition(
   context: DeploymentContext,
 ): Promise<Condition> {
   if (marks.has(`drained-${container.id}`)) return { kind: 'drained' };
+  if (hasAnnouncedRestart(marks, container.id, context.session) && !marks.has(`replaced-${container.id}`))
+    return { kind: 'pending', cause: '"zkd config sync" is restarting it' };
   const failure = findEngineFailure(container);
   if (failure !== undefined) return { kind: 'failed', cause: failure };
   if (isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))

@@ -7,16 +7,17 @@ import {
   type ContainerSummary,
 } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { readLogTail, readMarks } from '../registry/index.js';
+import { readLogTail, readMarks, hasAnnouncedRestart } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { describeLosses } from './carry-over.js';
 import { findBalancerFailure, findEngineFailure, isOutOfOrder, RESTARTED, type Condition } from './condition.js';
 import { planUndrain } from './drain.js';
-import { findInstance, type DeploymentContext, type Instance } from './instance.js';
+import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';
 import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
 import { drainAndStop, stopWithTimeout } from './drain-and-stop.js';
+import { waitUntil } from '../../runtime/async/retry-until.js';
 
 export interface ReplaceOptions {
   /** The order of starting and stopping. By default it depends on the volumes of each container. */
@@ -172,7 +173,7 @@ export class Replacements {
     if (next) containers.set(next.id, next);
     const results = await Promise.all(
       [...containers].map(async ([id, { name, restarts }]) => {
-        const cause = await this.#findFailure(id, restarts);
+        const cause = await this.#findLastingFailure(id, restarts);
         return cause === undefined ? [] : [{ container: name, cause, log: await readLogTail(engine, id) }];
       }),
     );
@@ -186,6 +187,25 @@ export class Replacements {
       suggestions: this.#accepted.size > 0 ? [cmd`zkd containers rollout ${this.#service} --undo`] : [],
       details: { lacking: failures },
     });
+  }
+
+  /** Returns why a container has failed. If `config sync` is restarting it, waits for the result of that first. */
+  async #findLastingFailure(id: string, restarts: number): Promise<string | undefined> {
+    const { engine, session, timeoutMs, signal } = this.#context;
+    const { id: engineId } = await engine.identify();
+    let wasRestarted = false;
+    let failure: string | undefined;
+    const isRestarting = async (): Promise<boolean> =>
+      hasAnnouncedRestart(await readMarks(session, engineId), id, session);
+    const isDecided = async (): Promise<boolean> => {
+      wasRestarted ||= await isRestarting();
+      failure = await this.#findFailure(id, restarts);
+      if (!(await isRestarting())) return failure === undefined || !wasRestarted;
+      wasRestarted = true;
+      return false;
+    };
+    await waitUntil(isDecided, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+    return failure;
   }
 
   async #findFailure(id: string, restarts: number): Promise<string | undefined> {

@@ -16,6 +16,7 @@ import { waitUntilIdle } from './drain.js';
 import { createBalancerQuery, findInstance, type DeploymentContext, type Instance } from './instance.js';
 import { awaitAgent } from './replace.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { isAgentRunning } from './condition.js';
 
 export class InstanceRestartDrain implements RestartDrain {
   readonly warnings = new Set<string>();
@@ -78,8 +79,17 @@ export class InstanceRestartDrain implements RestartDrain {
       if (!hasCode(error, 'timeout')) throw error;
       // Somebody may have drained the container during the wait. The delivered file is not the cause then.
       const marks = await readMarks(this.#context.session, this.#engineId);
-      if (!isDrained(marks, this.#containerId)) throw error;
+      if (!isDrained(marks, this.#containerId)) throw await this.#explainTimeout(error as ZkdError);
     });
+  }
+
+  /** Adds the reason `no-agent` if nothing could have registered the instance, so that the file is not blamed. */
+  async #explainTimeout(error: ZkdError): Promise<ZkdError> {
+    const current = await this.#findCurrentInstance();
+    const isUnregistered = current?.container.state === 'running' && current.registrations.length === 0;
+    if (!isUnregistered || current.container.restarts > 0 || (await isAgentRunning(this.#context))) return error;
+    const { code, message, suggestions, details } = error;
+    return new ZkdError(code, message, { suggestions, details: { ...details, reason: 'no-agent' } });
   }
 
   async release(): Promise<void> {

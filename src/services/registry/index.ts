@@ -79,3 +79,4 @@ export {
   restartMark,
   setMark,
 } from './records/marks.js';
+export { announceRestart, hasAnnouncedRestart, isRestartedOnPurpose } from './records/announced-restarts.js';

@@ -179,3 +179,26 @@ describe('a command whose keys change', () => {
     expect(await running).toMatchObject({ exitCode: 137 });
   });
 });
+
+describe('config exec with a profile', () => {
+  beforeEach(() => {
+    for (const key of ['hosts[0]', 'hosts[1]']) put(`app/${key}`, 'common');
+    for (const key of ['hosts[0]', 'db/url']) put(`app,prod/${key}`, 'live');
+  });
+
+  it('overrides keys and whole lists, and follows both prefixes', async () => {
+    const script = `echo $db_url $db_user $hosts_0_ $hosts_1_ >${log}; [ $db_user = ann ] || exec sleep 60`;
+    const running = exec(['app,prod'], script);
+    await logs('live joe live\n');
+    put('app/db/user', 'ann');
+    expect(await running).toMatchObject({ exitCode: 0 });
+  });
+
+  it('rejects a prefix without keys', async () => {
+    expect(await exec(['app,prdo'], 'true')).toMatchObject({ exitCode: 3 });
+  });
+
+  it('warns if the common keys are left out', async () => {
+    expect((await world.run('exec', ['app,prod', '--', 'true'])).stderr).toMatch(/both prefixes: app '?app,prod/);
+  });
+});

@@ -258,6 +258,26 @@ describe('config render --watch', () => {
     expect([await readFile(log, 'utf8'), await files()]).toEqual(['\n'.repeat(3), ['app.conf', 'log']]);
   });
 
+  it('retries a failed check, and writes a file again that has disappeared', async () => {
+    const signal = signalsFromNow();
+    const failOnce = async (): Promise<void> => {
+      await writeFile(join(folder, 'broken'), '');
+      put('app/db/url', 'two');
+    };
+    await watch(
+      ['--check', `! rm ${folder}/broken 2>/dev/null`],
+      [failOnce, () => undefined, () => rm(out), () => signal('SIGINT')],
+    );
+    expect(await text()).toBe('url=two\n');
+  });
+
+  it('waits for a missing key with --retry-start', async () => {
+    await writeFile(template, '{{get "app/late"}}');
+    const signal = signalsFromNow();
+    await watch(['--retry-start'], [() => put('app/late', 'here'), () => signal('SIGINT')]);
+    expect(await text()).toBe('here');
+  });
+
   it('exits if the first file fails', async () => {
     await writeFile(template, '{{get "app/none"}}');
     expect(await watch([], [])).toMatchObject({ exitCode: 3, stdout: '' });

@@ -1,6 +1,6 @@
 /** `config sync --service --restart` drains each instance for its restart. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { readMarks, restartMark, setMark } from '../../../src/services/registry/index.js';
+import { isDrained, readMarks, restartMark, setMark } from '../../../src/services/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
@@ -93,9 +93,9 @@ describe('a delivery that restarts the instances of a service', () => {
     // The delivery waits for the instance while its registration is missing.
     onRestart = (id) => void (id === first && session.delete('/docker/web/one'));
     const syncing = sync('--restart');
-    const marks = async () => (await readMarks(session, engine.id)).size;
+    const isMarked = async () => isDrained(await readMarks(session, engine.id), first);
     await expect.poll(() => drainedAtRestarts, { timeout: 30_000 }).toHaveLength(1);
-    await expect.poll(marks, { timeout: 30_000 }).toBe(0);
+    await expect.poll(isMarked, { timeout: 30_000 }).toBe(false);
     await world.engine.stopContainer(first);
     expect(await syncing).toMatchObject({ exitCode: 0 });
     expect(await world.engine.findContainer(first)).toMatchObject({ state: 'exited' });

@@ -1,4 +1,5 @@
 /** `config sync --service` for replicas behind a balancer, when it meets restores, crashes and a missing agent. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
@@ -112,4 +113,31 @@ it('a stopped replica does not get a file that a running one has rejected', asyn
   await world.engine.stopContainer('shop-1');
   expect(await zkd(`${SYNC} --restart`)).toMatchObject({ exitCode: 9 });
   expect(String(await world.engine.readFile('shop-1', '/tmp/shop/shop.env'))).toContain('blue');
+});
+
+it('a file is not rejected if the agent exits during the restart', async () => {
+  const restart = world.engine.restartContainer.bind(world.engine);
+  world.engine.restartContainer = async (id) => {
+    await agent.stop('SIGTERM');
+    await restart(id);
+  };
+  expect(await zkd(`${SYNC} --restart --health-timeout 5s`)).toMatchObject({ exitCode: 9 });
+  expect((await zkd('config status')).document).toMatchObject({ targets: [{ problem: null }, { problem: null }] });
+});
+
+it('a rollout waits for a new container that config sync restarts', async () => {
+  const { engine } = world;
+  let syncing: Promise<CommandResult> | undefined;
+  engine.restartContainer = async (id) => {
+    await engine.stopContainer(id);
+    await sleep(10_000);
+    await engine.startContainer(id);
+  };
+  const rename = engine.renameContainer.bind(engine);
+  engine.renameContainer = async (id, name) => {
+    await rename(id, name);
+    syncing ??= zkd(`config sync shop --target ${name}:/tmp/shop/shop.env --restart`);
+  };
+  await succeed('containers rollout shop --env VERSION=v1');
+  expect(await syncing).toMatchObject({ exitCode: 0 });
 });

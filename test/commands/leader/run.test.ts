@@ -188,6 +188,21 @@ describe('leader run --container', () => {
     await world.engine.createContainer({ name: 'cron', image: 'cron:1', restart });
   };
 
+  it('starts the container that has the name at the time of the election', async () => {
+    await create();
+    world.znodes.put(PATH);
+    const leader = await world.client('leader');
+    await enqueue(leader, PATH, 'latch-');
+    const running = run(['--once', '--container', 'cron']);
+    await expect.poll(async () => (await leader.children(PATH)).children, { timeout: 10_000 }).toHaveLength(2);
+    await world.engine.removeContainer('cron');
+    await create();
+    await leader.close();
+    await expect.poll(() => world.engine.container('cron').state, { timeout: 10_000 }).toBe('running');
+    world.engine.exit('cron', 0);
+    expect((await running).exitCode).toBe(0);
+  });
+
   it('starts the container, and exits with its code', async () => {
     await create();
     const running = run(['--once', '--container', 'cron']);

@@ -31,6 +31,29 @@ const ownerIn = (name: string, service: string | null = null) => ({
 });
 
 describe('lock inspect', () => {
+  it('reports a missing znode as a free lock only with --missing-ok', async () => {
+    const strict = await world.run('lock:inspect', ['/locks/gone', '--check']);
+    expect(strict).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('--missing-ok') as string });
+    const lenient = await world.json('lock:inspect', ['/locks/gone', '--check', '--missing-ok']);
+    expect(lenient).toMatchObject({ exitCode: 0, document: { lock: { held: false, holders: [] } } });
+    expect(await world.run('lock:inspect', ['/plain', '--missing-ok'])).toMatchObject({ exitCode: 3 });
+  });
+
+  it('is complete without the secret keys of a configuration, but not without other znodes', async () => {
+    const asOps = { env: { ZKD_AUTH: 'digest:ops:pass' } };
+    await world.run('znode:create', ['/config/shop/secret', '--parents', '--acl', 'auth::cdrwa'], asOps);
+    expect(await world.run('config:set', ['shop/secret.token', '-'], { ...asOps, input: 'x' })).toMatchObject({
+      exitCode: 0,
+    });
+    expect(await world.run('lock:inspect', [])).toMatchObject({
+      exitCode: 0,
+      stderr: expect.not.stringContaining('Warning') as string,
+    });
+    expect(await world.run('lock:ls', ['/config/shop'])).toMatchObject({ exitCode: 9 });
+    await world.run('znode:create', ['/configured', '--acl', 'auth::cdrwa'], asOps);
+    expect(await world.run('lock:inspect', [])).toMatchObject({ exitCode: 9 });
+  });
+
   it('returns the documented JSON fields', async () => {
     const [one, other] = clients();
     const held = await enqueue(one, '/locks/job', 'lock-', '10.0.0.1');
@@ -181,7 +204,7 @@ describe('lock inspect', () => {
           code: 'not-found',
           message: 'Znode "/none" does not exist',
           exitCode: 3,
-          suggestions: ['zkd lock ls', 'zkd leader ls'],
+          suggestions: [expect.stringContaining('--missing-ok'), 'zkd lock ls', 'zkd leader ls'],
           details: { reason: 'no-node', path: '/none' },
         },
       },

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import {
@@ -72,16 +73,22 @@ describe('a binary value', () => {
 });
 
 describe('a template that never finishes', () => {
-  it('fails after --timeout, and stops at once on a signal', { tags: ['linux'] }, async () => {
+  it('fails after --timeout of CPU time, and stops at once on a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);
     const file = await template('loop.hbs', `${'{{#each (ls "loop")}}'.repeat(4)}x${'{{/each}}'.repeat(4)}`);
     const timeoutFailure = { exitCode: 2, code: 'usage', messageParts: ['The template takes longer than 4 s'] };
     expectJsonFailure(await zkd(['config', 'render', file, '--timeout', '4s', '--json'], options), timeoutFailure);
-    const rendering = startZkd(['config', 'render', file, '--timeout', '1h'], options);
+    const rendering = startZkd(['config', 'render', file, '--timeout', '4s'], options);
     // This is CPU time in hundredths of a second. Reaching the template takes less than half of it.
     const hasWorked = async (): Promise<number> =>
       Number((await readFile(`/proc/${rendering.pid}/stat`, 'utf8')).split(' ')[13]);
     await expect.poll(hasWorked, { timeout: 60_000, interval: 100 }).toBeGreaterThan(100);
+    // The time in which the process does not run, as on a busy machine, does not count.
+    rendering.kill('SIGSTOP');
+    await sleep(5000);
+    const workedBefore = await hasWorked();
+    rendering.kill('SIGCONT');
+    await expect.poll(hasWorked, { timeout: 60_000, interval: 100 }).toBeGreaterThan(workedBefore + 50);
     rendering.kill('SIGTERM');
     expect(resultOf(await rendering).exitCode).toBe(143);
   });

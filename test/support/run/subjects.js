@@ -41,6 +41,7 @@ export const SUBJECTS = [
   { tests: e2e('changes', 'remote', 'start'), sources: commands('cluster/', 'znode/') },
   { tests: e2e('examples', 'terminal'), sources: commands('cluster/', 'help.ts') },
   { tests: e2e('readme', 'znode/released-data'), sources: ['src/commands/'] },
+  { tests: e2e('config/unattended'), sources: commands('containers/', 'lb/', 'leader/', 'lock/') },
   { tests: e2e('lb/'), sources: commands('containers/') },
   { tests: e2e('lock/', 'containers/released-containers'), sources: commands('leader/') },
   { tests: e2e('lock/', 'cluster/top', 'doctor', 'znode/secured'), sources: commands('session/') },

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import {
   changeKeys,
-  deliver as applyDelivery,
+  GuardedDelivery,
   parseTarget,
   planDelivery,
   readDeliveryStatus,
@@ -57,7 +57,7 @@ export function createDeliveryHelpers(services: ReturnType<typeof useBalancedSer
         allowsMissing: false,
       },
     );
-    const outcomes = await applyDelivery(session, services.ensembles.engine, plan);
+    const outcomes = await new GuardedDelivery().deliver(session, services.ensembles.engine, plan);
     return outcomes.map(({ outcome, error }) => (error ? `${outcome}: ${error.message}` : outcome));
   };
   const deliver = (overrides: Partial<DeliverySpec>, ...targets: string[]): Promise<string[]> =>

@@ -14,6 +14,13 @@ export const prefixArgument = {
   prefix: key({ description: 'Application or key prefix, such as shop or shop/db.' }),
 };
 
+export const PREFIXES_DESCRIPTION =
+  'Applications or key prefixes, such as shop or shop/db. Later ones override earlier ones.';
+
+export const prefixesArgument = {
+  prefix: stringArg({ description: PREFIXES_DESCRIPTION, multiple: true, ignoreStdin: true }),
+};
+
 export const fileArgument = {
   file: stringArg({
     description: 'YAML, JSON, .properties or .env file, or - for stdin.',

@@ -6,10 +6,12 @@ import {
   runReloadCommand,
   sendReloadSignal,
   type OutputFile,
+  type FileCommand,
 } from '../../../services/configuration/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import { advanced } from '../common/help-group.js';
 import { parseSignal } from '../sessions/hold.js';
+import { hookTimeoutFlag } from '../common/unattended.js';
 
 export const outFileFlags = {
   out: string({ env: 'ZKD_OUT', helpValue: 'FILE', summary: 'File to write. [default: stdout]' }),
@@ -39,6 +41,7 @@ export const outFileFlags = {
       exclusive: ['exec'],
     })(),
     'pid-file': string({ env: 'ZKD_PID_FILE', helpValue: 'FILE', summary: 'File with the process ID for --signal.' }),
+    ...hookTimeoutFlag('--check or --exec'),
   }),
 };
 
@@ -59,7 +62,7 @@ export interface OutFileFlagValues {
 export async function filePlacementOf(
   path: string,
   { mode, owner, check, exec, signal: name, 'pid-file': pidFile }: OutFileFlagValues,
-  context: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
+  context: Omit<FileCommand, 'command'>,
 ): Promise<OutputFile> {
   if (name !== undefined && pidFile === undefined) {
     throw new ZkdError('usage', '--signal requires --pid-file FILE, the file with the process ID');

@@ -24,9 +24,6 @@ export interface NotifyOptions {
   readonly isSecret: boolean;
 }
 
-/** How long a program has to exit before it is killed during a restart. */
-const STOP_TIMEOUT_MS = 10_000;
-
 /**
  * Notifies the program in a container, and returns a warning for the user if there is one. Rejects with `failure` if a
  * command exits with a non-zero code, with `timeout` if it does not finish, and with the engine's `not-running` or
@@ -44,7 +41,7 @@ export async function notifyProgram(
     case 'signal':
       return sendSignal(engine, container, after.signal, timeoutMs);
     case 'restart':
-      await engine.restartContainer(container.id, { timeoutMs: STOP_TIMEOUT_MS });
+      await engine.restartContainer(container.id);
       return undefined;
     case 'command':
       await runCommand(engine, container.id, after.line, { timeoutMs, isSecret });

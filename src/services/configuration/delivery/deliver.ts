@@ -1,70 +1,30 @@
 /**
  * Rolls a file out to containers, a limited number at a time. Each container must become healthy before the next one is
- * updated, and the rollout stops after a failure.
+ * updated, and the rollout stops after a failure. Containers that are starting or crashing are not checked, so they get
+ * the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
  */
-import type { Engine, EngineIdentity } from '../../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../../errors.js';
-import type { DeclaredOwner } from '../../../servers/sessions/index.js';
+import type { Engine } from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { notificationIdOf } from './after-delivery.js';
-import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-source.js';
-import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
-import type { Target } from './delivery-targets.js';
+import { examine, rejectionOf, type Examination } from './canary.js';
+import {
+  asZkdError,
+  deliverToContainer,
+  deliveryOf,
+  hasDeparted,
+  hasFile,
+  isServiceInstance,
+  readRollouts,
+  type ContainerRollout,
+  type DeliveryOutcome,
+  type DeliveryRequest,
+} from './container-rollout.js';
+import { writeRecord } from './delivery-records.js';
 import { deliverIntoContainer, isDelivered, type ContainerDelivery, type ContainerOutcome } from './into-container.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
-import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
-import { resolveMaxUnavailable, nextTargets, type MaxUnavailable, type RolloutTarget } from './rolling.js';
-
-/** Delivery settings that do not depend on the content. */
-export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
-  readonly maxUnavailable: MaxUnavailable;
-  readonly by: DeclaredOwner | null;
-  /**
-   * Creates the object that drains an instance while it restarts. Present if the targets are instances of a service.
-   */
-  readonly createDrain?: (request: RestartDrainRequest) => RestartDrain;
-}
-
-export interface DeliveryRequest extends DeliveryRules {
-  readonly engine: EngineIdentity;
-  readonly targets: readonly Target[];
-  readonly roots: SourceRoots;
-  readonly source: DeliverySource;
-  readonly content: RenderedContent;
-  readonly isSecret: boolean;
-  /**
-   * The version that each container has received, by container id, even if it could not be recorded in ZooKeeper. The
-   * delivery updates this map.
-   */
-  readonly appliedVersions?: Map<string, string>;
-  readonly signal: AbortSignal;
-  /** Called for each container when it is done. */
-  readonly onContainer?: (outcome: DeliveryOutcome) => void;
-}
-
-export interface DeliveryOutcome {
-  readonly container: string;
-  readonly paths: readonly string[];
-  /**
-   * `unchanged`: the container already had these files. `waiting`: not attempted, because another container failed
-   * first.
-   */
-  readonly outcome: 'delivered' | 'unchanged' | 'failed' | 'waiting';
-  readonly error: ZkdError | null;
-  /** A warning for the user. */
-  readonly warning: string | null;
-}
-
-interface ContainerRollout extends RolloutTarget {
-  progress: RolloutTarget['progress'];
-  readonly container: string;
-  readonly records: readonly TargetRecord[];
-  /** The records that differ from the stored ones. */
-  readonly unsaved: readonly TargetRecord[];
-  readonly isOutOfService: boolean;
-  readonly isStopped: boolean;
-  outcome: DeliveryOutcome;
-}
+import { describeRejection, type Rejection } from './rejections.js';
+import { failedRollbackOf } from './rollback.js';
+import { resolveMaxUnavailable, nextTargets } from './rolling.js';
 
 /**
  * Delivers the file and records what each container has received. Resolves when all work has finished, with the
@@ -77,62 +37,183 @@ export async function deliver(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
-  const { maxUnavailable, signal, onContainer } = request;
   const rollouts = await readRollouts(session, request);
   // The targets are recorded before the delivery, so that `config status` shows the desired state at once.
   const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
-  const running = rollouts.filter(({ isStopped }) => !isStopped);
-  const inService = running.filter(({ isOutOfService }) => !isOutOfService);
-  const limit = resolveMaxUnavailable(maxUnavailable, inService.length);
-  const inFlight = new Set<Promise<void>>();
-  const start = (rollout: ContainerRollout): void => {
-    rollout.progress = 'in-flight';
-    const work = deliverToContainer(session, engine, request, rollout, deliverIntoContainer).then((outcome) => {
-      rollout.outcome = outcome;
-      rollout.progress = outcome.outcome === 'failed' && !hasDeparted(rollout) ? 'failed' : 'done';
-      inFlight.delete(work);
-      if (!signal.aborted && !hasDeparted(rollout)) onContainer?.(outcome);
-    });
-    inFlight.add(work);
-  };
-  for (const rollout of running) if (rollout.isOutOfService && !signal.aborted) start(rollout);
-  for (;;) {
-    if (!signal.aborted) for (const rollout of nextTargets(inService, limit)) start(rollout);
-    if (inFlight.size === 0) break;
-    await Promise.race(inFlight);
-  }
-  signal.throwIfAborted();
-  // A stopped container cannot show that the file is bad, so it gets only a file that no running one has rejected.
-  if (running.every(({ progress }) => progress === 'done')) await deliverToStopped(session, engine, request, rollouts);
-  return selectOutcomes(rollouts);
+  const examined = await Promise.all(
+    rollouts.map(async (rollout) => ({ ...rollout, ...(await examine(engine, deliveryOf(request, rollout))) })),
+  );
+  await new Rollout(session, engine, request, examined).run();
+  return selectOutcomes(examined);
 }
 
-/** Delivers to the containers that were not running at the start, and to the instances that have crashed since. */
-async function deliverToStopped(
-  session: ZooKeeperSession,
-  engine: Engine,
-  request: DeliveryRequest,
-  rollouts: readonly ContainerRollout[],
-): Promise<void> {
-  for (const rollout of rollouts.filter((candidate) => candidate.isStopped || hasDeparted(candidate))) {
-    const outcome = await deliverToContainer(session, engine, request, rollout, (_, delivery) =>
-      deliverIntoStoppedContainer(engine, delivery, rollout.isStopped),
+type Replica = ContainerRollout & Examination;
+
+class Rollout {
+  readonly #session: ZooKeeperSession;
+  readonly #engine: Engine;
+  readonly #request: DeliveryRequest;
+  readonly #replicas: readonly Replica[];
+  readonly #inService: readonly Replica[];
+  readonly #limit: number;
+  /** Whether a container has been healthy with the content, or the delivery checks no health at all. */
+  #isVerified: boolean;
+  #isRejected = false;
+
+  constructor(session: ZooKeeperSession, engine: Engine, request: DeliveryRequest, replicas: readonly Replica[]) {
+    this.#session = session;
+    this.#engine = engine;
+    this.#request = request;
+    this.#replicas = replicas;
+    this.#inService = replicas.filter(({ isStopped, isOutOfService }) => !isStopped && !isOutOfService);
+    this.#limit = resolveMaxUnavailable(request.maxUnavailable, this.#inService.length);
+    const isInUse = this.#inService.some(({ hasContent, condition }) => hasContent && condition === 'healthy');
+    this.#isVerified = isInUse || request.isKnownGood === true || request.after.kind === 'nothing';
+  }
+
+  async run(): Promise<void> {
+    if (!(await this.#tryCanaries(this.#selectFirstCanaries()))) return;
+    await this.#updateRunning();
+    if (this.#inService.some(({ progress }) => progress === 'failed')) return;
+    if (!(await this.#tryCanaries(this.#selectLastCanaries()))) return;
+    await this.#updateRunning();
+    // A stopped container cannot show that the file is bad, so it gets only a file that no running one has rejected.
+    if (this.#replicas.every(({ isStopped, progress }) => isStopped || progress === 'done'))
+      await this.#updateStopped();
+  }
+
+  /**
+   * Selects the canaries that come before the containers in service. A container that an earlier delivery has affected
+   * may not have recovered yet, and the last containers in service are spared if another one is starting.
+   */
+  #selectFirstCanaries(): Replica[] {
+    const candidates = this.#replicas.filter(({ hasContent }) => !hasContent);
+    const working = candidates.filter(({ condition }) => condition === 'healthy' || condition === 'starting');
+    const unfinished = candidates.filter(({ isUnfinished }) => isUnfinished);
+    const rolledBack = working.filter(({ container }) => container === this.#request.lastRejection?.container);
+    const hasReserve = this.#inService.length > this.#limit;
+    const starting = hasReserve ? [] : working.filter(({ condition, isHeld }) => condition === 'starting' && !isHeld);
+    return [...new Set([...unfinished, ...rolledBack, ...starting])];
+  }
+
+  /** Selects the canaries for the case that no container is in service. Broken ones come last. */
+  #selectLastCanaries(): Replica[] {
+    const remaining = this.#replicas.filter((replica) => replica.progress === 'waiting' || hasDeparted(replica));
+    const candidates = remaining.filter(({ hasContent, condition }) => !hasContent && condition !== 'stopped');
+    return candidates.toSorted((a, b) => Number(a.condition === 'broken') - Number(b.condition === 'broken'));
+  }
+
+  /**
+   * Tries the content on one canary at a time until it is verified, and returns whether the rollout may continue. A
+   * container that was already broken says nothing about the file, so the next one is tried after its rollback.
+   */
+  async #tryCanaries(canaries: readonly Replica[]): Promise<boolean> {
+    const failed: Replica[] = [];
+    for (const canary of canaries) {
+      if (this.#isVerified) break;
+      this.#request.signal.throwIfAborted();
+      await this.#update(canary, true);
+      if (canary.progress !== 'failed') continue;
+      failed.push(canary);
+      if (this.#isRejected || canary.condition !== 'broken' || failedRollbackOf(canary.outcome.error)) break;
+    }
+    this.#request.signal.throwIfAborted();
+    if (!this.#isVerified) return failed.length === 0;
+    for (const canary of failed) canary.progress = 'waiting';
+    return true;
+  }
+
+  async #updateRunning(): Promise<void> {
+    const { signal } = this.#request;
+    const inFlight = new Set<Promise<unknown>>();
+    const needsNoCheck = ({ progress, isStopped, isOutOfService, hasContent }: Replica): boolean =>
+      progress === 'waiting' && isOutOfService && !isStopped && (hasContent || (this.#isVerified && !this.#isRejected));
+    for (;;) {
+      const next = [...this.#replicas.filter(needsNoCheck), ...nextTargets(this.#inService, this.#limit)];
+      for (const replica of signal.aborted ? [] : next) {
+        const work: Promise<unknown> = this.#update(replica, false).then(() => inFlight.delete(work));
+        inFlight.add(work);
+      }
+      if (inFlight.size === 0) break;
+      await Promise.race(inFlight);
+    }
+    signal.throwIfAborted();
+  }
+
+  async #update(replica: Replica, isCanary: boolean): Promise<void> {
+    const { signal, onContainer, onRejected } = this.#request;
+    const isChecked = isCanary || !replica.isOutOfService;
+    // A canary that was starting may get requests by now, so it is drained like a container in service.
+    const mayServe = isCanary && replica.condition === 'starting' && !replica.isHeld;
+    let rejection: Rejection | undefined;
+    replica.progress = 'in-flight';
+    replica.outcome = await this.#deliver(replica, (delivery) =>
+      deliverIntoContainer(this.#engine, {
+        ...delivery,
+        isCanary,
+        isOutOfService: replica.isOutOfService && !mayServe,
+        onFailure(failure) {
+          if (isChecked) rejection = rejectionOf(failure, delivery);
+        },
+      }),
     );
-    rollout.outcome = outcome;
-    request.signal.throwIfAborted();
-    if (hasDeparted(rollout)) continue;
-    const warning = isSkipped(rollout, rollouts)
-      ? `it is not running, and was skipped: ${outcome.error?.message}`
-      : null;
-    request.onContainer?.({ ...outcome, warning: warning ?? outcome.warning });
+    const hasFailed = replica.outcome.outcome === 'failed' && !hasDeparted(replica);
+    replica.progress = hasFailed ? 'failed' : 'done';
+    if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
+    if (hasFailed && rejection) {
+      this.#isRejected = true;
+      await onRejected?.(rejection);
+    }
+    if (!signal.aborted && !hasDeparted(replica)) onContainer?.(replica.outcome);
+  }
+
+  /** Delivers to the containers that were not running at the start, and to the instances that have crashed since. */
+  async #updateStopped(): Promise<void> {
+    const { signal, onContainer } = this.#request;
+    for (const replica of this.#replicas.filter((one) => one.progress === 'waiting' || hasDeparted(one))) {
+      const outcome = await this.#deliver(replica, (delivery) => {
+        this.#checkNotRejected();
+        return deliverIntoStoppedContainer(this.#engine, delivery, replica.isStopped);
+      });
+      replica.outcome = outcome;
+      signal.throwIfAborted();
+      if (hasDeparted(replica)) continue;
+      const warning = isSkipped(replica, this.#replicas)
+        ? `it is not running, and was skipped: ${outcome.error?.message}`
+        : null;
+      onContainer?.({ ...outcome, warning: warning ?? outcome.warning });
+    }
+  }
+
+  #checkNotRejected(): void {
+    const { lastRejection, content } = this.#request;
+    if (this.#isVerified || lastRejection?.version !== content.version) return;
+    throw new ZkdError(
+      'refused',
+      `no container is running to try the file, which was ${describeRejection(lastRejection)}`,
+      {
+        suggestions: ['To deliver it without a check, run the same command without --restart, --signal and --exec'],
+      },
+    );
+  }
+
+  #deliver(
+    replica: Replica,
+    write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
+  ): Promise<DeliveryOutcome> {
+    return deliverToContainer(this.#session, this.#engine, this.#request, replica, write);
   }
 }
 
 /** Whether a stopped instance did not get the file. That is not a failure as long as the service has running ones. */
-function isSkipped({ isStopped, records, outcome }: ContainerRollout, all: readonly ContainerRollout[]): boolean {
-  const hasFile = outcome.outcome === 'delivered' || outcome.outcome === 'unchanged';
-  return isStopped && isServiceInstance(records) && !hasFile && all.some((other) => !other.isStopped);
+function isSkipped(
+  { isStopped, records, outcome, progress }: ContainerRollout,
+  all: readonly ContainerRollout[],
+): boolean {
+  const hasFailedAsCanary = progress === 'failed';
+  if (!isStopped || hasFailedAsCanary || hasFile(outcome)) return false;
+  return isServiceInstance(records) && all.some((other) => !other.isStopped);
 }
 
 const selectOutcomes = (rollouts: readonly ContainerRollout[]): DeliveryOutcome[] =>
@@ -157,117 +238,3 @@ export async function previewDelivery(
     await Promise.all(rollouts.map(async (rollout) => ({ ...rollout, outcome: await preview(rollout) }))),
   );
 }
-
-const isServiceInstance = (records: readonly TargetRecord[]): boolean =>
-  records.some(({ service }) => service !== null);
-
-/** Whether the container is an instance of a service that went away during the delivery, which is not a failure. */
-const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
-  isServiceInstance(records) && hasReason(outcome.error, 'gone');
-
-/** Groups the targets by container: several files of one container are a single delivery. */
-function groupByContainer(targets: readonly Target[]): (readonly [Target, ...Target[]])[] {
-  const groups = new Map<string, [Target, ...Target[]]>();
-  for (const target of targets) {
-    const group = groups.get(target.container);
-    if (group) group.push(target);
-    else groups.set(target.container, [target]);
-  }
-  return [...groups.values()];
-}
-
-const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<ContainerRollout[]> =>
-  Promise.all(groupByContainer(request.targets).map((group) => readRollout(session, request, group)));
-
-async function readRollout(
-  session: ZooKeeperSession,
-  { engine, roots, source, isSecret }: DeliveryRequest,
-  group: readonly [Target, ...Target[]],
-): Promise<ContainerRollout> {
-  const [{ container, isHealthy, isOutOfService = false, isStopped = false }] = group;
-  const unsaved: TargetRecord[] = [];
-  const records = await Promise.all(
-    group.map(async ({ path, service }) => {
-      const desired = { engine, container, path, service, isSecret, ...roots, source };
-      const stored = await readRecord(session, recordPath(desired));
-      const record: TargetRecord = { ...stored, ...desired, applied: stored?.applied ?? null };
-      if (JSON.stringify(record) !== JSON.stringify(stored)) unsaved.push(record);
-      return record;
-    }),
-  );
-  const paths = group.map(({ path }) => path);
-  return {
-    container,
-    isHealthy,
-    isOutOfService,
-    isStopped,
-    records,
-    unsaved,
-    progress: 'waiting',
-    outcome: { container, paths, outcome: 'waiting', error: null, warning: null },
-  };
-}
-
-/** Whether the records say that the container with this id has this version. */
-const isRecorded = (records: readonly TargetRecord[], containerId: string, version: string): boolean =>
-  records.every(({ applied }) => applied?.containerId === containerId && applied.version === version);
-
-function deliveryOf(
-  request: DeliveryRequest,
-  { container, records, outcome, isOutOfService }: ContainerRollout,
-): ContainerDelivery {
-  const { content, appliedVersions, owner, after, timeoutMs, isSecret, signal } = request;
-  const notificationId = notificationIdOf(after);
-  // The program must be notified again if the last delivery used another kind of notification, or none.
-  const isNotified = notificationId === null || records.every(({ applied }) => applied?.told === notificationId);
-  const hasApplied = (containerId: string): boolean =>
-    appliedVersions?.get(containerId) === content.version ||
-    (isRecorded(records, containerId, content.version) && isNotified);
-  return {
-    container,
-    paths: outcome.paths,
-    content: content.bytes,
-    owner,
-    after,
-    timeoutMs,
-    isServiceInstance: isServiceInstance(records),
-    isOutOfService,
-    isSecret,
-    hasApplied,
-    signal,
-  };
-}
-
-async function deliverToContainer(
-  session: ZooKeeperSession,
-  engine: Engine,
-  request: DeliveryRequest,
-  rollout: ContainerRollout,
-  write: (engine: Engine, delivery: ContainerDelivery) => Promise<ContainerOutcome>,
-): Promise<DeliveryOutcome> {
-  const { content, after, by, appliedVersions, roots, timeoutMs, signal } = request;
-  const { records, outcome } = rollout;
-  const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
-  const drainOf = (containerId: string): RestartDrain | undefined =>
-    request.createDrain?.({ ...context, containerId, paths: outcome.paths });
-  try {
-    const delivery = { ...deliveryOf(request, rollout), drainOf };
-    const { containerId, isChanged, warning = null } = await write(engine, delivery);
-    appliedVersions?.set(containerId, content.version);
-    if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
-    const applied = {
-      version: content.version,
-      at: new Date().toISOString(),
-      containerId,
-      told: notificationIdOf(after),
-      by,
-    };
-    await Promise.all(records.map((record) => writeRecord(session, { ...record, applied }, { isNew: false })));
-    return { ...outcome, outcome: 'delivered', warning };
-  } catch (error) {
-    return { ...outcome, outcome: 'failed', error: asZkdError(error) };
-  }
-}
-
-const asZkdError = (error: unknown): ZkdError =>
-  error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });

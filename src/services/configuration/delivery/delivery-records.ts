@@ -45,8 +45,8 @@ export interface TargetRecord extends TargetFile, SourceRoots {
 }
 
 export const TARGETS_PATH = '/zkd/config/targets';
-/** Version of the record format. */
-const FORMAT_VERSION = 1;
+/** The latest version of the record format. Only a file from several prefixes needs it. */
+const FORMAT_VERSION = 2;
 
 const CREATOR_ONLY_ACL: readonly AclEntry[] = [
   { scheme: 'auth', id: '', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
@@ -74,14 +74,30 @@ export async function readRecord(session: ZooKeeperSession, path: string): Promi
 }
 
 /** Writes a record, including its unknown fields. With `isNew`, it also sets the ACL. */
-export async function writeRecord(
+export function writeRecord(
   session: ZooKeeperSession,
   record: TargetRecord,
   { isNew }: { readonly isNew: boolean },
 ): Promise<void> {
-  const data = Buffer.from(JSON.stringify({ ...record, version: FORMAT_VERSION }));
-  const path = recordPath(record);
-  const acl = record.isSecret ? CREATOR_ONLY_ACL : OPEN_ACL;
+  return writeDocument(session, recordPath(record), toStored(record), { isNew, isSecret: record.isSecret });
+}
+
+/** Version 2 has no `source`, so that the first release, which ignores versions, does not misread the record. */
+function toStored(record: TargetRecord): object {
+  const { source, ...fields } = record;
+  const isMerged = source.kind === 'keys' && typeof source.prefix !== 'string';
+  return isMerged ? { ...fields, mergedSource: source, version: 2 } : { ...record, version: 1 };
+}
+
+/** Writes JSON about a delivered file. If the file is secret, only this session's user can read the znode. */
+export async function writeDocument(
+  session: ZooKeeperSession,
+  path: string,
+  document: object,
+  { isNew, isSecret }: { readonly isNew: boolean; readonly isSecret: boolean },
+): Promise<void> {
+  const data = Buffer.from(JSON.stringify(document));
+  const acl = isSecret ? CREATOR_ONLY_ACL : OPEN_ACL;
   try {
     // Set the ACL first, so that the new data is never readable under the old ACL.
     if (isNew) await session.setAcl(path, acl);
@@ -120,14 +136,14 @@ const missingCredentialsError = (cause: unknown): ZkdError =>
   );
 
 function parseRecord(path: string, data: Uint8Array): TargetRecord | undefined {
-  const fields = parseStoredObject(data) ?? {};
+  const { mergedSource, ...fields } = parseStoredObject(data) ?? {};
   const newer = newerFormatError(
     `The record of target "${targetName(nodeName(path))}"`,
     { version: fields['version'], known: FORMAT_VERSION },
     { path },
   );
   if (newer) throw newer;
-  const record = fields as Partial<TargetRecord>;
+  const record = { ...fields, source: fields['source'] ?? mergedSource } as Partial<TargetRecord>;
   const isValid =
     record.container !== undefined &&
     record.path !== undefined &&

@@ -8,16 +8,23 @@ import { formatKeys, type KeyFormat } from '../formats/key-formats.js';
 import { renderTemplate } from '../templates/render-template.js';
 import type { SourcesRequest } from '../templates/sources.js';
 import type { Sources } from '../templates/template-data.js';
+import type { Prefixes } from '../store/keys.js';
 
 export type DeliverySource =
   /** The template's bytes as text, converted by `textOf`. */
   | { readonly kind: 'template'; readonly template: string }
-  | { readonly kind: 'keys'; readonly prefix: string; readonly format: KeyFormat };
+  | { readonly kind: 'keys'; readonly prefix: Prefixes; readonly format: KeyFormat };
 
 export const templateSource = (template: Uint8Array): DeliverySource => ({
   kind: 'template',
   template: templateText(template),
 });
+
+/** Returns the source for keys. A single prefix is stored as text, which all releases can read. */
+export function keysSource(prefixes: readonly string[], format: KeyFormat): DeliverySource {
+  const [first = ''] = prefixes;
+  return { kind: 'keys', prefix: prefixes.length > 1 ? prefixes : first, format };
+}
 
 /** The znodes from which a source is read. */
 export interface SourceRoots {
@@ -38,7 +45,8 @@ export interface RenderedContent {
  * they differ between machines.
  */
 export function sourcesRequestOf(source: DeliverySource, { root, registry }: SourceRoots): SourcesRequest {
-  return { templates: [templateOf(source)], root, registry, env: {} };
+  if (source.kind === 'keys') return { templates: [], prefix: source.prefix, root, registry, env: {} };
+  return { templates: [source.template], root, registry, env: {} };
 }
 
 /** Renders the file of a source. Rejects like `renderTemplate` and `formatKeys`. */
@@ -55,12 +63,3 @@ export async function renderContent(
 }
 
 export const versionOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex').slice(0, 12);
-
-/**
- * Returns a template that reads the same data as the source. If a prefix cannot be quoted in a template, the result
- * reads all keys.
- */
-function templateOf(source: DeliverySource): string {
-  if (source.kind === 'template') return source.template;
-  return /["\\]/.test(source.prefix) ? '{{ls}}' : `{{ls "${source.prefix}"}}`;
-}

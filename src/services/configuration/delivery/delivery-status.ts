@@ -24,6 +24,13 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 import { removeDeliveredPath } from './delivered-paths.js';
 import { compareWithRunningInstances, type LocalEngine } from './running-instances.js';
 import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
+import {
+  describeRejection,
+  readRejection,
+  rejectionPath,
+  rejectionPathOfRecord,
+  type Rejection,
+} from './rejections.js';
 
 export interface TargetStatus {
   readonly container: string;
@@ -40,6 +47,8 @@ export interface TargetStatus {
   readonly inStep: boolean;
   /** Why the target is out of date, if the versions do not show it. */
   readonly problem: string | null;
+  /** Present if the desired version has failed in a container, and this target is not using it. */
+  readonly rejected?: Pick<Rejection, 'container' | 'cause' | 'at'>;
 }
 
 export interface DeliveryStatus {
@@ -87,7 +96,7 @@ export async function readDeliveryStatus(
     desiredBySource.set(key, computing);
     const desired = await computing;
     const containerProblem = await findProblemInContainer(record, desired, localEngine);
-    return statusOf(record, desired, containerProblem);
+    return addRejection(session, record, statusOf(record, desired, containerProblem));
   });
   return { targets: await Promise.all(targets), ...unread };
 }
@@ -145,7 +154,8 @@ export async function forgetTargets(
     if (localEngine && container)
       await removeDeliveredPath(localEngine.engine, container.id, name.slice(container.name.length + 1));
   }
-  await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => deleteRecord(session, path)));
+  const records = targets.flatMap(({ paths }) => paths);
+  await Promise.all([...records, ...records.map(rejectionPathOfRecord)].map((path) => deleteRecord(session, path)));
 }
 
 interface StoredRecords extends Pick<DeliveryStatus, 'denied' | 'newer'> {
@@ -252,4 +262,21 @@ function statusOf(record: TargetRecord, desired: DesiredVersion, containerProble
     inStep: applied !== null && applied.version === version && problem === undefined,
     problem: problem ?? null,
   };
+}
+
+async function addRejection(
+  session: ZooKeeperSession,
+  record: TargetRecord,
+  status: TargetStatus,
+): Promise<TargetStatus> {
+  const rejection = await readRejection(session, rejectionPath(record)).catch(
+    ignoreError('The versions show that the target is out of date', {
+      only: (error) => hasReason(error, 'no-auth', 'newer-format'),
+    }),
+  );
+  if (!rejection || rejection.version !== status.wanted) return status;
+  const { container, cause, at } = rejection;
+  if (status.inStep && container !== status.container) return status;
+  const problem = status.problem ?? describeRejection(rejection);
+  return { ...status, inStep: false, problem, rejected: { container, cause, at } };
 }

@@ -5,6 +5,7 @@ import { invalidValue, ZkdError } from '../../../errors.js';
 import {
   belongsElsewhere,
   labelledService,
+  effectiveHealth,
   type EngineView,
   type Registration,
   type RegistryIdentity,
@@ -31,10 +32,12 @@ export interface Target extends NamedTarget {
   /** Whether the container is running and, if it has a health check, healthy. */
   readonly isHealthy: boolean;
   /**
-   * Whether the container is an instance that is not in service yet. Such a container is updated at once, and its
-   * failure does not stop the rollout.
+   * Whether the container is an instance that is not in service yet. It gets the file as soon as another
+   * container is healthy with it, and its failure then does not stop the rollout.
    */
   readonly isOutOfService?: boolean;
+  /** Whether the instance is not registered until it has the file. */
+  readonly isHeld?: boolean;
   /** Whether the container has exited or is in a crash loop. It gets the file after all running containers. */
   readonly isStopped?: boolean;
 }
@@ -130,6 +133,7 @@ export function findInstances(
   for (const candidate of candidates) {
     targets.set(candidate.name, {
       ...targetOf(candidate, path, service),
+      ...(candidate.isHeld === true && { isHeld: true }),
       isOutOfService: candidate.isHeld === true || !isHealthy(candidate),
     });
   }
@@ -161,5 +165,7 @@ const remoteInstanceError = (service: string, id: string): ZkdError =>
     details: { service, id },
   });
 
-const isHealthy = ({ state, health }: ContainerSummary): boolean =>
-  state === 'running' && (health === null || health === 'healthy');
+function isHealthy(container: ContainerSummary): boolean {
+  const health = effectiveHealth(container);
+  return container.state === 'running' && (health === null || health === 'healthy');
+}

@@ -25,6 +25,7 @@ import {
 } from './backup.js';
 import type { RestartDrain } from './restart-drain.js';
 import { rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
+import type { Rejection } from './rejections.js';
 
 export interface ContainerDelivery {
   /** The container's name. If the container is replaced, the new container is found by the same name. */
@@ -46,6 +47,15 @@ export interface ContainerDelivery {
    * the agent waits for that before it registers the instance.
    */
   readonly isOutOfService?: boolean;
+  /**
+   * Whether the container tries the file for the others. It must then become healthy even if it is out of service, and
+   * is restarted at once if it is in a crash loop.
+   */
+  readonly isCanary?: boolean;
+  /** Called if the container has failed with the new file, before the rollback. */
+  readonly onFailure?: (failure: FileFailure) => void;
+  /** Runs work that restarts the container, and lets other commands know that the restart is not a crash. */
+  readonly announceRestart?: <T>(containerId: string, work: () => Promise<T>) => Promise<T>;
   /** Whether to keep the content out of errors. */
   readonly isSecret: boolean;
   /** Whether the container with this id has already received this content, according to the records. */
@@ -53,6 +63,14 @@ export interface ContainerDelivery {
   /** Returns the drain for the container with this id, if it is an instance of a service. */
   readonly drainOf?: (containerId: string) => RestartDrain | undefined;
   readonly signal: AbortSignal;
+}
+
+export interface FileFailure {
+  /** The container and its files before the delivery. */
+  readonly container: ContainerDetails;
+  readonly found: readonly FileWithBackup[];
+  readonly kind: Rejection['kind'];
+  readonly error: unknown;
 }
 
 /**
@@ -85,9 +103,13 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const timeoutMs = isServiceInstance ? 0 : delivery.timeoutMs;
   const attempt = async (): Promise<ContainerOutcome | undefined> => {
     const container = await engine.findContainer(delivery.container);
-    if (container?.state !== 'running') return undefined;
+    const needsStart = container?.state === 'restarting' && delivery.isCanary === true;
+    if (container?.state !== 'running' && !needsStart) return undefined;
+    const adapted: ContainerDelivery = needsStart
+      ? { ...delivery, after: { kind: 'restart' }, isOutOfService: true }
+      : delivery;
     try {
-      const delivered = await deliverToRunningContainer(engine, container, delivery);
+      const delivered = await deliverToRunningContainer(engine, container, adapted);
       await listAsDelivered(engine, container, delivery);
       return delivered;
     } catch (error) {
@@ -187,7 +209,9 @@ async function deliverToRunningContainer(
     suggestions: [cmd`zkd containers undrain ${name}`],
     run: async () => drain?.release(),
   };
-  const warning = await withRollback(update, [release]);
+  const work = (): Promise<string | undefined> => withRollback(update, [release]);
+  const announce = delivery.after.kind === 'restart' ? delivery.announceRestart : undefined;
+  const warning = await (announce ? announce(containerId, work) : work());
   const warnings = [warning, ...(drain?.warnings ?? [])].filter((text) => text !== undefined);
   return { containerId, isChanged: true, warning: warnings.length > 0 ? warnings.join('; ') : undefined };
 }
@@ -208,7 +232,7 @@ async function replaceFiles(
       : found.map((file) => createBackupEntry(file, replacement.version));
   if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replacement);
   const waitUntilServing = async (): Promise<void> => {
-    if (after.kind !== 'nothing' && (isUnfinished || !delivery.isOutOfService))
+    if (after.kind !== 'nothing' && (isUnfinished || delivery.isCanary || !delivery.isOutOfService))
       await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, { timeoutMs, signal });
     // The health checks of the load balancers may reject the new file, too.
     await delivery.drain?.undrain();
@@ -216,13 +240,16 @@ async function replaceFiles(
   // A restart counts as a notification even if the container does not start again.
   let isNotified = after.kind === 'restart';
   let warning: string | undefined;
+  let kind: FileFailure['kind'] = 'notification';
   try {
     warning = await notifyProgram(engine, container, after, { timeoutMs, isSecret });
     isNotified = true;
+    kind = 'unhealthy';
     if (delivery.isServiceInstance) await detectExternalStop(engine, { containerId, signal }, waitUntilServing);
     else await waitUntilServing();
   } catch (error) {
     if (!shouldRollBack(error, signal)) throw error;
+    delivery.onFailure?.({ container, found, kind, error });
     const hadSameFiles = found.every(({ backup }, index) => isSameFile(backup, desired[index]));
     if (hadSameFiles)
       throw new ZkdError(

@@ -1,23 +1,34 @@
 /**
  * Keeps delivered files up to date. The files are delivered again when a key, a service or the template's result has
  * changed. They are also delivered to containers that are new, restarted or replaced. If new content makes a container
- * unhealthy, the rollout pauses until the content changes or that container is replaced. Meanwhile, new containers get
- * the last good content.
+ * unhealthy, the rollout pauses until the content changes. Other failures are retried with a back-off. Meanwhile, new
+ * containers get the last good content.
  */
 import type { Engine } from '../../../engine/index.js';
-import { hasReason, isUnavailable, messageOf } from '../../../errors.js';
+import { ZkdError } from '../../../errors.js';
 import type { EngineView } from '../../registry/index.js';
-import { ReconcileLoop, RETRY_MS } from '../../../runtime/async/reconcile-loop.js';
+import { ReconcileLoop, RESYNC_MS } from '../../../runtime/async/reconcile-loop.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import { hasSecrets } from '../store/secrets.js';
 import { followSources } from '../templates/sources.js';
 import type { Sources } from '../templates/template-data.js';
-import { deliver, type DeliveryOutcome } from './deliver.js';
-import { renderContent, sourcesRequestOf, type RenderedContent } from './delivery-source.js';
+import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-rollout.js';
+import { renderContent, sourcesRequestOf } from './delivery-source.js';
 import type { Target } from './delivery-targets.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { TargetTracker } from './target-tracker.js';
+import { RetryBackoff } from '../../../runtime/async/backoff.js';
+import { FailureReporter } from '../../../runtime/async/failure-reporter.js';
+import { systemClock } from '../../../runtime/async/retry-until.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { conditionOf } from './canary.js';
+import { Fallback } from './fallback.js';
+import { GuardedDelivery } from './guarded-delivery.js';
+import { describeRejection, type Rejection } from './rejections.js';
+
+/** How often to look for an agent while instances are waiting for one. */
+const AGENT_CHECK_INTERVAL_MS = 1000;
 
 export interface ReconcileRequest extends DeliverySpec {
   /** How long the data must stay unchanged before a delivery starts. */
@@ -51,26 +62,6 @@ export async function reconcileDeliveries(request: ReconcileRequest, context: Re
   }
 }
 
-interface Pass {
-  readonly targets: readonly Target[];
-  readonly content: RenderedContent;
-  readonly isSecret: boolean;
-  readonly view: EngineView;
-  /** A warning for the containers that get this content. */
-  readonly warning?: string;
-}
-
-interface GoodContent extends Pick<Pass, 'content' | 'isSecret'> {
-  /** The ids of containers that became unhealthy when they later received this content as a fallback. */
-  readonly rejectedBy: Set<string | undefined>;
-}
-
-interface Rejection {
-  readonly version: string;
-  readonly container: string;
-  readonly containerId: string | undefined;
-}
-
 class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #context: ReconcileContext;
@@ -80,138 +71,153 @@ class Reconciler {
   #sources: Sources | undefined;
   #session: ZooKeeperSession | undefined;
   readonly #appliedVersions = new Map<string, string>();
-  /** The version with which each container was healthy, by container name. */
-  readonly #healthyVersions = new Map<string, string>();
-  #rejection: Rejection | undefined;
-  /** The last content with which all containers were healthy. */
-  #lastGood: GoodContent | undefined;
-  #lastErrorMessage = '';
+  readonly #guard = new GuardedDelivery();
+  readonly #fallback: Fallback;
+  readonly #failures: FailureReporter;
+  /** The last reported failure of each container, by name. */
+  readonly #containerFailures = new Map<string, string>();
+  readonly #backoff = new RetryBackoff();
+  #targets: readonly Target[] = [];
+  /** The version of the content in the last pass. */
+  #version: string | undefined;
+  /** When that version may be tried again. Events must not shorten the delay, because a failed restart causes some. */
+  #pausedUntilMs = 0;
   #retryAtMs = Infinity;
   readonly #loop = new ReconcileLoop();
 
   constructor(request: ReconcileRequest, context: ReconcileContext) {
     this.#request = request;
     this.#context = context;
+    this.#fallback = new Fallback(context.engine);
+    this.#failures = new FailureReporter(context.onError);
     this.#tracker = new TargetTracker(request, {
       ...context,
       sharedSession: () => this.#openSession(),
       onChange: () => this.#loop.wake(),
-      scheduleRetry: () => this.#scheduleRetry(),
+      scheduleRetry: () => this.#schedulePass(Date.now() + AGENT_CHECK_INTERVAL_MS),
     });
   }
 
   /** Starts following the sources and the targets. The returned promises settle only on a failure or an abort. */
   follow(): Promise<void>[] {
-    return [this.#followSources(), ...this.#tracker.follow()];
+    return [this.#followSources(), this.#checkFiles(), ...this.#tracker.follow()];
   }
 
   run(): Promise<void> {
     const pass = async (): Promise<void> => {
       this.#retryAtMs = Infinity;
       if (!this.#sources || !this.#tracker.isReady) return;
-      if (await this.#runPass(this.#sources)) this.#scheduleRetry();
+      await this.#runPass(this.#sources);
+      if (this.#retryAtMs === Infinity) this.#backoff.reset();
     };
     return this.#loop.run({ pass, nextPassAtMs: () => this.#retryAtMs }, this.#context.signal);
   }
 
-  #scheduleRetry(): void {
-    this.#retryAtMs = Date.now() + RETRY_MS;
+  #schedulePass(atMs: number): void {
+    this.#retryAtMs = Math.min(this.#retryAtMs, atMs);
   }
 
-  /** Runs one pass and reports its error. Returns true if the pass should be retried even if nothing changes. */
-  async #runPass(sources: Sources): Promise<boolean> {
+  #scheduleRetry(): void {
+    this.#schedulePass(Date.now() + this.#backoff.nextDelayMs());
+  }
+
+  async #runPass(sources: Sources): Promise<void> {
     try {
-      return await this.#deliverLatest(sources);
+      const problem = await this.#deliverLatest(sources);
+      if (problem) this.#failures.report(problem);
+      else this.#failures.reset();
     } catch (error) {
       if (this.#context.signal.aborted) throw error;
-      this.#reportError(error);
-      return isUnavailable(error);
+      this.#failures.report(error);
+      this.#scheduleRetry();
     }
   }
 
-  /** Renders and delivers the latest content. Returns true if the pass should be retried. */
-  async #deliverLatest(sources: Sources): Promise<boolean> {
+  /** Renders and delivers the latest content. Returns a problem that a retry would not solve, if there is one. */
+  async #deliverLatest(sources: Sources): Promise<ZkdError | undefined> {
+    const { signal } = this.#context;
+    const session = await this.#openSession();
     const [view, content, isSecret] = await Promise.all([
       this.#tracker.viewEngine(),
-      renderContent(this.#request.source, sources, this.#context.signal),
-      this.#openSession().then((session) => hasSecrets(session, sources.configuration)),
+      renderContent(this.#request.source, sources, signal),
+      hasSecrets(session, sources.configuration),
     ]);
-    const isRejected = this.#isStillRejected(content, view);
     const { targets, missing } = await this.#tracker.findTargets(view);
-    const pass = { targets, content, isSecret, view };
-    // Content that made one container unhealthy is still delivered to the containers that were healthy with it, because
-    // those containers may have been replaced and lost the file.
-    const wasHealthy = ({ container }: Target): boolean => this.#healthyVersions.get(container) === content.version;
-    const outcomes = await this.#deliver({ ...pass, targets: isRejected ? targets.filter(wasHealthy) : targets });
-    this.#reportError(missing[0]);
-    const failed = outcomes.find(({ outcome }) => outcome === 'failed');
-    if (failed) {
-      const { container, error } = failed;
-      if (hasReason(error, 'gone')) return false;
-      if (isUnavailable(error)) return true;
-      this.#healthyVersions.delete(container);
-      if (!isRejected) this.#rejection = { version: content.version, container, containerId: idOf(container, view) };
-    }
-    if (this.#rejection) return this.#deliverLastGood(pass);
-    if (outcomes.length > 0) this.#lastGood = { content, isSecret, rejectedBy: new Set() };
-    return false;
-  }
-
-  /**
-   * Delivers the last good content while the rollout of the newest content is paused, so that replaced containers still
-   * get a file. Returns true if some containers still need the last good content.
-   */
-  async #deliverLastGood({ targets, content: { version }, isSecret, view }: Pass): Promise<boolean> {
-    const lastGood = this.#lastGood;
-    if (!lastGood || lastGood.content.version === version) return false;
-    const outcomes = await this.#deliver({
-      targets: targets.filter(
-        ({ container }) =>
-          this.#healthyVersions.get(container) !== version && !lastGood.rejectedBy.has(idOf(container, view)),
-      ),
-      content: lastGood.content,
-      isSecret: isSecret || lastGood.isSecret,
-      view,
-      warning: 'it received the previous file, because the rollout of the newest one failed',
-    });
-    const failed = outcomes.find(({ outcome }) => outcome === 'failed');
-    if (!failed || hasReason(failed.error, 'gone')) return false;
-    if (!isUnavailable(failed.error)) lastGood.rejectedBy.add(idOf(failed.container, view));
-    return true;
-  }
-
-  /** Delivers the content of a pass. Failures of out-of-service instances are retried, and left out of the result. */
-  async #deliver({ targets, content, isSecret, view, warning }: Pass): Promise<DeliveryOutcome[]> {
-    const { engine, signal } = this.#context;
-    const session = await this.#openSession();
+    this.#targets = targets;
+    this.#forgetOutdated(content.version, view);
     const admissions: Promise<void>[] = [];
     const onContainer = (outcome: DeliveryOutcome): void => {
-      if (outcome.outcome === 'delivered' || outcome.outcome === 'unchanged') {
-        this.#healthyVersions.set(outcome.container, content.version);
-        admissions.push(this.#admit(session, view, outcome.container));
-      }
-      if (outcome.outcome !== 'unchanged')
-        this.#context.onContainer({ ...outcome, warning: outcome.warning ?? warning ?? null });
+      if (hasFile(outcome)) admissions.push(this.#admit(session, view, outcome.container));
+      this.#reportOutcome(outcome);
     };
-    const delivering = deliver(session, engine, {
-      ...this.#request,
-      appliedVersions: this.#appliedVersions,
-      targets,
-      content,
-      isSecret,
-      engine: view.engine,
-      signal,
-      onContainer,
-    });
+    const pass = { targets, content, isSecret, engine: view.engine, signal, onContainer };
+    const delivering = this.#deliver(session, { ...this.#request, ...pass, appliedVersions: this.#appliedVersions });
     this.delivering = delivering;
-    const outcomes = await delivering;
+    const problem = await delivering;
     await Promise.all(admissions);
-    const outOfService = targets.filter(({ isOutOfService }) => isOutOfService).map(({ container }) => container);
-    const relevant = outcomes.filter(
-      ({ container, outcome }) => outcome !== 'failed' || !outOfService.includes(container),
-    );
-    if (relevant.length < outcomes.length) this.#scheduleRetry();
-    return relevant;
+    return problem ?? missing[0];
+  }
+
+  /** Forgets the failures of earlier content, and the containers that were removed. */
+  #forgetOutdated(version: string, { containers }: EngineView): void {
+    const ids = new Set(containers.map(({ id }) => id));
+    for (const id of this.#appliedVersions.keys()) if (!ids.has(id)) this.#appliedVersions.delete(id);
+    if (version === this.#version) return;
+    this.#version = version;
+    this.#pausedUntilMs = 0;
+    this.#backoff.reset();
+    this.#containerFailures.clear();
+  }
+
+  /** Delivers the newest content if it may be tried, and otherwise the last good one. Returns the rejection, if any. */
+  async #deliver(session: ZooKeeperSession, request: DeliveryRequest): Promise<ZkdError | undefined> {
+    const rejection = await this.#findFinalRejection(session, request);
+    if (!rejection && Date.now() >= this.#pausedUntilMs) {
+      const outcomes = await this.#guard.deliver(session, this.#context.engine, request);
+      this.#fallback.record(request, outcomes);
+      if (outcomes.every(hasFile)) {
+        this.#containerFailures.clear();
+        return undefined;
+      }
+      this.#pausedUntilMs = Date.now() + this.#backoff.nextDelayMs();
+    }
+    // No event reports that a user has ended the rejection, or that its container is healthy again.
+    this.#schedulePass(rejection ? Date.now() + RESYNC_MS : this.#pausedUntilMs);
+    const { hasFailed, withoutFile } = await this.#fallback.deliver(session, request);
+    if (hasFailed) this.#scheduleRetry();
+    return rejection && rejectedError(rejection, withoutFile);
+  }
+
+  /** Returns the content's rejection, unless only a notification has failed and has left its container healthy. */
+  async #findFinalRejection(session: ZooKeeperSession, request: DeliveryRequest): Promise<Rejection | undefined> {
+    const rejection = await this.#guard.findRejection(session, request);
+    if (rejection?.version !== request.content.version) return undefined;
+    if (rejection.kind !== 'notification') return rejection;
+    const container = await this.#context.engine.findContainer(rejection.container);
+    const isUnharmed = container && conditionOf(container) === 'healthy' && container.restarts <= rejection.restarts;
+    return isUnharmed ? undefined : rejection;
+  }
+
+  /** Reports a delivery, and a failure unless it repeats the container's last one. */
+  #reportOutcome(outcome: DeliveryOutcome): void {
+    const { container, error } = outcome;
+    if (outcome.outcome === 'unchanged') return;
+    if (error && this.#containerFailures.get(container) === error.message) return;
+    if (error) this.#containerFailures.set(container, error.message);
+    this.#context.onContainer(outcome);
+  }
+
+  /** Starts a pass whenever a delivered file has disappeared, which no event reports. */
+  async #checkFiles(): Promise<void> {
+    const { engine, signal } = this.#context;
+    for (;;) {
+      await systemClock.sleep(RESYNC_MS, signal);
+      const lookups = Promise.allSettled(
+        this.#targets.map(({ container, path }) => engine.findChangeTime(container, path)),
+      );
+      const results = await unlessAborted(lookups, signal);
+      if (results.some((result) => result.status === 'fulfilled' && result.value === undefined)) this.#loop.wake();
+    }
   }
 
   /** Lets the agent register a container that now has its file. */
@@ -222,27 +228,6 @@ class Reconciler {
       logIgnoredError('The next pass admits the container again', error);
       this.#scheduleRetry();
     }
-  }
-
-  /**
-   * Returns whether this content has made a container unhealthy, and that container still exists. Otherwise clears the
-   * stored rejection, so that the rollout continues.
-   */
-  #isStillRejected({ version }: RenderedContent, view: EngineView): boolean {
-    const rejection = this.#rejection;
-    const isSame =
-      rejection !== undefined &&
-      rejection.version === version &&
-      rejection.containerId === idOf(rejection.container, view);
-    if (!isSame) this.#rejection = undefined;
-    return isSame;
-  }
-
-  /** Reports an error unless it repeats the previous one. Undefined means that the last error is resolved. */
-  #reportError(error: unknown): void {
-    const message = error === undefined ? '' : messageOf(error);
-    if (message !== '' && message !== this.#lastErrorMessage) this.#context.onError(error);
-    this.#lastErrorMessage = message;
   }
 
   async #openSession(): Promise<ZooKeeperSession> {
@@ -258,6 +243,15 @@ class Reconciler {
       this.#loop.wake();
     }
   }
+}
+
+function rejectedError(rejection: Rejection, withoutFile: readonly string[]): ZkdError {
+  const sentences = [
+    `Version ${rejection.version} of the file is not delivered, because it was ${describeRejection(rejection)}`,
+    ...(withoutFile.length > 0 ? [`There is no earlier file for ${withoutFile.join(', ')}`] : []),
+    'Correct the keys or the template, or run the same command without --watch to try it again',
+  ];
+  return new ZkdError('refused', sentences.join('. '));
 }
 
 const idOf = (container: string, { containers }: EngineView): string | undefined =>

@@ -3,6 +3,7 @@ import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import { hasCode, hasReason, ZkdError } from '../../../errors.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { waitUntil } from '../../../runtime/async/retry-until.js';
+import { effectiveHealth } from '../../registry/index.js';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -34,7 +35,8 @@ export function evaluateHealth(
   { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
 ): HealthResult {
   if (!current) return { problem: 'it no longer exists' };
-  const { state, health, lastHealthCheck, restarts } = current;
+  const { state, lastHealthCheck, restarts } = current;
+  const health = effectiveHealth(current);
   const expectedRestarts = wasRestarted ? 0 : before.restarts;
   if (state === 'restarting' || restarts > expectedRestarts)
     return { problem: 'it crashed and was restarted by its restart policy' };
@@ -60,7 +62,8 @@ export async function waitUntilHealthy(
   notified: NotifiedContainer,
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { id, health } = notified.container;
+  const { id } = notified.container;
+  const health = effectiveHealth(notified.container);
   const startedAt = performance.now();
   // A health check that started before the notification says nothing about the new file.
   const notifiedAt = health === null ? 0 : await engine.readClock();

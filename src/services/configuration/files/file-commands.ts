@@ -3,9 +3,9 @@
  */
 import { readFile } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../../../errors.js';
-import { runChild } from '../../../runtime/process/run-child.js';
+import { runHook, type HookExit, type HookLimits } from '../../../runtime/process/run-hook.js';
 
-export interface FileCommand {
+export interface FileCommand extends Omit<HookLimits, 'flag'> {
   /** A shell command; the variable `ZKD_RENDERED` contains the file's path. */
   readonly command: string;
   readonly env: NodeJS.ProcessEnv;
@@ -14,17 +14,17 @@ export interface FileCommand {
 
 /** Runs the `--check` command, with its output on stderr. Rejects with `refused` unless it exits with 0. */
 export async function checkFile(file: string, target: string, request: FileCommand): Promise<void> {
-  const exitCode = await runFileCommand(file, request);
+  const { exitCode, problem } = await runFileCommand('--check', file, request);
   if (exitCode === 0) return;
-  throw new ZkdError('refused', `"${target}" was not changed: the --check command exited with code ${exitCode}`, {
+  throw new ZkdError('refused', `"${target}" was not changed: the --check command ${problem}`, {
     details: { file: target, checkExitCode: exitCode, override: null },
   });
 }
 
 /** Runs the `--exec` command. Rejects with `partial` unless it exits with 0. */
 export async function runReloadCommand(file: string, request: FileCommand): Promise<void> {
-  const exitCode = await runFileCommand(file, request);
-  if (exitCode !== 0) throw reloadFailedError(file, `the --exec command exited with code ${exitCode}`, { exitCode });
+  const { exitCode, problem } = await runFileCommand('--exec', file, request);
+  if (exitCode !== 0) throw reloadFailedError(file, `the --exec command ${problem}`, { exitCode });
 }
 
 /** Sends a signal to the process whose id is in a file. Rejects with `partial` if that fails. */
@@ -42,15 +42,20 @@ export async function sendReloadSignal(
   }
 }
 
-async function runFileCommand(file: string, { command, env, signal }: FileCommand): Promise<number> {
-  const { exitCode } = await runChild({
-    command: ['/bin/sh', '-c', command],
+async function runFileCommand(
+  flag: string,
+  file: string,
+  { command, env, ...options }: FileCommand,
+): Promise<HookExit> {
+  options.signal.throwIfAborted();
+  const exit = await runHook(command, {
+    ...options,
+    flag,
     env: { ...env, ZKD_RENDERED: file },
     isOutputOnStderr: true,
-    signal,
   });
-  signal.throwIfAborted();
-  return exitCode;
+  options.signal.throwIfAborted();
+  return exit;
 }
 
 function reloadFailedError(file: string, reason: string, details: Readonly<Record<string, unknown>>): ZkdError {

@@ -1,5 +1,5 @@
 /** Runs a command with the keys in its environment, and restarts or signals it when they change. */
-import { messageOf, ZkdError } from '../../../errors.js';
+import { messageOf } from '../../../errors.js';
 import {
   selectOtherUserProcesses,
   watchForOtherUserProcesses,
@@ -112,8 +112,7 @@ class DesiredVariables {
       for (let next = await configurations.next(); !next.done; next = await configurations.next())
         this.#update(next.value);
     } catch (error) {
-      if (error instanceof ZkdError) this.#listener.onError(`zkd no longer watches for changes: ${messageOf(error)}`);
-      else logIgnoredError('The watch is aborted when the command exits', error);
+      logIgnoredError('The watch is aborted when the command exits', error);
     }
   }
 

@@ -1,17 +1,17 @@
 /** Formats the keys below a prefix as a file for other programs. */
 import { ZkdError } from '../../../errors.js';
 import { bytesOf, isPlainText, textOf } from './bytes-as-text.js';
-import { isBelow, partsOf } from '../store/keys.js';
+import { partsOf, type Prefixes } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
 import { variablesOf } from './variables.js';
 import { formatYaml } from './format-yaml.js';
+import { mergePrefixes } from './merge-prefixes.js';
 
 export const KEY_FORMATS = ['dotenv', 'json', 'yaml', 'properties'] as const;
 export type KeyFormat = (typeof KEY_FORMATS)[number];
 
 export interface KeysRequest {
-  readonly prefix: string;
+  readonly prefix: Prefixes;
   readonly format: KeyFormat;
 }
 
@@ -22,39 +22,25 @@ export interface KeysRequest {
  * represent. The error names the key.
  */
 export async function formatKeys(configuration: Configuration, { prefix, format }: KeysRequest): Promise<Buffer> {
-  const { denied } = configuration;
-  const keys = new Map([...configuration.keys].filter(([key]) => isBelow(prefix, key)));
-  if (denied[0] !== undefined)
-    throw new ZkdError('denied', `No permission to read "${denied[0]}"`, { details: { path: denied[0] } });
-  if (keys.size === 0)
-    throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
-      details: { prefix },
-      suggestions: [cmd`zkd config ls`],
-    });
   if (format === 'dotenv') {
-    const variables = variablesOf({ ...configuration, keys }, { prefix, upcase: true });
+    const variables = variablesOf(configuration, { prefix, upcase: true });
     return joinLines([...variables].map(([name, value]) => `${name}=${quoteForShell(textOf(value))}`));
   }
-  const named = [...keys.values()].map(({ key, value }) => [nameBelow(prefix, key), value, key] as const);
-  if (new Set(named.map(([name]) => name)).size < named.length)
-    throw new ZkdError(
-      'conflict',
-      `"${prefix}" and a key below it would both be named "${nameBelow(prefix, prefix)}"`,
-      {
-        details: { prefix },
-      },
-    );
-  if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(([name, value]) => [name, value]))));
-  const texts = new Map(named.map(([name, value, key]) => [name, plainTextOf(key, value, format)]));
+  const named = mergePrefixes(configuration, prefix);
+  const ambiguous = named.find(
+    (own) => own.key === own.prefix && named.some((other) => other !== own && other.name === own.name),
+  );
+  if (ambiguous)
+    throw new ZkdError('conflict', `"${ambiguous.key}" and a key below it would both be named "${ambiguous.name}"`, {
+      details: { prefix: ambiguous.prefix },
+    });
+  if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(({ name, value }) => [name, value]))));
+  const texts = new Map(named.map(({ name, value, key }) => [name, plainTextOf(key, value, format)]));
   if (format === 'json') return joinLines([JSON.stringify(nestKeys(texts), null, 2)]);
   return joinLines(
     [...texts].map(([name, text]) => `${escapeProperty(name, /[ =:#!]/g)}=${escapeProperty(text, /^ /g)}`),
   );
 }
-
-/** Returns the name of a key relative to the prefix. If the prefix itself is a key, its name is its last part. */
-const nameBelow = (prefix: string, key: string): string =>
-  key === prefix ? (partsOf(key).at(-1) ?? '') : key.slice(prefix.length + 1);
 
 const joinLines = (lines: readonly string[]): Buffer => bytesOf(lines.map((line) => `${line}\n`).join(''));
 

@@ -1,16 +1,17 @@
 /** Converts keys to environment variables of a command. Pure. */
 import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../../errors.js';
-import { partsOf } from '../store/keys.js';
+import { listPrefixes, type Prefixes } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { mergePrefixes } from './merge-prefixes.js';
 
 /** Values as bytes, by variable name. */
 export type Variables = ReadonlyMap<string, Buffer>;
 
 export interface VariableNaming {
   /** The key prefix, which is left out of the variable names. */
-  readonly prefix: string;
+  readonly prefix: Prefixes;
   readonly upcase: boolean;
 }
 
@@ -27,19 +28,12 @@ const MAX_TOTAL_BYTES = 1536 * 1024;
  * no keys, `denied` if one is not readable, `conflict` if two keys get the same name, and `usage` for a value that a
  * variable cannot contain. The error names the key.
  */
-export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }: VariableNaming): Variables {
-  if (denied[0] !== undefined)
-    throw new ZkdError('denied', `No permission to read "${denied[0]}"`, { details: { path: denied[0] } });
-  if (keys.size === 0) {
-    throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
-      details: { prefix },
-      suggestions: [cmd`zkd config ls`],
-    });
-  }
+export function variablesOf(configuration: Configuration, { prefix: prefixes, upcase }: VariableNaming): Variables {
+  const keys = mergePrefixes(configuration, prefixes, (name) => nameOf(name, upcase));
   const variables = new Map<string, Buffer>();
   const keysByName = new Map<string, string>();
-  for (const [key, { value }] of keys) {
-    const name = nameOf(key, prefix, upcase);
+  for (const { key, value, name: relativeName } of keys) {
+    const name = nameOf(relativeName, upcase);
     const other = keysByName.get(name);
     if (other !== undefined) {
       throw new ZkdError('conflict', `"${other}" and "${key}" would both be the variable ${name}`, {
@@ -52,8 +46,9 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
   }
   const size = [...variables].reduce((sum, [name, value]) => sum + name.length + encodedLength(value), 0);
   if (size > MAX_TOTAL_BYTES) {
+    const prefix = listPrefixes(prefixes).join(' ');
     throw new ZkdError('usage', `The keys below "${prefix}" are too large for the environment of one command`, {
-      details: { prefix, keys: keys.size },
+      details: { prefix, keys: keys.length },
       suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes them into a file`],
     });
   }
@@ -62,13 +57,9 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
 
 const encodedLength = (value: Buffer): number => (isUtf8(value) ? value.length : value.length * OCTAL_ESCAPE.length);
 
-/**
- * Returns the variable name for a key, with `_` for characters that a shell does not allow. If the prefix itself is a
- * key, its name is its last part.
- */
-function nameOf(key: string, prefix: string, upcase: boolean): string {
-  const below = key === prefix ? (partsOf(key).at(-1) ?? '') : key.slice(prefix.length + 1);
-  const name = below.replace(/[^A-Za-z0-9_]/g, '_').replace(/^(?=\d)/, '_');
+/** Returns the variable name for a key, with `_` for characters that a shell does not allow. */
+function nameOf(relativeName: string, upcase: boolean): string {
+  const name = relativeName.replace(/[^A-Za-z0-9_]/g, '_').replace(/^(?=\d)/, '_');
   return upcase ? name.toUpperCase() : name;
 }
 

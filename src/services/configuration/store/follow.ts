@@ -9,6 +9,8 @@ import { isRelevantToPrefix, keyOfPath } from './keys.js';
 import { ConfigurationReader, type Configuration, type KeyRange } from './read.js';
 import { statePath } from './state.js';
 import { Notifier } from '../../../runtime/async/notifier.js';
+import { RetryBackoff } from '../../../runtime/async/backoff.js';
+import { FailureReporter } from '../../../runtime/async/failure-reporter.js';
 
 export interface FollowRequest extends KeyRange {
   /** How long the keys must stay unchanged before the configuration is read. The default is 100 ms. */
@@ -52,6 +54,34 @@ export async function* followConfiguration(
   } finally {
     finished.abort();
     await watcher.waitUntilClosed();
+  }
+}
+
+/**
+ * Works like {@link followConfiguration}, for a caller that cannot exit. After the first configuration, a failure is
+ * reported, and the watch starts again with a back-off.
+ */
+export async function* followDespiteErrors(
+  context: SessionSource,
+  request: FollowRequest,
+  onError: (error: unknown) => void,
+): AsyncGenerator<Configuration, never, undefined> {
+  const backoff = new RetryBackoff();
+  const failures = new FailureReporter(onError);
+  let hasStarted = false;
+  for (;;) {
+    try {
+      for await (const configuration of followConfiguration(context, request)) {
+        hasStarted = true;
+        backoff.reset();
+        failures.reset();
+        yield configuration;
+      }
+    } catch (error) {
+      if (!hasStarted || context.signal.aborted) throw error;
+      failures.report(error);
+    }
+    await sleep(backoff.nextDelayMs(), undefined, { signal: context.signal });
   }
 }
 

@@ -54,7 +54,16 @@ export function isBelow(prefix: string, key: string): boolean {
   return key === prefix || (key.startsWith(prefix) && /[./]/.test(key.charAt(prefix.length)));
 }
 
-/** Whether a node with this name is a key below the prefix, or a folder above it. */
-export function isRelevantToPrefix(key: string | undefined, prefix: string | undefined): boolean {
-  return key !== undefined && (prefix === undefined || isBelow(prefix, key) || isBelow(key, prefix));
+/** One prefix, or several. If they are merged, the keys of a later one override those of an earlier one. */
+export type Prefixes = string | readonly string[];
+
+export const listPrefixes = (prefixes: Prefixes): readonly string[] =>
+  typeof prefixes === 'string' ? [prefixes] : prefixes;
+
+/** Whether a node with this name is a key below one of the prefixes, or a folder above it. */
+export function isRelevantToPrefix(key: string | undefined, prefixes: Prefixes | undefined): boolean {
+  if (key === undefined) return false;
+  return (
+    prefixes === undefined || listPrefixes(prefixes).some((prefix) => isBelow(prefix, key) || isBelow(key, prefix))
+  );
 }

@@ -1,6 +1,6 @@
 /** Reads the configuration consistently: a change by zkd is visible completely or not at all. */
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { foldersOf, isBelow, isRelevantToPrefix } from './keys.js';
+import { foldersOf, isBelow, isRelevantToPrefix, listPrefixes, type Prefixes } from './keys.js';
 import { isWritten, readStaged, type StagedChange } from './staged.js';
 import { keysChangedBetween, readState, type VersionedState } from './state.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
@@ -33,7 +33,7 @@ export interface Configuration {
 export interface KeyRange {
   readonly root: string;
   /** Limits the range to this key and those below it; by default all keys are read. */
-  readonly prefix?: string;
+  readonly prefix?: Prefixes;
 }
 
 /**
@@ -121,7 +121,7 @@ export class ConfigurationReader {
 }
 
 /** Combines the tree with the values of a change that is committed but not yet written to its znodes. Pure. */
-function configurationOf({ state, tree, staged }: Snapshot, prefix: string | undefined): Configuration {
+function configurationOf({ state, tree, staged }: Snapshot, prefixes: Prefixes | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
   for (const [key, { path, data, stat }] of tree.keys()) {
     keys.set(key, {
@@ -148,7 +148,9 @@ function configurationOf({ state, tree, staged }: Snapshot, prefix: string | und
     const version = node ? node.stat.version + 1 : 0;
     keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
   }
-  const selected = [...keys].filter(([key]) => prefix === undefined || isBelow(prefix, key));
+  const selected = [...keys].filter(
+    ([key]) => prefixes === undefined || listPrefixes(prefixes).some((prefix) => isBelow(prefix, key)),
+  );
   return {
     root: tree.root,
     revision: state.revision,

@@ -124,3 +124,14 @@ export function keysChangedBetween(before: RootState, after: RootState): readonl
   const changes = after.recent.slice(0, count);
   return changes.some(({ keys }) => keys === null) ? undefined : changes.flatMap(({ keys }) => keys ?? []);
 }
+
+/** Lists the roots below which zkd has stored keys. Returns none if the session may not read that list. */
+export async function listConfigurationRoots(session: ZooKeeperSession): Promise<string[]> {
+  try {
+    const { children } = await session.children(ROOTS_PATH);
+    return children.map((name) => `/${name.replaceAll('%2F', '/').replaceAll('%25', '%')}`);
+  } catch (error) {
+    if (hasReason(error, 'no-node', 'no-auth')) return [];
+    throw error;
+  }
+}

@@ -9,15 +9,22 @@ import { readConfiguration, type Configuration } from '../store/read.js';
 import type { ServiceInstance, Sources } from './template-data.js';
 import { findTemplateNeeds, type TemplateNeeds } from './template-needs.js';
 import { Notifier } from '../../../runtime/async/notifier.js';
+import type { Prefixes } from '../store/keys.js';
 
 export interface SourcesRequest {
   /** The templates. Their text is analyzed so that, where possible, only the data that they use is read. */
   readonly templates: readonly (string | Uint8Array)[];
+  /** The keys to read, for a file that has no template. */
+  readonly prefix?: Prefixes;
   /** Root of the configuration. */
   readonly root: string;
   /** The znode whose children are the services. */
   readonly registry: string;
   readonly env: Sources['env'];
+}
+
+async function findNeeds({ templates, prefix }: SourcesRequest, signal?: AbortSignal): Promise<TemplateNeeds> {
+  return prefix === undefined ? findTemplateNeeds(templates, { signal }) : { prefix, hasServices: false };
 }
 
 /** Reads the data that the templates need. Rejects with `usage` for an invalid template. */
@@ -27,7 +34,7 @@ export async function readSources(
   signal?: AbortSignal,
 ): Promise<Sources> {
   const { root, registry, env } = request;
-  const { prefix, hasServices } = await findTemplateNeeds(request.templates, { signal });
+  const { prefix, hasServices } = await findNeeds(request, signal);
   const [configuration, registered] = await Promise.all([
     prefix === null ? emptyConfiguration(root) : readConfiguration(session, { root, prefix, signal }),
     hasServices ? listRegistrations(session, { root: registry }, Promise.resolve(undefined)) : undefined,
@@ -39,11 +46,6 @@ export async function readSources(
 export interface FollowOptions {
   /** How long the data must stay unchanged before it is returned. */
   readonly settleMs: number;
-  /**
-   * Called when the consumer requests the next data. If it returns true, the same data is returned again after a delay,
-   * which doubles each time.
-   */
-  readonly isUnfinished?: () => Promise<boolean>;
 }
 
 /**
@@ -59,23 +61,15 @@ export async function* followSources(
   const watcher = new SourcesWatcher(
     { ...context, signal: AbortSignal.any([context.signal, finished.signal]) },
     request,
-    await findTemplateNeeds(request.templates, { signal: context.signal }),
+    await findNeeds(request, context.signal),
   );
   try {
-    for (let retryDelayMs = INITIAL_RETRY_DELAY_MS; ;) {
-      yield await watcher.next();
-      const isUnfinished = (await request.isUnfinished?.()) ?? false;
-      if (isUnfinished) watcher.repeat(retryDelayMs);
-      retryDelayMs = isUnfinished ? Math.min(2 * retryDelayMs, MAX_RETRY_DELAY_MS) : INITIAL_RETRY_DELAY_MS;
-    }
+    for (;;) yield await watcher.next();
   } finally {
     finished.abort();
     await watcher.done;
   }
 }
-
-const INITIAL_RETRY_DELAY_MS = 1000;
-const MAX_RETRY_DELAY_MS = 60_000;
 
 class SourcesWatcher {
   /** Resolves when all watching has ended. */
@@ -90,7 +84,6 @@ class SourcesWatcher {
   readonly #notifier = new Notifier();
   #settleTimer: NodeJS.Timeout | undefined;
   #settleDeadline = 0;
-  #retryTimer: NodeJS.Timeout | undefined;
 
   constructor(context: SessionSource, request: SourcesRequest & FollowOptions, needs: TemplateNeeds) {
     this.#context = context;
@@ -111,7 +104,6 @@ class SourcesWatcher {
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#hasChanged && this.#configuration && this.#services) {
         this.#hasChanged = false;
-        clearTimeout(this.#retryTimer);
         const registry = { root: this.#request.registry, denied: this.#denied };
         return { configuration: this.#configuration, services: this.#services, registry, env: this.#request.env };
       }
@@ -119,12 +111,7 @@ class SourcesWatcher {
     }
   }
 
-  /** Schedules the last data to be returned again after this time, unless a change comes first. */
-  repeat(afterMs: number): void {
-    if (this.#failure === undefined) this.#retryTimer = setTimeout(() => this.#publish(), afterMs);
-  }
-
-  async #followKeys(prefix: string | undefined): Promise<void> {
+  async #followKeys(prefix: Prefixes | undefined): Promise<void> {
     const { root, settleMs } = this.#request;
     try {
       for await (const configuration of followConfiguration(this.#context, { root, prefix, settleMs })) {
@@ -169,7 +156,6 @@ class SourcesWatcher {
   }
 
   #fail(error: unknown): void {
-    clearTimeout(this.#retryTimer);
     clearTimeout(this.#settleTimer);
     this.#failure ??= error as Error;
     this.#notifier.notify();

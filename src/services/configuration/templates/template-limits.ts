@@ -15,6 +15,7 @@ import { prepareTask, type ResultOf, type TemplateTask } from './template-task.j
 
 export interface TemplateLimits {
   readonly signal?: AbortSignal;
+  /** The limit of CPU time. The clock would also count the time in which a busy machine runs other programs. */
   readonly timeoutMs?: number;
 }
 
@@ -30,6 +31,9 @@ const WORKER_PATH = fileURLToPath(new URL('../../../template-worker.js', import.
 /** The time limit in the main thread, which cannot handle signals while a template runs. */
 const MAIN_THREAD_TIMEOUT_MS = 500;
 const WORKER_TIMEOUT_MS = 10_000;
+/** The CPU time that a worker may use to load its code, in addition to the limit of the template. */
+const WORKER_START_MS = 1000;
+const CPU_CHECK_INTERVAL_MS = 100;
 const WORKER_MEMORY_MB = 512;
 
 /** Runs a template task. Rejects with `usage` if the template exceeds the limit for time or memory. */
@@ -62,6 +66,18 @@ function runInMainThread<T>(work: () => T): T {
   }
 }
 
+/** Calls `onExceeded` once this process has used this much CPU time from now on. Returns the timer that checks it. */
+function limitCpuTime(limitMs: number, onExceeded: () => void): NodeJS.Timeout {
+  const startedAt = performance.now();
+  const before = process.cpuUsage();
+  return setInterval(() => {
+    const { user, system } = process.cpuUsage(before);
+    // The usage includes all threads, but one thread cannot have used more than the time that has passed.
+    const usedMs = Math.min((user + system) / 1000, performance.now() - startedAt);
+    if (usedMs > limitMs) onExceeded();
+  }, CPU_CHECK_INTERVAL_MS);
+}
+
 async function runInWorker(
   task: TemplateTask,
   { signal, timeoutMs = WORKER_TIMEOUT_MS }: TemplateLimits,
@@ -71,7 +87,9 @@ async function runInWorker(
     workerData: task,
     resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB },
   });
-  const timeout = AbortSignal.timeout(timeoutMs);
+  const exceeded = new AbortController();
+  const timeout = exceeded.signal;
+  const meter = limitCpuTime(WORKER_START_MS + timeoutMs, () => exceeded.abort());
   try {
     const stopWaiting = signal ? AbortSignal.any([signal, timeout]) : timeout;
     const [response] = (await once(worker, 'message', { signal: stopWaiting })) as [WorkerResponse];
@@ -88,9 +106,10 @@ async function runInWorker(
     if (!isTooLarge && !timeout.aborted) throw error;
     const problem = isTooLarge
       ? `needs more than ${WORKER_MEMORY_MB} MB of memory`
-      : `takes longer than ${timeoutMs / 1000} s`;
+      : `takes longer than ${timeoutMs / 1000} s of CPU time`;
     throw new ZkdError('usage', `The template ${problem}: check it for nested loops`, { cause: error });
   } finally {
+    clearInterval(meter);
     await worker.terminate();
   }
 }

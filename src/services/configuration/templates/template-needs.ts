@@ -1,11 +1,11 @@
 /** Determines what must be read for templates. */
 import { templateText } from '../formats/bytes-as-text.js';
-import { parseKey, partsOf } from '../store/keys.js';
+import { parseKey, partsOf, type Prefixes } from '../store/keys.js';
 import { runWithinLimits, type TemplateLimits } from './template-limits.js';
 
 export interface TemplateNeeds {
   /** The prefix of all needed keys. It is null if no keys are needed, and undefined if any key may be needed. */
-  readonly prefix: string | null | undefined;
+  readonly prefix: Prefixes | null | undefined;
   readonly hasServices: boolean;
 }
 

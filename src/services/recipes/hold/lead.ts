@@ -7,7 +7,7 @@ import { retryDuringOutage, type OutagePolicy } from '../../../runtime/async/ret
 import { systemClock } from '../../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../../runtime/process/own-container.js';
 import { ProcessTree } from '../../../runtime/process/process-tree.js';
-import { runChild } from '../../../runtime/process/run-child.js';
+import { runHook, superviseHook, type HookExit, type HookLimits } from '../../../runtime/process/run-hook.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { createCommandWork } from './command-work.js';
 import type { GuardedWork } from './guarded-work.js';
@@ -16,6 +16,7 @@ import { LOSS_CAUSES } from './lost-error.js';
 import type { RunOutcome } from './run-holding.js';
 import { runWithLock } from './run-with-lock.js';
 import { takeLock, type LockRequest } from './take-lock.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /**
  * After a term that was shorter than this, zkd pauses for at least this long. The pause gives other candidates a chance
@@ -43,6 +44,7 @@ export interface LeadRequest extends Omit<LockRequest, 'contender'> {
   readonly onElected: string | undefined;
   /** The shell command to run after each term. */
   readonly onLost: string | undefined;
+  readonly hookTimeoutMs: number | undefined;
 }
 
 interface TermResult {
@@ -70,20 +72,22 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
 async function runTerm(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
   // Processes started by --on-elected belong to this tree, so that they are killed if the leadership is lost.
   const tree = new ProcessTree();
-  const { path, target, hasOwnGroup, suspendSignal, onElected, onLost } = request;
-  const workOf = (command: Command): GuardedWork => createCommandWork({ command, env: holder.env, hasOwnGroup, tree });
-  const termWork =
+  const { path, target, hasOwnGroup, suspendSignal } = request;
+  const workOf = (words: Command): GuardedWork =>
+    createCommandWork({ command: words, env: holder.env, hasOwnGroup, tree });
+  const createWork =
     'engine' in target
-      ? { work: await prepareContainerWork(holder, request, target, { tree, isFirst }) }
-      : { work: workOf(target), command: target };
+      ? await prepareContainerWork(holder, request, target, { tree, isFirst })
+      : async () => workOf(target);
+  const command = 'engine' in target ? undefined : target;
   const grant = await takeLock(holder, { ...request, contender: { kind: 'latch' } });
   const workName = JSON.stringify('engine' in target ? target.name : target[0]);
   holder.info(`Elected as leader of "${path}": starting ${workName}`);
   const run = async (): Promise<RunOutcome> =>
-    (await runOnElected(holder, grant, onElected, workOf)) ??
-    runWithLock(holder, grant, { ...termWork, workName, suspendSignal, isRevocable: true });
+    (await runOnElected(holder, grant, request, workOf)) ??
+    runWithLock(holder, grant, { work: await createWork(), command, workName, suspendSignal, isRevocable: true });
   const outcome = await run().catch(async (error: unknown) => {
-    await endTerm(holder, path, messageOf(error), onLost);
+    await endTerm(holder, request, messageOf(error));
     throw error;
   });
   // --on-elected may have started processes even if the leadership was lost before the work started.
@@ -92,17 +96,21 @@ async function runTerm(holder: HolderContext, request: LeadRequest, isFirst: boo
     ? 'this candidate was asked to resign'
     : `${workName} exited with code ${outcome.exitCode}`;
   const reason = outcome.loss === null ? endReason : `the leadership was lost because ${LOSS_CAUSES[outcome.loss]}`;
-  await endTerm(holder, path, reason, onLost);
+  await endTerm(holder, request, reason);
   return { grant, end: outcome };
 }
 
-async function endTerm(holder: HolderContext, path: string, reason: string, script: string | undefined): Promise<void> {
+async function endTerm(holder: HolderContext, request: LeadRequest, reason: string): Promise<void> {
+  const { path, onLost: script } = request;
   // Release the leadership first, so that the next leader need not wait for --on-lost.
   await holder.sessions.close();
   holder.closeWatchdogs();
   holder.info(`No longer the leader of "${path}": ${reason}`);
   if (script === undefined) return;
-  const exit = await runChild({ command: ['/bin/sh', '-c', script], env: { ...holder.env, ZKD_LOCK_PATH: path } });
+  const exit = await runHook(script, {
+    ...hookLimitsOf('--on-lost', holder, request),
+    env: { ...holder.env, ZKD_LOCK_PATH: path },
+  });
   warnIfHookFailed(holder, script, exit);
 }
 
@@ -110,12 +118,20 @@ async function endTerm(holder: HolderContext, path: string, reason: string, scri
 async function runOnElected(
   holder: HolderContext,
   grant: LockGrant,
-  script: string | undefined,
+  request: LeadRequest,
   workOf: (command: Command) => GuardedWork,
 ): Promise<RunOutcome | undefined> {
+  const { onElected: script } = request;
   if (script === undefined) return undefined;
+  const hook = workOf(['/bin/sh', '-c', script]);
+  let exit: Promise<HookExit> | undefined;
+  const start: GuardedWork['start'] = async (variables) => {
+    const started = await hook.start(variables);
+    exit = superviseHook(started.end, () => void started.kill(), hookLimitsOf('--on-elected', holder, request));
+    return started;
+  };
   const outcome = await runWithLock(holder, grant, {
-    work: workOf(['/bin/sh', '-c', script]),
+    work: { ...hook, start },
     workName: '--on-elected',
     keepsLock: true,
     leftoverWarning:
@@ -125,23 +141,28 @@ async function runOnElected(
   if (outcome.forwardedSignal !== null)
     return { ...outcome, exitCode: 128 + constants.signals[outcome.forwardedSignal] };
   if (outcome.loss !== null) return outcome;
-  warnIfHookFailed(holder, script, outcome);
+  if (exit) warnIfHookFailed(holder, script, await exit);
   return undefined;
 }
 
-function warnIfHookFailed(holder: HolderContext, script: string, { exitCode }: { readonly exitCode: number }): void {
-  if (exitCode !== 0) holder.warn(`${JSON.stringify(script)} exited with code ${exitCode}`);
+function hookLimitsOf(flag: string, holder: HolderContext, { hookTimeoutMs }: LeadRequest): HookLimits {
+  return { flag, timeoutMs: hookTimeoutMs, warn: (text) => holder.warn(text) };
+}
+
+function warnIfHookFailed(holder: HolderContext, script: string, { problem }: HookExit): void {
+  if (problem !== undefined) holder.warn(`${JSON.stringify(script)} ${problem}`);
 }
 
 /**
- * Returns the work that runs the container during a term. If the container is already running, waits until it stops.
+ * Checks the container before the election, and waits until it is not running. Returns a function that creates the work
+ * of the term. It looks the name up again, because the container may be replaced while the candidate is on standby.
  */
 async function prepareContainerWork(
   holder: HolderContext,
   { path, sessionMs }: LeadRequest,
   { name, engine, engineOptions }: LeaderContainer,
   { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
-): Promise<GuardedWork> {
+): Promise<() => Promise<GuardedWork>> {
   const { checkLeaderContainer, awaitNotRunning, createContainerWork } = await import('./container-work.js');
   // Wait for an unavailable engine only if it responded in an earlier term.
   const policy: OutagePolicy = {
@@ -172,7 +193,15 @@ async function prepareContainerWork(
     await retryDuringOutage(policy, () => awaitNotRunning(election, name, waitOptions));
     await holder.sessions.close();
   }
-  return createContainerWork({ engine, container, engineOptions, tree, warn });
+  return async () => {
+    const current = await checkLeaderContainer(engine, name).catch(
+      ignoreError('The start fails too, which ends the term', {
+        only: (error) => hasCode(error, 'engine-unavailable'),
+        fallback: container,
+      }),
+    );
+    return createContainerWork({ engine, container: current, engineOptions, tree, warn });
+  };
 }
 
 /** Whether this zkd process runs in a container. The engine is asked only if it is on this machine. */

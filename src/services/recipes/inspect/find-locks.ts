@@ -73,7 +73,19 @@ async function findStates<State extends { readonly recipe: string; readonly path
       if (!hasReason(error, 'no-node', 'no-contenders')) throw error;
     }
   });
-  return { states: states.sort((a, b) => compare(a.path, b.path)), denied };
+  return {
+    states: states.sort((a, b) => compare(a.path, b.path)),
+    denied: await omitConfiguration(session, root, denied),
+  };
+}
+
+/** Leaves out the paths of configuration keys, such as secrets, unless the search has started among those keys. */
+async function omitConfiguration(session: ZooKeeperSession, start: string, paths: string[]): Promise<string[]> {
+  if (paths.length === 0) return paths;
+  const { listConfigurationRoots } = await import('../../configuration/index.js');
+  const roots = await listConfigurationRoots(session);
+  const isInside = (path: string): boolean => roots.some((root) => `${path}/`.startsWith(`${root}/`));
+  return isInside(start) ? paths : paths.filter((path) => !isInside(path));
 }
 
 /** Finds the paths that may be locks or elections, mainly those with a child that is named like a contender. */

@@ -18,9 +18,7 @@ import { readAgentRecords, RecordReconciler, type RecordChange } from './record-
 import { agentLeasePath, acquireLease } from './leader-lease.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
 import { ignoreError, markHandled } from '../../../runtime/ignore-error.js';
-
-/** Delay before failed ZooKeeper requests are retried. */
-const RETRY_DELAY_MS = 1000;
+import { RetryBackoff } from '../../../runtime/async/backoff.js';
 
 export interface AgentRules extends RegistrationRules {
   readonly resyncMs: number;
@@ -69,6 +67,8 @@ class Agent {
   readonly #conflicting = new Set<string>();
   readonly #reconciling = new Set<string>();
   readonly #pending = new Set<string>();
+  readonly #backoff = new RetryBackoff();
+  #hasEnded = false;
   #retryTimer: NodeJS.Timeout | undefined;
   get #isRetryScheduled(): boolean {
     return this.#retryTimer !== undefined;
@@ -113,6 +113,7 @@ class Agent {
       });
       await Promise.race([this.#register(), failed]);
     } finally {
+      this.#hasEnded = true;
       controller.abort();
       clearTimeout(this.#retryTimer);
     }
@@ -256,20 +257,22 @@ class Agent {
   #scheduleRetry(error: unknown): void {
     if (!(error instanceof ZkdError)) this.#fail(error);
     const { signal } = this.#context;
-    if (this.#isRetryScheduled || signal.aborted) return;
+    if (this.#isRetryScheduled || this.#hasEnded || signal.aborted) return;
     // A lost connection and an ended session are reported elsewhere.
     const hasSessionEnded = hasReason(error, 'session-expired', 'closed');
     if (this.#isConnected && !this.#isOutageReported && !hasSessionEnded) {
       this.#log.reportRetry(error);
       this.#isOutageReported = true;
     }
-    this.#retryTimer = setTimeout(() => void this.#retry(), RETRY_DELAY_MS);
+    this.#retryTimer = setTimeout(() => void this.#retry(), this.#backoff.nextDelayMs());
   }
 
   async #retry(): Promise<void> {
+    clearTimeout(this.#retryTimer);
     this.#retryTimer = undefined;
     await this.#verify();
     await this.#reconcileAll();
+    if (!this.#isRetryScheduled) this.#backoff.reset();
     if (!this.#reconciler || this.#isRetryScheduled || !this.#isOutageReported) return;
     this.#isOutageReported = false;
     this.#log.reportRecovery();

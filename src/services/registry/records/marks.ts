@@ -3,6 +3,7 @@
  * information in their names, so a single request reads them all.
  * - `drained-CONTAINER` and `replaced-CONTAINER`: the container was drained by a user, or by a rollout.
  * - `restarting-CONTAINER-FILES`: the container is drained while `config sync` restarts it for these files.
+ * - `delivering-CONTAINER-SESSION` (ephemeral): `config sync` is restarting the container. This does not drain it.
  * - `gate-SERVICE-SESSION` (ephemeral): new containers of that service wait for their configuration.
  * - `passed-SESSION-CONTAINER` (ephemeral): the `gate-` mark of that session no longer applies to the container.
  */

@@ -12,6 +12,7 @@ import { describeLostNetwork } from '../records/lost-network.js';
 import { awaitsConfiguration, readMarks } from '../records/marks.js';
 import { encodeName, servicePath } from '../records/registry-paths.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
+import { isRestartedOnPurpose } from '../records/announced-restarts.js';
 
 const POLL_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 8;
@@ -60,10 +61,13 @@ export async function awaitRegistered(session: ZooKeeperSession, engine: Engine,
     const missing = containers.filter((id) => !isRegistered(id, registrations));
     if (missing.length === 0) return 'registered';
     request.onWait?.(missing.length);
-    const states = missing.map((id) => view.containers.find((container) => container.id === id)?.state);
-    if (request.isRestartFatal === true && states.includes('restarting')) return 'exited';
-    const hasExited = states.some((state) => state === undefined || state === 'exited' || state === 'dead');
-    return hasExited ? 'exited' : undefined;
+    for (const id of missing) {
+      const state = view.containers.find((container) => container.id === id)?.state;
+      if (state === undefined || state === 'dead') return 'exited';
+      const hasExited = state === 'exited' || (state === 'restarting' && request.isRestartFatal === true);
+      if (hasExited && !(await isRestartedOnPurpose(session, engine, id))) return 'exited';
+    }
+    return undefined;
   };
   const outcome = await retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   if (outcome !== 'registered') throw await notRegisteredError(session, engine, request, found, outcome === 'exited');

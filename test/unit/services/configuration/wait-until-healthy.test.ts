@@ -9,6 +9,7 @@ type Facts = Partial<Pick<ContainerDetails, 'state' | 'health' | 'lastHealthChec
 const container = (facts: Facts): ContainerDetails =>
   ({
     state: 'running',
+    labels: {},
     health: null,
     lastHealthCheck: null,
     restarts: 0,

@@ -1,0 +1,78 @@
+/** Decides what a container can show about a new file. A canary is a container that tries the file for the others. */
+import { restartHistoryOf, type ContainerDetails, type Engine } from '../../../engine/index.js';
+import { hasCode, hasReason, messageOf } from '../../../errors.js';
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { effectiveHealth } from '../../registry/index.js';
+import { backupPathOf, readWithBackup } from './backup.js';
+import { versionOf } from './delivery-source.js';
+import type { ContainerDelivery, FileFailure } from './into-container.js';
+import type { Rejection } from './rejections.js';
+
+/** A `broken` container is unhealthy or in a crash loop. */
+type Condition = 'healthy' | 'starting' | 'broken' | 'stopped';
+
+export function conditionOf(container: ContainerDetails | undefined): Condition {
+  if (container?.state === 'restarting') return 'broken';
+  if (container?.state !== 'running') return 'stopped';
+  const health = effectiveHealth(container);
+  if (health === 'healthy') return 'healthy';
+  if (health === 'unhealthy' || isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.giveUp)) return 'broken';
+  return health === null ? 'healthy' : 'starting';
+}
+
+export interface Examination {
+  readonly condition: Condition;
+  /** Whether the container has received the content, according to the records. */
+  readonly hasContent: boolean;
+  /** Whether an interrupted delivery has left a file that it had not verified yet. */
+  readonly isUnfinished: boolean;
+}
+
+export async function examine(
+  engine: Engine,
+  { container: name, paths, hasApplied }: ContainerDelivery,
+): Promise<Examination> {
+  const container = await engine.findContainer(name);
+  const condition = conditionOf(container);
+  const hasContent = container !== undefined && hasApplied(container.id);
+  if (!container || hasContent || condition === 'stopped') return { condition, hasContent, isUnfinished: false };
+  const results = await Promise.all(paths.map((path) => isUnverified(engine, container.id, path))).catch(
+    ignoreError('The delivery reports why the file cannot be read', { fallback: [] }),
+  );
+  return { condition, hasContent, isUnfinished: results.some(Boolean) };
+}
+
+async function isUnverified(engine: Engine, containerId: string, path: string): Promise<boolean> {
+  // A backup rarely exists, and looking for it is cheaper than reading both files.
+  if (!(await engine.findFile(containerId, backupPathOf(path)))) return false;
+  return (await readWithBackup(engine, containerId, path)).unproven.length > 0;
+}
+
+/** Returns the rejection for a failure, or undefined if the container might have failed with any file. */
+export function rejectionOf(
+  failure: FileFailure,
+  { content, isOutOfService }: ContainerDelivery,
+): Rejection | undefined {
+  const { container, found, kind, error } = failure;
+  const version = versionOf(content);
+  const condition = conditionOf(container);
+  const hadFile = found.some(({ unproven }) => unproven.includes(version));
+  if (hasReason(error, 'no-agent')) return undefined;
+  if (condition === 'broken' && !hadFile) return undefined;
+  // A program that has just started may not accept commands yet.
+  if (kind === 'notification' && (isOutOfService || condition === 'starting')) return undefined;
+  // Without an earlier file, a slow start would otherwise leave the service without any.
+  const isFirstStart = condition === 'starting' && found.every(({ backup }) => !backup);
+  if (isFirstStart && hasCode(error, 'timeout')) return undefined;
+  // The text and the output of a command may contain secrets.
+  const cause = kind === 'notification' ? 'its --exec command, signal or restart failed' : messageOf(error);
+  return {
+    version,
+    container: container.name,
+    kind,
+    cause,
+    at: new Date().toISOString(),
+    restarts: container.restarts,
+  };
+}

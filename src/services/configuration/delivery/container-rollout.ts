@@ -1,0 +1,193 @@
+/** The part of a delivery that concerns one container: its records, its progress and its outcome. */
+import type { Engine, EngineIdentity } from '../../../engine/index.js';
+import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import type { DeclaredOwner } from '../../../servers/sessions/index.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { notificationIdOf } from './after-delivery.js';
+import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-source.js';
+import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
+import type { Target } from './delivery-targets.js';
+import type { ContainerDelivery, ContainerOutcome } from './into-container.js';
+import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
+import type { MaxUnavailable, RolloutTarget } from './rolling.js';
+import type { Rejection } from './rejections.js';
+import { announceRestart } from '../../registry/index.js';
+
+/** Delivery settings that do not depend on the content. */
+export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
+  readonly maxUnavailable: MaxUnavailable;
+  readonly by: DeclaredOwner | null;
+  /**
+   * Creates the object that drains an instance while it restarts. Present if the targets are instances of a service.
+   */
+  readonly createDrain?: (request: RestartDrainRequest) => RestartDrain;
+}
+
+export interface DeliveryRequest extends DeliveryRules {
+  readonly engine: EngineIdentity;
+  readonly targets: readonly Target[];
+  readonly roots: SourceRoots;
+  readonly source: DeliverySource;
+  readonly content: RenderedContent;
+  readonly isSecret: boolean;
+  /**
+   * The version that each container has received, by container id, even if it could not be recorded in ZooKeeper. The
+   * delivery updates this map.
+   */
+  readonly appliedVersions?: Map<string, string>;
+  /** Whether containers have been healthy with the content before, so that it needs no canary. */
+  readonly isKnownGood?: boolean;
+  /** The last rejection of this file, which may be about another version. */
+  readonly lastRejection?: Rejection;
+  /** Called after the rollback if a container has failed because of the content. */
+  readonly onRejected?: (rejection: Rejection) => Promise<void>;
+  readonly signal: AbortSignal;
+  /** Called for each container when it is done. */
+  readonly onContainer?: (outcome: DeliveryOutcome) => void;
+}
+
+export interface DeliveryOutcome {
+  readonly container: string;
+  readonly paths: readonly string[];
+  /**
+   * `unchanged`: the container already had these files. `waiting`: not attempted, because another container failed
+   * first.
+   */
+  readonly outcome: 'delivered' | 'unchanged' | 'failed' | 'waiting';
+  readonly error: ZkdError | null;
+  /** A warning for the user. */
+  readonly warning: string | null;
+}
+
+export const hasFile = ({ outcome }: DeliveryOutcome): boolean => outcome === 'delivered' || outcome === 'unchanged';
+
+export interface ContainerRollout extends RolloutTarget {
+  progress: RolloutTarget['progress'];
+  readonly container: string;
+  readonly records: readonly TargetRecord[];
+  /** The records that differ from the stored ones. */
+  readonly unsaved: readonly TargetRecord[];
+  readonly isOutOfService: boolean;
+  readonly isHeld: boolean;
+  readonly isStopped: boolean;
+  outcome: DeliveryOutcome;
+}
+
+export const isServiceInstance = (records: readonly TargetRecord[]): boolean =>
+  records.some(({ service }) => service !== null);
+
+/** Whether the container is an instance of a service that went away during the delivery, which is not a failure. */
+export const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
+  isServiceInstance(records) && hasReason(outcome.error, 'gone');
+
+/** Groups the targets by container: several files of one container are a single delivery. */
+function groupByContainer(targets: readonly Target[]): (readonly [Target, ...Target[]])[] {
+  const groups = new Map<string, [Target, ...Target[]]>();
+  for (const target of targets) {
+    const group = groups.get(target.container);
+    if (group) group.push(target);
+    else groups.set(target.container, [target]);
+  }
+  return [...groups.values()];
+}
+
+export const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<ContainerRollout[]> =>
+  Promise.all(groupByContainer(request.targets).map((group) => readRollout(session, request, group)));
+
+async function readRollout(
+  session: ZooKeeperSession,
+  { engine, roots, source, isSecret }: DeliveryRequest,
+  group: readonly [Target, ...Target[]],
+): Promise<ContainerRollout> {
+  const [{ container, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
+  const unsaved: TargetRecord[] = [];
+  const records = await Promise.all(
+    group.map(async ({ path, service }) => {
+      const desired = { engine, container, path, service, isSecret, ...roots, source };
+      const stored = await readRecord(session, recordPath(desired));
+      const record: TargetRecord = { ...stored, ...desired, applied: stored?.applied ?? null };
+      if (JSON.stringify(record) !== JSON.stringify(stored)) unsaved.push(record);
+      return record;
+    }),
+  );
+  const paths = group.map(({ path }) => path);
+  return {
+    container,
+    isHealthy,
+    isOutOfService,
+    isHeld,
+    isStopped,
+    records,
+    unsaved,
+    progress: 'waiting',
+    outcome: { container, paths, outcome: 'waiting', error: null, warning: null },
+  };
+}
+
+/** Whether the records say that the container with this id has this version. */
+const isRecorded = (records: readonly TargetRecord[], containerId: string, version: string): boolean =>
+  records.every(({ applied }) => applied?.containerId === containerId && applied.version === version);
+
+export function deliveryOf(
+  request: DeliveryRequest,
+  { container, records, outcome, isOutOfService }: ContainerRollout,
+): ContainerDelivery {
+  const { content, appliedVersions, owner, after, timeoutMs, isSecret, signal } = request;
+  const notificationId = notificationIdOf(after);
+  // The program must be notified again if the last delivery used another kind of notification, or none.
+  const isNotified = notificationId === null || records.every(({ applied }) => applied?.told === notificationId);
+  const hasApplied = (containerId: string): boolean =>
+    appliedVersions?.get(containerId) === content.version ||
+    (isRecorded(records, containerId, content.version) && isNotified);
+  return {
+    container,
+    paths: outcome.paths,
+    content: content.bytes,
+    owner,
+    after,
+    timeoutMs,
+    isServiceInstance: isServiceInstance(records),
+    isOutOfService,
+    isSecret,
+    hasApplied,
+    signal,
+  };
+}
+
+export async function deliverToContainer(
+  session: ZooKeeperSession,
+  engine: Engine,
+  request: DeliveryRequest,
+  rollout: ContainerRollout,
+  write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
+): Promise<DeliveryOutcome> {
+  const { content, after, by, appliedVersions, roots, timeoutMs, signal } = request;
+  const { records, outcome } = rollout;
+  const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
+  const drainOf = (containerId: string): RestartDrain | undefined =>
+    request.createDrain?.({ ...context, containerId, paths: outcome.paths });
+  try {
+    const delivery: ContainerDelivery = {
+      ...deliveryOf(request, rollout),
+      drainOf,
+      announceRestart: (id, work) => announceRestart(session, request.engine.id, id, work),
+    };
+    const { containerId, isChanged, warning = null } = await write(delivery);
+    appliedVersions?.set(containerId, content.version);
+    if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
+    const applied = {
+      version: content.version,
+      at: new Date().toISOString(),
+      containerId,
+      told: notificationIdOf(after),
+      by,
+    };
+    await Promise.all(records.map((record) => writeRecord(session, { ...record, applied }, { isNew: false })));
+    return { ...outcome, outcome: 'delivered', warning };
+  } catch (error) {
+    return { ...outcome, outcome: 'failed', error: asZkdError(error) };
+  }
+}
+
+export const asZkdError = (error: unknown): ZkdError =>
+  error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
