@@ -33,5 +33,11 @@ it('the example project serves, deploys without a failed request, and recovers f
   await succeed('zkd cluster wait zk --for ready && zkd config set shop/greeting Welcome');
   await see(REQUEST, 'Welcome from version 2');
   await see('cd shop && docker compose top job | grep -c "[0-9]  *sleep 10"', '1');
+
+  // With --restart, the watcher restarts each new container while the script waits for it.
+  await succeed('cd shop && sed -i "s/--watch/--watch --restart/" compose.yaml && docker compose up --detach delivery');
+  await see('cd shop && docker compose logs delivery | grep -c delivered', '2');
+  await succeed('cd shop && VERSION=3 ./deploy.sh');
+  await see(REQUEST, 'Welcome from version 3');
   await succeed('zkd lb rm web --force && cd shop && docker compose down');
 });

@@ -1,4 +1,5 @@
 /** The drill of a service on real servers. ZKD_DRILL_MINUTES sets its length, ZKD_SEED its first round. */
+import { once } from 'node:events';
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { removeContainers } from '../support/app-containers.js';
@@ -39,12 +40,12 @@ async function runZkd(args: readonly string[], cwd: string, killAfter: number | 
   return { exitCode, stderr, document: exitCode === KILLED ? {} : JSON.parse(stdout) };
 }
 
-/** Starts an agent, and waits for its first line, after which it handles signals. */
+/** Starts an agent or a watcher, and waits for its first line, after which it handles signals. */
 async function startAgent(args: readonly string[], log: string[]): Promise<RunningAgent> {
   const child = startZkd(args);
   ensembles.defer(async () => child.kill('SIGKILL'));
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => log.push(chunk.toString()));
-  await Promise.race([child, new Promise((resolve) => child.stderr.once('data', resolve))]);
+  await Promise.race([child, once(child.stdout, 'data'), once(child.stderr, 'data')]);
   return {
     async stop(signal) {
       child.kill(signal);

@@ -36,6 +36,7 @@ crash_if_told();
 mkdir '/tmp/shop';
 open(my $pid, '>', '/tmp/shop/pid') or die "Cannot write to /tmp/shop: $!";
 load_file();
+exit 1 if $color eq 'broken';
 select(undef, undef, undef, 0.5);
 
 my $listener = IO::Socket::INET->new(LocalPort => 8000, Listen => 128, ReuseAddr => 1) or die "Cannot listen: $!";

@@ -26,12 +26,16 @@ import {
   type Intent,
   type Replica,
 } from './service-drill-intent.js';
+import type { TargetStatus } from '../../../src/services/configuration/index.js';
+import type { Registration } from '../../../src/services/registry/index.js';
 
 /**
  * The actions, each with its weight.
  * - `unset` is a rollout that removes all of the user's variables and labels. `break` rolls out a program that exits.
  * - After `crash`, the program also exits at every start. After `blip`, a restart policy brings it back.
  * - After `stop-agent`, the agent runs again only when zkd suggests it, or at the next `restart-agent`.
+ * - `watch` changes a key under `config sync --watch --restart`. `bad-value` then makes it crash the program.
+ * - `reboot` stops everything, and starts the agent and the watcher before the ensemble.
  */
 const WEIGHTS = {
   rollout: 4,
@@ -44,6 +48,9 @@ const WEIGHTS = {
   crash: 2,
   blip: 1,
   sync: 4,
+  watch: 2,
+  'bad-value': 4,
+  reboot: 2,
   'restart-agent': 1,
   'stop-agent': 1,
   backup: 1,
@@ -56,6 +63,22 @@ const WEIGHTS = {
 const AFTER_KILL = ['nothing', 'undo', 'restart-agent', 'restore', 'recreate'] as const;
 /** The commands that wait for replicas. */
 const WAITING = ['run', 'rollout', 'drain', 'undrain', 'sync'];
+/** The actions during which the watcher keeps running. It is stopped before the others, and before a restore. */
+const WATCHED: readonly Action[] = [
+  'rollout',
+  'unset',
+  'break',
+  'scale',
+  'undo',
+  'drain',
+  'undrain',
+  'backup',
+  'restart-agent',
+  'watch',
+  'bad-value',
+  'reboot',
+];
+const FILE = '/tmp/shop/shop.env';
 const STEPS = 16;
 const MAX_REPLICAS = 3;
 const MAX_FIXES = 3;
@@ -99,6 +122,7 @@ export interface ServiceEnvironment {
   readonly args: Readonly<Record<'ensemble' | 'replicas' | 'balancer', readonly string[]>>;
   /** Runs zkd with `--json`. If zkd makes `killAfter` changes on the engine, it is killed, and exits with `KILLED`. */
   zkd(args: readonly string[], killAfter?: number): Promise<CommandResult>;
+  /** Starts a command that keeps running: the agent, or the watcher. */
   startAgent(args: readonly string[]): Promise<RunningAgent>;
   startTraffic(): Traffic;
 }
@@ -130,6 +154,9 @@ class Round implements ServiceRoundResult {
   #ensemble!: Cluster;
   #isSecure = false;
   #agent: RunningAgent | undefined;
+  #watcher: RunningAgent | undefined;
+  /** When the watcher's current value was rejected, if it is a bad one. */
+  #rejectedAt: string | undefined;
   #traffic = NO_TRAFFIC;
   readonly #backups: Backup[] = [];
   /** Whether requests may fail in the current step. */
@@ -149,12 +176,14 @@ class Round implements ServiceRoundResult {
       if (!work) continue;
       this.transcript.push(`Step ${index + 1}: ${step.action}`);
       this.performed.push(step.action);
+      if (!WATCHED.includes(step.action)) await this.#stopWatcher();
       await work();
       const failures = await this.#traffic.takeFailures();
       if (failures.length > 0) this.transcript.push(`  failed requests: ${failures.length}`);
       if (!this.#isOutage) expect(failures.slice(0, 5), 'requests that have failed unannounced').toEqual([]);
     }
     await this.#check();
+    await this.#stopWatcher();
     await this.#stopAgent('SIGTERM');
   }
 
@@ -216,6 +245,17 @@ class Round implements ServiceRoundResult {
       }
       case 'sync':
         return serving.length > 0 ? () => this.#sync(step, `color${position}`) : undefined;
+      case 'watch':
+      case 'bad-value':
+        // The restart of the last replica is an outage, and `config status` is never 0 with one in a crash loop.
+        if (serving.length < 2 || replicasIn(intent, 'crashed').length > 0) return undefined;
+        return async () => {
+          await this.#changeWatchedKey(`color${position}`);
+          if (action === 'bad-value') await this.#setBadValue();
+          if (action === 'bad-value' && number % 2 === 0) await this.#reboot();
+        };
+      case 'reboot':
+        return () => this.#reboot();
       case 'restart-agent':
         return () => this.#restartAgent(number);
       case 'stop-agent':
@@ -281,7 +321,7 @@ class Round implements ServiceRoundResult {
 
   async #sync(step: Step, color: string): Promise<void> {
     const notification = step.number % 2 === 0 ? ['--restart'] : ['--exec', 'kill -s HUP 1'];
-    const target = ['--service', this.environment.service, '--path', '/tmp/shop/shop.env'];
+    const target = ['--service', this.environment.service, '--path', FILE];
     const command = ['config', 'sync', 'shop', ...target, ...notification];
     const setColor = (): Promise<unknown> => this.#succeed(['config', 'set', 'shop/color', color]);
     await setColor();
@@ -293,10 +333,111 @@ class Round implements ServiceRoundResult {
     await this.#achieve(command, (before) => ({ ...before, color }), first);
   }
 
-  async #startAgent(): Promise<void> {
+  async #changeWatchedKey(color: string): Promise<void> {
+    if (!this.#agent) await this.#startAgent();
+    await this.#endRejection();
+    await this.#succeed(['config', 'set', 'shop/color', color]);
+    if (!this.#watcher) await this.#startWatcher();
+    await this.#awaitStatus('all replicas have the value', (targets) => targets.every(({ inStep }) => inStep));
+    await this.#settle({ ...this.#intent, color }, this.#traffic);
+  }
+
+  async #setBadValue(): Promise<void> {
+    await this.#succeed(['config', 'set', 'shop/color', 'broken']);
+    const [target] = await this.#awaitStatus('the value is rejected', (targets) =>
+      targets.every(({ rejected }) => rejected),
+    );
+    this.#rejectedAt = target?.rejected?.at;
+    await this.#settle(this.#intent, this.#traffic);
+  }
+
+  /** Checks that the bad value was not tried again, which would have stored a new rejection. */
+  async #endRejection(): Promise<void> {
+    if (this.#rejectedAt === undefined) return;
+    const targets = await this.#awaitStatus('the rejection is still shown', (all) =>
+      all.some(({ rejected }) => rejected),
+    );
+    expect(targets.find(({ rejected }) => rejected)?.rejected?.at, 'the time of the rejection').toBe(this.#rejectedAt);
+    this.#rejectedAt = undefined;
+  }
+
+  async #awaitStatus(expectation: string, isMet: (targets: TargetStatus[]) => boolean): Promise<TargetStatus[]> {
+    let targets: TargetStatus[] = [];
+    const poll = async (): Promise<boolean> => {
+      const { document } = await this.environment.zkd(['config', 'status', '--cluster', this.environment.cluster]);
+      targets = (document as { targets?: TargetStatus[] }).targets ?? [];
+      return targets.length > 0 && isMet(targets);
+    };
+    const wasMet = await waitUntil(poll, { timeoutMs: TIMEOUT_MS, intervalMs: 2000 });
+    expect(wasMet, `${expectation}: ${JSON.stringify(targets)}`).toBe(true);
+    return targets;
+  }
+
+  async #startWatcher(): Promise<void> {
+    this.transcript.push('  the watcher starts');
+    const { cluster, service } = this.environment;
+    const target = ['--cluster', cluster, '--service', service, '--path', FILE];
+    this.#watcher = await this.environment.startAgent([
+      'config',
+      'sync',
+      'shop',
+      ...target,
+      '--restart',
+      '--watch',
+      '--retry-start',
+    ]);
+  }
+
+  async #stopWatcher(): Promise<void> {
+    await this.#endRejection();
+    if (this.#watcher) this.transcript.push('  the watcher stops');
+    await this.#watcher?.stop('SIGTERM');
+    this.#watcher = undefined;
+  }
+
+  async #reboot(): Promise<void> {
+    const { engine, service } = this.environment;
+    this.transcript.push('  the host reboots');
+    this.#isOutage = true;
+    await this.#watcher?.stop('SIGKILL');
+    await this.#stopAgent('SIGKILL');
+    const oldSessions = new Set((await this.#listRegistrations()).map(({ session }) => session));
+    await this.#succeed(['cluster', 'stop']);
+    const running = this.#intent.replicas.filter(({ state }) => state !== 'crashed');
+    for (const { number } of running) await engine.stopContainer(`${service}-${number}`, { timeoutMs: 0 });
+    await this.#startAgent(['--retry-start']);
+    if (this.#watcher) await this.#startWatcher();
+    // In this order, the replicas get other addresses than before.
+    for (const { number } of running.toReversed()) await engine.startContainer(`${service}-${number}`);
+    await this.#succeed(['cluster', 'start']);
+    const isRegistryCurrent = async (): Promise<boolean> => {
+      const containers = await this.#listRegistrations();
+      return containers.filter(({ session }) => !oldSessions.has(session)).length >= running.length;
+    };
+    expect(
+      await waitUntil(isRegistryCurrent, { timeoutMs: TIMEOUT_MS, intervalMs: 2000 }),
+      'the new agent has registered the replicas',
+    ).toBe(true);
+    await this.#settle(this.#intent, this.#traffic);
+  }
+
+  async #listRegistrations(): Promise<Registration[]> {
+    const { cluster, service } = this.environment;
+    const { document } = await this.environment.zkd(['containers', 'ls', service, '--cluster', cluster]);
+    return (document as { containers?: Registration[] }).containers ?? [];
+  }
+
+  async #startAgent(flags: readonly string[] = []): Promise<void> {
     this.transcript.push('  the agent starts');
     const { cluster } = this.environment;
-    this.#agent = await this.environment.startAgent(['containers', 'agent', '--explicit', '--cluster', cluster]);
+    this.#agent = await this.environment.startAgent([
+      'containers',
+      'agent',
+      '--explicit',
+      '--cluster',
+      cluster,
+      ...flags,
+    ]);
   }
 
   async #stopAgent(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
@@ -343,11 +484,13 @@ class Round implements ServiceRoundResult {
   }
 
   async #restore(number: number): Promise<void> {
+    await this.#stopWatcher();
     const { file, drained } = this.#backups[number % this.#backups.length] as Backup;
     await this.#replaceData(drained, () => this.#changeEnsemble(['restore', file, '--replace']));
   }
 
   async #recreate(): Promise<void> {
+    await this.#stopWatcher();
     await this.#succeed(['cluster', 'rm', '--force', '--volumes']);
     await this.#check();
     await this.#replaceData([], () => this.#createEnsemble(this.#ensemble.connect.replace(/^[^:]*:(\d+).*/, '$1')));

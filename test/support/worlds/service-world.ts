@@ -8,7 +8,6 @@ import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { interceptEngine } from '../../fakes/intercepted-engine.js';
 import { runCommand, type RunResult, type RunWorld } from '../run-command.js';
 import { KILLED, type ServiceEnvironment } from '../scenarios/service-drill.js';
-import { signalsFromNow } from '../signals.js';
 import { createWorld } from './ensemble-world.js';
 
 const TICK_MS = 100;
@@ -50,7 +49,11 @@ function startProcess(
     { ...world, engine },
     {
       onOutput,
-      onSession: (session) => sessions.push(session),
+      onSession(session) {
+        sessions.push(session);
+        // A watcher prints nothing if all files are up to date.
+        if (args.includes('--watch')) onOutput();
+      },
       openError: () => (isKilled ? killed : undefined),
     },
   );
@@ -108,19 +111,21 @@ export function createServiceWorld(folder: string): ServiceEnvironment {
       return { exitCode, document: JSON.parse(stdout) as unknown, stderr };
     },
     async startAgent(args) {
-      const send = signalsFromNow();
+      const otherListeners = process.listeners('SIGTERM');
       const agent = startProcess(world, args);
+      await Promise.race([agent.started, agent.result]);
+      // The signal must not reach a command that starts later.
+      const listeners = process.listeners('SIGTERM').filter((listener) => !otherListeners.includes(listener));
       let isRunning = true;
       const end = (): Promise<RunResult> => {
         // A second signal would end the process.
-        if (isRunning) send('SIGTERM');
+        if (isRunning) for (const listener of listeners) listener('SIGTERM');
         isRunning = false;
         return agent.result;
       };
       onTestFinished(async () => {
         await end();
       });
-      await Promise.race([agent.started, agent.result]);
       return {
         async stop(signal) {
           if (signal === 'SIGKILL') agent.kill();
