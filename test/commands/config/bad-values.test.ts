@@ -173,7 +173,6 @@ it('a corrected value reaches replicas that all crash, even if the first has ano
 
 describe('config sync --watch', () => {
   it('retries a failed command with a back-off, and reports it once', async () => {
-    await config(`${SYNC} --exec reload`);
     const attempts: number[] = [];
     world.engine.onExec = (_, { command }) =>
       command.includes('reload') && attempts.push(Date.now()) < 5 ? { exitCode: 1 } : {};

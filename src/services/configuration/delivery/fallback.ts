@@ -83,6 +83,10 @@ export class Fallback {
       target.isHeld === true ||
       this.#failed.has(target.container);
     const selected = states.filter((state) => needsDelivery(state) && !this.#rejectedBy.has(state.containerId));
+    // After a complete rollback, the program needs no notification, even if its last delivery had another kind.
+    for (const { containerId, applied, bytes } of selected) {
+      if (containerId && applied && bytes) request.appliedVersions?.set(containerId, applied.version);
+    }
     const outcomes = await deliver(session, this.#engine, {
       ...request,
       targets: selected.map(({ target }) => target),
