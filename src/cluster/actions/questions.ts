@@ -9,6 +9,7 @@ import type { Resize } from '../plan/resize-stage.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ChangeOptions } from '../../runtime/change.js';
 import type { UpRequest } from '../plan/up-request.js';
+import { USE_LONGER_TIMEOUT } from '../apply/up-failure.js';
 
 type ConfirmedConsequences = readonly Consequence[] | undefined;
 
@@ -78,12 +79,13 @@ export function buildMemberQuestions(
   const questions = formatUnconfirmed(consequences, confirmed);
   if (questions.length === 0) return [];
   const { meaning, declinedMessage } = buildQuestionTexts(name, questions, confirmed);
+  const mayOnlyBeSlow = consequences.some(({ kind }) => kind === 'unverified-quorum');
   return [
     {
       meaning,
       text: `${meaning}. Continue?`,
       noTerminalError: new ZkdError('usage', `${meaning}. This requires confirmation`, {
-        suggestions: [USE_YES],
+        suggestions: mayOnlyBeSlow ? [USE_LONGER_TIMEOUT, USE_YES] : [USE_YES],
         details: { cluster: name, questions },
       }),
       declinedError: new ZkdError('refused', declinedMessage, { details: { cluster: name, override: '--yes' } }),

@@ -42,7 +42,7 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
   readonly observed: ObservedEnsemble;
   /** Created resources are added here, for callers that remove them after a failure. */
   readonly created?: CreatedResources;
-  /** Waits for the members from which others copy their data. Required only for plans that restore members. */
+  /** Waits for running members. Required only for plans that restore members or reload their users. */
   readonly waits?: DataWaits;
   readonly startGate?: StartGate;
   /** Required only for plans that add users to running members. */
@@ -63,6 +63,8 @@ export interface ApplyRequest extends Omit<ActionContext, 'probe'> {
 export interface DataWaits {
   /** Waits until these members are in sync; rejects with `refused` if that does not happen. */
   awaitQuorum(ids: readonly number[]): Promise<void>;
+  /** Waits until a member is in sync; rejects with `timeout` if that does not happen. */
+  awaitMember(id: number): Promise<void>;
 }
 
 export interface ApplyContext extends ApplyRequest {

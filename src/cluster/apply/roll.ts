@@ -27,8 +27,8 @@ export interface Outage {
 
 export interface RollContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly record: EnsembleRecord;
-  /** Waits until all members are in sync or the time is up. */
-  awaitAll(): Promise<AwaitResult>;
+  /** Waits until all members, or those in `only`, are in sync or the time is up. */
+  awaitAll(only?: readonly number[]): Promise<AwaitResult>;
   /**
    * Rejects if the members' data differs, and this member could copy the wrong data when it starts. Probes the members
    * unless `view` is passed.
@@ -48,6 +48,10 @@ export type RollingSteps = Pick<
   'awaitAll' | 'refuseDispute' | 'serves' | 'notReadyError' | 'startFailedError'
 > & {
   readonly outages: Outage[];
+  /** The members whose steps have finished. */
+  readonly finished: number[];
+  /** Adds what the roll has changed to an error that does not say so yet. `result` is the wait that has failed. */
+  explainFailure(error: unknown, result?: AwaitResult): unknown;
 };
 
 export interface RollRequest {
@@ -56,6 +60,8 @@ export interface RollRequest {
   /** The spec of the member's new container. The container that reserves the step is created from it. */
   readonly spec: ContainerSpec;
   readonly isHealthy: boolean;
+  /** The members that must be in sync before this one is stopped, even if it is not healthy. */
+  readonly quorum?: readonly number[];
   /** Reads what `configure` needs while the old container still runs, to keep the downtime short. */
   readAhead(): Promise<void>;
   /** Makes the changes that need a quorum, while the old container is still running. */
@@ -168,6 +174,7 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
     { engine, record, created: [] },
   );
   await withRollback(async () => {
+    if (request.quorum) await requireAllInSync('before', id, context, request.quorum);
     // The member may have recovered since the plan was made.
     mustAwaitSync ||= await context.serves(id);
     const [, view] = await Promise.all([
@@ -215,8 +222,13 @@ async function startAndWait(
   return { member: request.id, ms: Math.round(performance.now() - stoppedAt) };
 }
 
-async function requireAllInSync(when: 'before' | 'after', member: number, context: RollContext): Promise<EnsembleView> {
-  const result = await context.awaitAll();
+async function requireAllInSync(
+  when: 'before' | 'after',
+  member: number,
+  context: RollContext,
+  only?: readonly number[],
+): Promise<EnsembleView> {
+  const result = await context.awaitAll(only);
   if (result.outcome !== 'ready') throw context.notReadyError(when, member, result);
   return result.ensemble;
 }

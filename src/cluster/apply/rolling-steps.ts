@@ -1,30 +1,19 @@
 /** Defines how a rolling restart waits for members and which errors it reports. It also applies to replaced members. */
-import { messageOf, ZkdError } from '../../errors.js';
-import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { ZkdError, hasCode } from '../../errors.js';
 import { quorumOf, isVoter, PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import type { MemberView } from '../health/member-view.js';
 import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { mayCopyDisputedData } from '../plan/dispute-guard.js';
-import { concurrentRemovalError } from './apply.js';
 import type { RollingSteps } from './roll.js';
-import { awaitReady, type AwaitResult } from '../health/await-ready.js';
+import { awaitReady } from '../health/await-ready.js';
 import { observe } from '../observe/observe.js';
-import { notReadyError } from './up-failure.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
+import { rollStoppedError, startFailedError, withRollProgress, type RollDescription } from './roll-failure.js';
 
-export interface RollingStepsRequest {
-  readonly name: string;
-  readonly timeoutMs: number;
-  /** What the command does to the members. */
-  readonly verb: 'replaced' | 'restarted';
-  /** The ids of the members, in the order in which they are restarted or replaced. */
-  readonly order: readonly number[];
-  /** Suggested commands to continue or to undo the change. */
-  readonly recoveryCommands: readonly Suggestion[];
+export interface RollingStepsRequest extends RollDescription {
   /** Whether to restart members without waiting for the others first. */
   readonly isForced: boolean;
   /** Unavailable members that no step waits for. */
@@ -44,12 +33,14 @@ export function createRollingSteps(
     const view = await viewMembers(engine, await observeEnsemble(), probeOptions);
     return verifyMembers(engine, view, probeOptions);
   };
+  const finished: number[] = [];
   return {
     outages: [],
-    async awaitAll() {
+    finished,
+    async awaitAll(selected) {
       const observed = await observeEnsemble();
       const ids = membersOf(observed).map(({ id }) => id);
-      const only = ids.filter((id) => !skipped.includes(id));
+      const only = selected ?? ids.filter((id) => !skipped.includes(id));
       return awaitReady(engine, observed, { timeoutMs, signal, probe, only, level: 'in-sync' });
     },
     async refuseDispute(id, knownView) {
@@ -57,7 +48,7 @@ export function createRollingSteps(
       const ensemble = knownView ?? (await verifyEnsemble());
       if (!mayCopyDisputedData(ensemble.members, [id])) return;
       const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
-      throw rollStoppedError(request, 'before', id, { ensemble, readiness, outcome: 'hopeless' });
+      throw rollStoppedError(request, { finished, failed: null }, id, { ensemble, readiness, outcome: 'hopeless' });
     },
     async serves(id) {
       if (isForced) return false;
@@ -65,8 +56,15 @@ export function createRollingSteps(
       if (members.every((member) => skipped.includes(member.id))) return false;
       return mayQuorumDependOn(id, members);
     },
-    notReadyError: (when, member, result) => rollStoppedError(request, when, member, result),
-    startFailedError: (member, error) => startFailedError(request, member, error),
+    notReadyError: (when, member, result) =>
+      rollStoppedError(request, { finished, failed: when === 'after' ? member : null }, member, result),
+    startFailedError: (member, error) => startFailedError(request, { finished, failed: member }, error),
+    explainFailure(error, result) {
+      if (!(error instanceof ZkdError) || request.order.length === 0 || signal.aborted) return error;
+      // After a conflict, another process decides what happens to the members.
+      if ('remaining' in error.details || hasCode(error, 'conflict')) return error;
+      return withRollProgress(error, request, { finished, failed: null, result });
+    },
   };
 }
 
@@ -81,57 +79,4 @@ function mayQuorumDependOn(memberId: number, members: readonly MemberView[]): bo
   const voters = members.filter(isVoter).map(({ id }) => id);
   const votersInSync = othersInSync.filter(({ id }) => voters.includes(id));
   return votersInSync.length < quorumOf(voters.length);
-}
-
-/**
- * Creates the error (exit code 7) for a rolling restart that timed out. The quorum is as healthy as before. The error
- * suggests how to continue and, if possible, how to undo the change.
- */
-function rollStoppedError(
-  request: RollingStepsRequest,
-  when: 'before' | 'after',
-  member: number,
-  result: AwaitResult,
-): ZkdError {
-  const { name, timeoutMs, verb, recoveryCommands } = request;
-  if (result.outcome === 'gone') return concurrentRemovalError(name);
-  const { message, details, suggestions } = notReadyError(name, timeoutMs, result);
-  const headline =
-    when === 'before' ? `Member ${member} was not ${verb}` : `Member ${member} is not in sync after it was ${verb}`;
-  return new ZkdError(
-    'timeout',
-    `${headline}, so the command stopped, and the remaining members were not ${verb}\n${message}`,
-    {
-      suggestions: uniqueSuggestions([...suggestions, ...recoveryCommands]),
-      details: { ...details, ...describeRollProgress(request, member, when === 'after') },
-    },
-  );
-}
-
-/** Creates the error for a member that did not start. Keeps the original code, for example that of a port conflict. */
-function startFailedError(request: RollingStepsRequest, member: number, error: unknown): unknown {
-  if (!(error instanceof ZkdError)) return error;
-  const { verb, recoveryCommands } = request;
-  return new ZkdError(
-    error.code,
-    `Member ${member} could not be started after it was ${verb}, so the command stopped, and the remaining members were not ${verb}\n${messageOf(error)}`,
-    {
-      cause: error,
-      suggestions: [...recoveryCommands, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],
-      details: { ...error.details, ...describeRollProgress(request, member, true) },
-    },
-  );
-}
-
-function describeRollProgress(
-  { order, verb }: RollingStepsRequest,
-  member: number,
-  wasStopped: boolean,
-): Record<string, unknown> {
-  const position = order.indexOf(member);
-  return {
-    [verb]: order.slice(0, position),
-    failed: wasStopped ? member : null,
-    remaining: order.slice(position + (wasStopped ? 1 : 0)),
-  };
 }

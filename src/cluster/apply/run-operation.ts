@@ -28,6 +28,7 @@ import { stopImmediately } from './stop-container.js';
 import { withdrawUsers, withOwnSettings } from './withdraw-users.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
+import { undoLabels } from '../model/undo.js';
 
 type OperationOf<Kind extends Operation['kind']> = Extract<Operation, { kind: Kind }>;
 
@@ -227,6 +228,7 @@ async function runRollingStep(operation: RollingOperation, context: ApplyContext
     ? await changeInPlace(request, rollContext, placement.changeInPlace)
     : await rollOnEngine(request, rollContext);
   if (outage) rollingSteps.outages.push(outage);
+  rollingSteps.finished.push(operation.member.id);
   shared.containers.set(operation.member.id, containerId);
 }
 
@@ -237,18 +239,20 @@ async function createRollRequest(
 ): Promise<RollRequest> {
   const { secrets, readAhead } = shared;
   const { engine, plan } = context;
-  const { member, old, isHealthy } = operation;
+  const { member, old, isHealthy, quorum } = operation;
   const { record } = plan;
   const { restart } = record.settings;
   const onlyUsers = operation.kind === 'restart-member' && operation.onlyUsers === true;
   const specContext = onlyUsers ? withOwnSettings(context, old) : context;
   const spec = await buildReplacementSpec(old, member, specContext, secrets);
+  const undo = operation.kind === 'roll-member' ? undoLabels(old.container.labels, record, operation.hasCrashed) : {};
   let isConfigured = false;
   return {
     id: member.id,
     old,
-    spec,
+    spec: { ...spec, labels: { ...spec.labels, ...undo } },
     isHealthy,
+    quorum,
     async readAhead() {
       isConfigured = await readAhead.isReady(operation);
     },

@@ -14,6 +14,7 @@ import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from 
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { isInformativeLine } from '../../servers/server-log/index.js';
 import type { CleanUp } from '../plan/clean-up.js';
+import { mayBeSlow } from '../health/liveness.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
@@ -31,6 +32,8 @@ interface FailedRun {
 }
 
 const MAX_LOG_LINES = 8;
+
+export const USE_LONGER_TIMEOUT = 'Run the same command with a longer --timeout';
 
 /**
  * Creates the error (exit code 7) for an ensemble that is not ready, with the cause and the last log lines of each
@@ -67,11 +70,14 @@ export function noQuorumForRecreationError(
   const running = ensemble.members.filter(
     ({ id, observed }) => ids.includes(id) && observed?.container.state === 'running',
   );
+  const choices = running.some(mayBeSlow)
+    ? [cmd`zkd cluster up ${name} --timeout 5m`]
+    : suggestChoosingSource(name, running, 'up');
   return new ZkdError(
     'refused',
     `Members ${ids.join(', ')} of ensemble "${name}" did not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
     {
-      suggestions: [cmd`zkd cluster status ${name}`, ...suggestChoosingSource(name, running, 'up')],
+      suggestions: [cmd`zkd cluster status ${name}`, ...choices],
       details: { override: '--accept-data-loss', causes: readiness.causes },
     },
   );
@@ -104,7 +110,11 @@ export async function cleanUpAfterFailure(
     });
   const applicable = isKept || !plan.isCreation ? error.suggestions : selectForRemovedEnsemble(error.suggestions);
   const rerunToKeep = error.code === 'timeout' ? suggestKeeping(request) : [];
-  const suggestions = uniqueSuggestions([...removal, ...rerunToKeep, ...applicable]);
+  // Nobody can wait for members that have been removed.
+  const waits = isKept ? [] : applicable.filter((suggestion) => suggestsCommand(suggestion, 'cluster', 'wait'));
+  const rerunToWait = waits.length > 0 ? [USE_LONGER_TIMEOUT] : [];
+  const others = applicable.filter((suggestion) => !waits.includes(suggestion));
+  const suggestions = uniqueSuggestions([...removal, ...rerunToWait, ...rerunToKeep, ...others]);
   return new ZkdError(error.code, error.message + footer, {
     cause: error.cause,
     suggestions,

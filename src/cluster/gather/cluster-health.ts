@@ -1,36 +1,51 @@
 /** Determines which members are healthy and which one leads, in order to plan a rolling restart. */
-import { awaitReady, type AwaitOptions } from '../health/await-ready.js';
+import { awaitReady, type AwaitOptions, type AwaitResult } from '../health/await-ready.js';
 import type { Engine } from '../../engine/index.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from '../plan/plan-roll.js';
 import { evaluateReadiness } from '../health/readiness.js';
-import { PROBE_TIMEOUT_MS, type ReadinessResult } from '../../servers/health/index.js';
-import { isElecting, viewAfterElection } from '../health/await-election.js';
+import { PROBE_TIMEOUT_MS, type ReadinessResult, summarizeCauses } from '../../servers/health/index.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
+import { type StepObserver, step } from '../../runtime/step-observer.js';
+import { findProtectedMembers } from '../health/liveness.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import { hasCrashed } from '../health/problems/container-problems.js';
 
-/**
- * How long a member may be busy, in an election, or starting before it counts as unhealthy. Unhealthy members are
- * stopped without waiting for the others.
- */
-const HEALTH_TIMEOUT_MS = 10_000;
+/** How long zkd waits for all members, including those that the engine is restarting. */
+const SETTLE_TIMEOUT_MS = 10_000;
 
-/** Checks the members until all are healthy, one is in a crash loop, or the time is up. */
+interface HealthOptions extends Pick<AwaitOptions, 'timeoutMs' | 'signal' | 'probe'> {
+  readonly observer: StepObserver;
+  /** The members that the user wants to restart in any state, so that a long wait for them is pointless. */
+  readonly givenUp?: readonly number[];
+}
+
+/** Checks the members until all that may only be slow are healthy, one of them crashes, or the time is up. */
 export async function readClusterHealth(
   engine: Engine,
   observed: ObservedEnsemble,
-  { observer, ...options }: Pick<AwaitOptions, 'timeoutMs' | 'signal' | 'probe'> & { readonly observer: StepObserver },
+  options: HealthOptions,
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
-  const timeoutMs = Math.min(options.timeoutMs, HEALTH_TIMEOUT_MS);
-  const { ensemble: firstView } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
-  // The wait ends early if a member has exited, even while the others are electing a new leader.
-  const ensemble = isElecting(firstView.members)
-    ? await viewAfterElection(engine, firstView.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
-    : firstView;
-  const ids = ensemble.members.map(({ id }) => id);
+  const deadline = performance.now() + options.timeoutMs;
+  const timeoutMs = Math.min(options.timeoutMs, SETTLE_TIMEOUT_MS);
+  const { ensemble } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
+  const view = await awaitSlowMembers(engine, ensemble, { ...options, timeoutMs: deadline - performance.now() });
+  const ids = view.members.map(({ id }) => id);
   const late = await findLateStarters(engine, observed, ids);
-  return { view: ensemble, health: { ...healthOf(evaluateReadiness(ensemble.members)), late } };
+  return { view, health: { ...healthOf(view), late } };
+}
+
+async function awaitSlowMembers(engine: Engine, view: EnsembleView, options: HealthOptions): Promise<EnsembleView> {
+  const { observer, givenUp = [], timeoutMs } = options;
+  const only = healthOf(view).unknown.filter((id) => !givenUp.includes(id));
+  if (only.length === 0 || timeoutMs <= 0) return view;
+  const stepName = `wait for ${formatMemberIds(only)}, which may only be slow`;
+  const onWait = ({ causes }: ReadinessResult): void => observer.update(stepName, summarizeCauses(causes));
+  const wait = (): Promise<AwaitResult> =>
+    awaitReady(engine, view.observed, { ...options, only, level: 'in-sync', onWait });
+  const { ensemble } = await step(options, stepName, wait, { isSuccess: ({ outcome }) => outcome === 'ready' });
+  return ensemble;
 }
 
 /** Predicts the health after a network fault has ended, when every running member will be in sync again. */
@@ -43,15 +58,18 @@ export async function predictHealthAfterFault(
   const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
   return {
     view,
-    health: { leader: evaluateReadiness(view.members).leader, healthy: new Set(running.map(({ id }) => id)) },
+    health: {
+      leader: evaluateReadiness(view.members).leader,
+      healthy: new Set(running.map(({ id }) => id)),
+      unknown: [],
+    },
   };
 }
 
-/**
- * Returns the leader and the healthy members. A member that claims to serve requests but is not in sync counts as
- * unhealthy, so it is replaced early. The step that replaces it still checks that the quorum does not depend on it.
- */
-function healthOf({ leader, evaluations }: ReadinessResult): ClusterHealth {
-  const healthyMembers = evaluations.filter(({ inSync, problem }) => inSync === true || !problem);
-  return { leader, healthy: new Set(healthyMembers.map(({ id }) => id)) };
+function healthOf({ members }: EnsembleView): ClusterHealth {
+  const { leader, evaluations } = evaluateReadiness(members);
+  const healthy = new Set(evaluations.filter(({ inSync, problem }) => inSync === true || !problem).map(({ id }) => id));
+  const unknown = findProtectedMembers(members).filter(({ id, change }) => !healthy.has(id) && !change);
+  const crashed = members.filter(hasCrashed).map(({ id }) => id);
+  return { leader, healthy, crashed, unknown: unknown.map(({ id }) => id) };
 }

@@ -1,5 +1,5 @@
 /** Defines the facts that zkd collects about one member of an ensemble that it manages. */
-import type { LogFinding } from '../../servers/server-log/index.js';
+import type { LogFinding, StartPhase } from '../../servers/server-log/index.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { ServerView } from '../../servers/health/index.js';
 
@@ -17,6 +17,8 @@ export interface Evidence {
   readonly hasFreeSpace?: boolean;
   /** Whether the member's data files are missing. */
   readonly isEmptied?: boolean;
+  /** What the server is doing, if it is still on its way to serving clients. */
+  readonly startPhase?: StartPhase;
 }
 
 export interface MemberView extends ServerView {

@@ -3,6 +3,7 @@
 type ConsequenceKind =
   | 'outage'
   | 'outage-without-members'
+  | 'unverified-quorum'
   | 'restart-for-growth'
   | 'members-leave'
   | 'upgrade'

@@ -48,12 +48,6 @@ function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set
   });
 }
 
-/** Returns the zoo.cfg key that differs, or undefined if the difference is in another setting. */
-export function zooCfgKeyOf({ setting }: SettingDifference): string | undefined {
-  const prefix = `${SETTINGS.set.flag} `;
-  return setting.startsWith(prefix) ? setting.slice(prefix.length) : undefined;
-}
-
 function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record: EnsembleRecord): boolean {
   if (key === 'clientPort') return explicit.clientPort === 'auto' || explicit.clientPort === firstPort(record);
   // If the ensemble runs a fallback image, the user may specify either the fallback or the originally requested image

@@ -49,6 +49,8 @@ export const LABEL = {
   users: 'zkd.users',
   /** The revision of the ensemble's settings. It is absent for revision 1, the settings at creation. */
   revision: 'zkd.revision',
+  /** On a container that a change of settings has created: the previous values, as JSON and without secrets. */
+  undo: 'zkd.undo',
   /** On volumes: which of a member's volumes it is. */
   volume: 'zkd.volume',
   /** On a container, the restore that provided its data. On a volume, the restore that is in progress. */

@@ -5,10 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../engine/images/index.js';
-import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
-import { findMemberDifferences, zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
-import { isSecretKey } from '../../runtime/text/redact.js';
+import { findMemberDifferences, type SettingDifference } from '../model/differences.js';
 import { findUnappliedFlags, ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
 import { internalPortOf, membershipOf, type DesiredMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
@@ -20,7 +18,6 @@ import {
   settingsByChangePolicy,
   mergeSettings,
   type ExplicitSettings,
-  type Settings,
 } from '../model/settings.js';
 import { digestAlgorithm } from '../model/server-settings.js';
 import { securityChanges, type SecurityPlan } from './plan-security.js';
@@ -161,47 +158,4 @@ export function outdatedMembers(
     if (!reason && !needsRestart) return [];
     return [{ member, changes: [...(reason ? [reason] : []), ...userChanges], isMoved, keepsContainer: true }];
   });
-}
-
-/**
- * Suggests how to return to the `previous` settings, after a rolling restart has failed. Returns nothing if the image
- * or security was changed too, or if the ensemble gets its first alias.
- */
-export function suggestUndo(
-  name: string,
-  differences: readonly SettingDifference[],
-  previous: Settings | undefined,
-): Suggestion[] {
-  if (!previous || differences.length === 0) return [];
-  const isChanged = (key: keyof Settings): boolean => differences.some(({ setting }) => setting === SETTINGS[key].flag);
-  if (isChanged('image') || isChanged('secure')) return [];
-  if (isChanged('alias') && !hasAlias(previous)) return [];
-  const secret = differences.filter((difference) => mayBeSecret(difference, previous));
-  const visible = differences.filter((difference) => !secret.includes(difference));
-  const flags = visible.flatMap((difference) => undoFlags(difference, previous));
-  const command = cmd`zkd cluster up ${name} ${flags}`;
-  if (secret.length === 0) return [command];
-  const hidden = secret.map(({ setting }) => `--${setting}`);
-  return [advice`To undo the change, add the previous value of ${hidden.join(' and ')} to: ${command}`];
-}
-
-/** Returns whether the previous value of a setting may contain a secret. */
-function mayBeSecret(difference: SettingDifference, previous: Settings): boolean {
-  if (difference.setting === SETTINGS.javaOptions.flag) return previous.javaOptions !== null;
-  const key = zooCfgKeyOf(difference);
-  return key !== undefined && isSecretKey(key) && Object.hasOwn(previous.set, key);
-}
-
-/** Returns the flag and the value that restore a setting. */
-function undoFlags(difference: SettingDifference, previous: Settings): string[] {
-  const { setting, is } = difference;
-  const key = zooCfgKeyOf(difference);
-  if (key !== undefined) {
-    // An empty value removes the key.
-    const value = Object.hasOwn(previous.set, key) ? is : '';
-    return [`--${SETTINGS.set.flag}`, `${key}=${value}`];
-  }
-  // The default memory limit is displayed as a formula, which the flag does not accept.
-  const isDefaultMemory = setting === SETTINGS.memoryBytes.flag && previous.memoryBytes === null;
-  return [`--${setting}`, isDefaultMemory ? 'none' : is];
 }

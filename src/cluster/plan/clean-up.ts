@@ -17,6 +17,8 @@ export interface StageFailure {
   readonly wasStartRefused?: boolean;
   /** The results of the waits for members whose data is older than this command. */
   readonly checks?: readonly ReadinessResult[];
+  /** Whether one of those members was still starting when the time ran out. */
+  readonly isStillStarting?: boolean;
 }
 
 /** With `needed`, the resources now belong to the ensemble, so the error does not report them as left behind. */
@@ -32,6 +34,8 @@ export function decideCleanUp(failure: StageFailure): CleanUp {
   if (failure.changesUsers) return 'needed';
   // A problem in the data cannot be seen or fixed without the containers.
   if (failure.wasStartRefused || checks.some(hasFaultyData)) return 'needed';
+  // A slow start would have to begin again.
+  if (failure.isStillStarting) return 'needed';
   return failure.keepOnFailure && !failure.triesOtherPorts ? 'keep-on-request' : 'remove';
 }
 

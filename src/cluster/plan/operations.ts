@@ -49,11 +49,15 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly member: DesiredMember;
       readonly old: ObservedMember;
       readonly changes: readonly string[];
+      /** Whether the member's server has crashed with its current settings. */
+      readonly hasCrashed: boolean;
       /**
        * Whether the member was healthy when the plan was made. If so, it is stopped only while all others are in sync,
        * and has to be in sync again before the next step.
        */
       readonly isHealthy: boolean;
+      /** The voters that keep the quorum while a member of unknown health is stopped. They must be in sync first. */
+      readonly quorum?: readonly number[];
       readonly position: string;
     }
   | {
@@ -61,6 +65,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly member: DesiredMember;
       readonly old: ObservedMember;
       readonly isHealthy: boolean;
+      readonly quorum?: readonly number[];
       readonly position: string;
       /** Whether only the member's users are updated, while all its other files and settings stay. */
       readonly onlyUsers?: boolean;

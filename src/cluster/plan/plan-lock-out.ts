@@ -8,7 +8,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { unreachableMembers } from '../observe/security/trust.js';
 import { membersOf, recordInUse } from '../observe/addresses.js';
 import type { Operation, OperationPlan } from './operations.js';
-import { describeOutage, restartOperations, type ClusterHealth } from './plan-roll.js';
+import { describeOutage, restartOperations, type ClusterHealth, describeUnverifiedQuorum } from './plan-roll.js';
 import type { Consequence } from '../model/consequence.js';
 
 export interface LockOutPlan extends OperationPlan {
@@ -72,8 +72,11 @@ function planWithdrawal(member: DesiredMember, observed: ObservedEnsemble, after
 function describeConsequences(
   members: readonly DesiredMember[],
   restarted: readonly DesiredMember[],
-  { healthy }: ClusterHealth,
+  health: ClusterHealth,
 ): Pick<LockOutPlan, 'questions' | 'implied'> {
+  const { healthy } = health;
+  const unverified = describeUnverifiedQuorum(members, restarted, health);
+  if (unverified.length > 0) return { questions: unverified, implied: [] };
   const voters = members.filter(({ role }) => role === 'participant').map(({ id }) => id);
   const serving = voters.filter((id) => healthy.has(id));
   const restartedVoters = serving.filter((id) => restarted.some((member) => member.id === id));

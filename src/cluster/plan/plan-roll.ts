@@ -1,43 +1,60 @@
 /**
  * Plans to replace or restart members one at a time without losing the quorum. This decides the order, and what the
  * user has to confirm. Unhealthy members come first and do not wait for the others, because the quorum does not depend
- * on them. Observers and followers come next, and the leader is last. Pure.
+ * on them. Members of unknown health come next, then observers and followers, and the leader is last. Pure.
  */
 import type { OutdatedMember } from './change.js';
 import type { DesiredMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation } from './operations.js';
 import type { Consequence } from '../model/consequence.js';
+import { quorumOf } from '../../servers/health/index.js';
+import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import { membersOf } from '../observe/addresses.js';
 
 /** Health of the members when the plan was made. */
 export interface ClusterHealth {
   readonly leader: number | null;
   /** The ids of the members that are in sync, even if they have different data or have crashed before. */
   readonly healthy: ReadonlySet<number>;
+  /** The other members that run and are not crashing. The quorum may depend on them, but they do not count for it. */
+  readonly unknown: readonly number[];
+  readonly crashed?: readonly number[];
   /** The stopped members that must not start until the other stopped members have started. */
   readonly late?: readonly number[];
 }
 
-/** Sorts members for a rolling restart: stopped members, unhealthy members, observers, followers, and the leader. */
+/** Sorts members for a rolling restart: stopped, unhealthy and unknown ones, observers, followers, and the leader. */
 export function sortForRoll<T extends { readonly member: DesiredMember }>(
   items: readonly T[],
   { members }: Pick<ObservedEnsemble, 'members'>,
-  { leader, healthy, late = [] }: ClusterHealth,
+  { leader, healthy, unknown, late = [] }: ClusterHealth,
 ): T[] {
   const rank = ({ member: { id, role } }: T): number => {
     if (members.get(id)?.container.state !== 'running') return late.includes(id) ? 1 : 0;
-    if (!healthy.has(id)) return 2;
-    if (id === leader) return 5;
-    return role === 'observer' ? 3 : 4;
+    if (!healthy.has(id)) return unknown.includes(id) ? 3 : 2;
+    if (id === leader) return 6;
+    return role === 'observer' ? 4 : 5;
   };
   return [...items].sort((a, b) => rank(a) - rank(b) || a.member.id - b.member.id);
 }
 
-const positionOf = (member: DesiredMember, { leader, healthy }: ClusterHealth): string => {
+const positionOf = (member: DesiredMember, { leader, healthy, unknown }: ClusterHealth): string => {
+  if (unknown.includes(member.id)) return 'health unknown';
   if (!healthy.has(member.id)) return 'unhealthy';
   if (member.id === leader) return 'leader';
   return member.role === 'observer' ? 'observer' : 'follower';
 };
+
+/** Returns the healthy voters, or undefined if they are too few for a quorum. */
+function findVerifiedQuorum(members: readonly DesiredMember[], { healthy }: ClusterHealth): number[] | undefined {
+  const voters = members.filter(({ role }) => role === 'participant').map(({ id }) => id);
+  const verified = voters.filter((id) => healthy.has(id));
+  return verified.length >= quorumOf(voters.length) ? verified : undefined;
+}
+
+const quorumFor = ({ id }: DesiredMember, observed: ObservedEnsemble, health: ClusterHealth): number[] | undefined =>
+  health.unknown.includes(id) ? findVerifiedQuorum(membersOf(observed), health) : undefined;
 
 type RollingOperation = Extract<Operation, { kind: 'roll-member' | 'restart-member' }>;
 
@@ -63,9 +80,17 @@ export function rollOperations(
       // Changing a member's port needs a quorum, so such a step waits for the others even if the member is unhealthy.
       const isHealthy = isMoved || health.healthy.has(member.id);
       const position = positionOf(member, health);
-      const base = { key: `roll-${member.id}`, after: [], member, old, isHealthy };
+      const base = {
+        key: `roll-${member.id}`,
+        after: [],
+        member,
+        old,
+        isHealthy,
+        quorum: quorumFor(member, observed, health),
+      };
       if (keepsContainer) return [{ ...base, kind: 'restart-member', position: `${position}; ${changes.join(', ')}` }];
-      return [{ ...base, kind: 'roll-member', changes, position }];
+      const hasCrashed = health.crashed?.includes(member.id) ?? false;
+      return [{ ...base, kind: 'roll-member', changes, position, hasCrashed }];
     },
   );
   return chainSteps(rollingSteps, before);
@@ -95,7 +120,10 @@ export function restartOperations(
     if (!old) return [];
     const isHealthy = health.healthy.has(member.id);
     const position = positionOf(member, health);
-    return [{ key: `restart-${member.id}`, after: [], kind: 'restart-member', member, old, isHealthy, position }];
+    const quorum = quorumFor(member, observed, health);
+    return [
+      { key: `restart-${member.id}`, after: [], kind: 'restart-member', member, old, isHealthy, quorum, position },
+    ];
   });
   const orphanKeys = orphans.map(({ key }) => key);
   return [...orphans, ...chainSteps(rollingSteps, orphanKeys)];
@@ -108,11 +136,27 @@ export function restartOperations(
 export function describeRollOutage(
   members: readonly DesiredMember[],
   rolled: readonly { readonly member: DesiredMember }[],
-  { healthy }: ClusterHealth,
+  health: ClusterHealth,
 ): Consequence[] {
   const voters = members.filter(({ role }) => role === 'participant');
-  const healthyVoters = rolled.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
-  return healthyVoters.length === 0 ? [] : describeOutage(voters.length);
+  const stopped = rolled.map(({ member }) => member);
+  const mayServe = ({ id, role }: DesiredMember): boolean =>
+    role === 'participant' && (health.healthy.has(id) || health.unknown.includes(id));
+  if (!stopped.some(mayServe)) return [];
+  return [...describeOutage(voters.length), ...describeUnverifiedQuorum(members, stopped, health)];
+}
+
+/** Describes the risk of stopping voters of unknown health, unless the healthy ones form a quorum without them. */
+export function describeUnverifiedQuorum(
+  members: readonly DesiredMember[],
+  stopped: readonly DesiredMember[],
+  health: ClusterHealth,
+): Consequence[] {
+  const voters = members.filter(({ role }) => role === 'participant').map(({ id }) => id);
+  const ids = stopped.map(({ id }) => id).filter((id) => voters.includes(id) && health.unknown.includes(id));
+  if (voters.length <= 2 || ids.length === 0 || findVerifiedQuorum(members, health)) return [];
+  const text = `a possible outage: it stops ${formatMemberIds(ids)}, which may only be slow, although no quorum is known to be in sync`;
+  return [{ kind: 'unverified-quorum', subjects: ids, text }];
 }
 
 /** Describes the outage that a rolling restart causes with this number of voting members. Empty if there is none. */

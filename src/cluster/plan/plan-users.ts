@@ -7,6 +7,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { findCertificate, missingUsers, removedIds, unreachableMembers } from '../observe/security/trust.js';
 import type { MemberTrust } from '../topology/member-trust.js';
 import type { Operation } from './operations.js';
+import { findProtectedMembers } from '../health/liveness.js';
 
 /** The change to the users that one member still has to apply. */
 export interface UserUpdate {
@@ -27,7 +28,7 @@ export function planUserUpdates(
     const removals = removedIds(security, trust).map((id) => describeRemoval(observed, security, id));
     const view = views.find(({ id }) => id === trust.id);
     // Only a restart ends the connections of a removed user.
-    const mayReload = removals.length === 0 && usesTls(observed.record) && view !== undefined && canReload(view);
+    const mayReload = removals.length === 0 && usesTls(observed.record) && view !== undefined && canReload(view, views);
     const reloadFrom = mayReload ? trust.reloadable : undefined;
     return [trust.id, { changes: [...additions, ...removals], ...(reloadFrom !== undefined && { reloadFrom }) }];
   });
@@ -46,9 +47,13 @@ function describeRemoval(observed: ObservedEnsemble, { users }: Security, id: st
   return hasOtherCertificate ? `remove an old certificate of user ${user.name}` : `remove user ${user.name}`;
 }
 
-/** Returns whether a member can reload its users. It must be serving clients, or the reload cannot be verified. */
-function canReload({ health: { status } }: MemberView): boolean {
-  if (!status?.mode || !status.version) return false;
+/**
+ * Returns whether a member can reload its users. The reload is verified once the member serves clients, so a member
+ * that may only be slow gets the chance to do that.
+ */
+function canReload(member: MemberView, all: readonly MemberView[]): boolean {
+  const { status } = member.health;
+  if (!status?.mode || !status.version) return findProtectedMembers(all).includes(member);
   return findSettingWarning('client.certReload', status.version) === undefined;
 }
 

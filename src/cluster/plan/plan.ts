@@ -125,7 +125,7 @@ function startChangingMembers(record: EnsembleRecord, { members: existing }: Obs
   }));
 }
 
-const NONE_HEALTHY: ClusterHealth = { leader: null, healthy: new Set() };
+const NONE_HEALTHY: ClusterHealth = { leader: null, healthy: new Set(), unknown: [] };
 
 const allDifferences = (
   { explicitSettings, creation }: PlanRequest,

@@ -9,6 +9,7 @@ import { quorumOf, hasTimedOut, isVoter } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import type { MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
+import { findProtectedMembers } from '../health/liveness.js';
 
 export interface QuorumRisk {
   readonly name: string;
@@ -31,21 +32,31 @@ const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as c
 export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
   const voterIds = members.filter(isVoter).map(({ id }) => id);
   const voters = evaluateReadiness(members).evaluations.filter(({ id }) => voterIds.includes(id));
-  const serving = voters.filter(({ serves }) => serves !== false).map(({ id }) => id);
+  const presumed = findPresumedVoters(members);
+  const serving = voters.filter(({ id, serves }) => serves !== false || presumed.includes(id)).map(({ id }) => id);
   const remaining = voters.filter(({ id, inSync }) => inSync === true && !affected.includes(id));
   const needed = quorumOf(voters.length);
   if (serving.length < needed || remaining.length >= needed || !serving.some((id) => affected.includes(id)))
     return undefined;
   const ids = [...new Set(affected)];
   const slow = members.filter((member) => hasTimedOut(member) && !affected.includes(member.id)).map(({ id }) => id);
+  const verb = presumed.length > 0 ? 'may be' : 'are';
   const timeouts = slow.length > 0 ? `. There was no response in time from ${formatMemberIds(slow)}` : '';
   return new ZkdError(
     'refused',
     `${GERUNDS[command]} ${formatMemberIds(ids)} would break the quorum of ensemble "${name}": ` +
-      `${serving.length} of ${voters.length} voting members are serving, ${remaining.length} would be left in sync, and a quorum needs ${needed}${timeouts}`,
+      `${serving.length} of ${voters.length} voting members ${verb} serving, ${remaining.length} would be left in sync, and a quorum needs ${needed}${timeouts}`,
     {
       suggestions: [cmd`zkd cluster status ${name}`, 'Run the same command with --force'],
       details: { cluster: name, members: ids, serving, needed, override: '--force' },
     },
   );
+}
+
+/** Returns the voters that are assumed to have a quorum, because at least one of them has not reported its state. */
+function findPresumedVoters(members: readonly MemberView[]): number[] {
+  const voters = findProtectedMembers(members).filter(isVoter);
+  const hasReported = ({ health }: MemberView): boolean =>
+    health.probeFailure === null || health.probeFailure === 'not-serving';
+  return voters.every(hasReported) ? [] : voters.map(({ id }) => id);
 }

@@ -18,3 +18,4 @@ export { readTlsMismatch } from './tls-mismatch.js';
 export { NEEDED_INFO_MESSAGES } from './needed-messages.js';
 export { analyzeOutage } from './saved/explain-outage.js';
 export { OutageTracker } from './saved/outage-tracker.js';
+export { findStartPhase, type StartPhase } from './start-phase.js';

@@ -159,7 +159,13 @@ itInSoak('a second network that has taken the port is disconnected', async () =>
 itInSoak('a member that hangs is restarted', async () => {
   await start();
   await docker('kill', '--signal', 'STOP', member(1));
-  await expectSuggestedFix(name, /does not respond/, `zkd cluster restart ${name} --member 1`);
+  const restart = ['cluster', 'restart', name, '--member', '1'];
+  const readFixes = async () => (await fetchStatus(name)).suggestions;
+  await expect
+    .poll(readFixes, { timeout: 60_000 })
+    .toEqual([`zkd cluster wait ${name} --timeout 1m`, `If member 1 still does not respond: zkd ${restart.join(' ')}`]);
+  await succeed(restart);
+  expect((await fetchStatus(name)).causes).toEqual([]);
 });
 
 itInSoak('a steady writer causes no false alarm, and a watch writes nothing', async () => {

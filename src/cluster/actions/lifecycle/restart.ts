@@ -25,7 +25,7 @@ import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, assertReachable } from '../../observe/addresses.js';
 import { readClusterHealth } from '../../gather/cluster-health.js';
 import { refuseEmptiedMembers } from '../../apply/unusable-data.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../../action-context.js';
 
 export interface RestartRequest {
@@ -45,8 +45,8 @@ export interface RestartResult extends ActionResult {
 /**
  * Restarts the ensemble or some of its members, and starts those that are stopped. A healthy member is restarted only
  * while all others are in sync. The command exits with code 7 if a member does not get back in sync. Rejects with
- * `refused` if restarting selected members would break a healthy quorum; restarting the whole ensemble is always
- * allowed.
+ * `refused` if restarting selected members would break a healthy quorum; the same holds for members that may only
+ * be slow in a restart of the whole ensemble.
  */
 export async function restartMembers(request: RestartRequest, context: ActionContext): Promise<RestartResult> {
   const startedAt = performance.now();
@@ -60,10 +60,14 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
-  const flags = [...members.flatMap((id) => ['--member', id]), ...(force ? ['--force'] : [])];
-  const recoveryCommands = [cmd`zkd cluster restart ${name} ${flags}`];
+  // With one or two voters, the restart of a single member has to be forced.
+  const consent = force || plan.record.settings.size <= 2 ? ['--force'] : [];
+  const continuation = (remaining: readonly number[]): Suggestion[] => {
+    const flags = remaining.flatMap((id) => ['--member', id]);
+    return remaining.length > 0 ? [cmd`zkd cluster restart ${name} ${flags} ${consent}`] : [];
+  };
   const rollingSteps = createRollingSteps(
-    { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: force },
+    { name, timeoutMs, verb: 'restarted', order, continuation, isForced: force },
     context,
   );
   const startGate = createStartGate(observed, plan, timeoutMs, context);
@@ -101,10 +105,12 @@ async function checkRestart(
   const chosen = existing.map(({ id }) => id);
   if (!force && existing.some(({ container }) => isUp(container))) assertReachable(engine, observed);
   await refuseEmptiedMembers(observed, context);
-  const { health, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer });
+  const givenUp = force ? [...observed.members.keys()] : members;
+  const { health, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer, givenUp });
   // Members are restarted one at a time, so each is checked separately.
-  const guarded = members.length > 0 && !force ? chosen : [];
-  for (const id of guarded) {
+  const endangered = observed.record.settings.size > 2 ? health.unknown : [];
+  const guarded = members.length > 0 ? chosen : endangered;
+  for (const id of force ? [] : guarded) {
     const loss = findQuorumLoss({ name, members: view.members, affected: [id], command: 'restart' });
     if (loss) throw loss;
   }
@@ -138,5 +144,5 @@ function planRestart(
 
 /** Lets a restart start without waiting for the other members, by treating the member as unhealthy. */
 function withoutWaiting(operation: Operation): Operation {
-  return operation.kind === 'restart-member' ? { ...operation, isHealthy: false } : operation;
+  return operation.kind === 'restart-member' ? { ...operation, isHealthy: false, quorum: undefined } : operation;
 }

@@ -34,7 +34,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
   const startedAt = performance.now();
   const { engine, probe, observer, signal } = context;
   const { name, force } = request;
-  const observed = await observe(engine, name);
+  const observed = await observe(engine, name, { details: request.members.length > 0 });
   if (!observed.record) throw noSuchEnsemble(name);
   const chosen = chooseMembers(observed, request.members);
   if (request.members.length > 0 && !force && chosen.some(({ container }) => isUp(container))) {

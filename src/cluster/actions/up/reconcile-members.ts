@@ -6,16 +6,18 @@ import { createRollingSteps } from '../../apply/rolling-steps.js';
 import { createStartGate } from '../../apply/start-gate.js';
 import { cleanUpAfterFailure, noQuorumForRecreationError } from '../../apply/up-failure.js';
 import type { ActionContext } from '../../../action-context.js';
-import { awaitReady } from '../../health/await-ready.js';
-import type { Cluster, ReadinessResult } from '../../../servers/health/index.js';
+import { awaitReady, type AwaitResult } from '../../health/await-ready.js';
+import type { Cluster } from '../../../servers/health/index.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
-import { suggestUndo } from '../../plan/change.js';
 import { disputedSyncError } from '../../plan/dispute-guard.js';
 import type { MembersStage } from '../../plan/stages.js';
 import { suggestContinuation, type UpRequest } from '../../plan/up-request.js';
 import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
 import { decideCleanUp } from '../../plan/clean-up.js';
 import type { Round, UpRun } from './up-run.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import { findPreviousValues } from '../../model/undo.js';
+import { isStarting } from '../../health/liveness.js';
 
 /** The state of one run of the stage. */
 interface Reconciliation {
@@ -23,7 +25,7 @@ interface Reconciliation {
   readonly request: UpRequest;
   readonly observed: ObservedEnsemble;
   /** The results of the waits so far. */
-  readonly checks: ReadinessResult[];
+  readonly checks: AwaitResult[];
   wasStartRefused: boolean;
 }
 
@@ -41,8 +43,12 @@ export async function reconcileMembers(
   const rollingSteps = createReplacementSteps(run, context);
   const startGate = createWatchedStartGate(run, context);
   const waits = createDataWaits(run, context);
+  let isRecordSaved = plan.operations.every(({ kind }) => kind !== 'record-change');
   try {
-    const onRecordSaved = (): void => upRun.noteSavedSettings(plan);
+    const onRecordSaved = (): void => {
+      isRecordSaved = true;
+      upRun.noteSavedSettings(plan);
+    };
     const hooks = { waits, rollingSteps, startGate, onRecordSaved };
     await applyPlan({ engine, plan, observed, observer, signal, created, probe, ...hooks, ...(data && { data }) });
     const cluster = awaited
@@ -50,6 +56,7 @@ export async function reconcileMembers(
       : await describeCurrentCluster(request.name, context);
     return { cluster, outages: rollingSteps.outages };
   } catch (error) {
+    const checks = plan.isCreation || data ? [] : run.checks;
     const cleanUp = decideCleanUp({
       error,
       started: created.started,
@@ -57,20 +64,25 @@ export async function reconcileMembers(
       triesOtherPorts: mayChangePorts && upRun.canTryOtherPorts(error),
       changesUsers: request.users !== undefined && !plan.isCreation,
       wasStartRefused: run.wasStartRefused,
-      checks: plan.isCreation || data ? [] : run.checks,
+      checks: checks.map(({ readiness }) => readiness),
+      isStillStarting: checks.at(-1)?.ensemble.members.some(isStarting),
     });
-    throw await cleanUpAfterFailure(error, request, { engine, cleanUp, created, observed, plan });
+    const failedWait = run.checks.find(({ outcome }) => outcome !== 'ready');
+    const failure = isRecordSaved ? rollingSteps.explainFailure(error, failedWait) : error;
+    throw await cleanUpAfterFailure(failure, request, { engine, cleanUp, created, observed, plan });
   }
 }
 
 function createReplacementSteps({ plan, request, observed }: Reconciliation, context: ActionContext): RollingSteps {
   const { name, timeoutMs } = request;
   const order = plan.operations.flatMap((operation) => ('position' in operation ? [operation.member.id] : []));
-  const recoveryCommands = [
-    suggestContinuation(request),
-    ...suggestUndo(name, plan.differences, observed.record?.settings),
-  ];
-  return createRollingSteps({ name, timeoutMs, verb: 'replaced', order, recoveryCommands, isForced: false }, context);
+  const continuation = (): Suggestion[] => [suggestContinuation(request)];
+  const previous = observed.record && findPreviousValues(observed.record, plan.record);
+  const needsConsent = plan.record.settings.size <= 2;
+  return createRollingSteps(
+    { name, timeoutMs, verb: 'replaced', order, continuation, previous, needsConsent, isForced: false },
+    context,
+  );
 }
 
 /** Creates the check that runs before each member starts, and notes whether it rejects. */
@@ -88,10 +100,17 @@ function createDataWaits(run: Reconciliation, context: ActionContext): DataWaits
   const { plan, request } = run;
   const { name } = request;
   return {
+    async awaitMember(id) {
+      const result = await awaitMembers(request, context, {
+        only: [id],
+        stepName: `wait until member ${id} is in sync`,
+      });
+      await requireReadyCluster(request, result, context.engine);
+    },
     async awaitQuorum(ids) {
       const stepName = `wait until members ${ids.join(', ')} are in sync`;
       const result = await awaitMembers(request, context, { only: ids, stepName });
-      run.checks.push(result.readiness);
+      run.checks.push(result);
       if (result.outcome === 'ready') return;
       const waiting = plan.members.map(({ id }) => id).filter((id) => !ids.includes(id));
       if (result.readiness.dispute) throw disputedSyncError(result.ensemble, waiting);
@@ -112,6 +131,6 @@ async function awaitReadyCluster(
     plan.operations.length === 0
       ? await awaitReady(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, only, isUnchanged: true })
       : await awaitMembers(request, context, { only, stepName: 'wait until the ensemble is ready' });
-  run.checks.push(result.readiness);
+  run.checks.push(result);
   return requireReadyCluster(request, result, engine);
 }

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isUp, type Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
-import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { rollBack, type Rollback } from '../../../runtime/rollback.js';
 import { nothingCreated, type CreatedResources } from '../../apply/apply-context.js';
 import { membershipOf, type MemberEntry, type DesiredMember } from '../../model/members.js';
@@ -53,9 +53,9 @@ export async function resizeEnsemble(
   const { engine, observer, signal } = context;
   const created = nothingCreated();
   const order = plan.restarted ? [plan.restarted.id] : [];
-  const recoveryCommands = [suggestContinuation(request)];
+  const continuation = (): Suggestion[] => [suggestContinuation(request)];
   const rollingSteps = createRollingSteps(
-    { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: false },
+    { name, timeoutMs, verb: 'restarted', order, continuation, isForced: false },
     context,
   );
   const resizeWaits = createResizeWaits(plan, request, context);

@@ -30,9 +30,11 @@ import {
   changeOptionsOf,
   warnInDryRun,
   type ChangeQuestion,
+  formatMeaning,
 } from '../questions.js';
 import type { ConfirmedRound, NextRound, Round, UpOutcome, UpRun } from './up-run.js';
 import { waitUntilIdle } from '../wait-until-idle.js';
+import { USE_LONGER_TIMEOUT } from '../../apply/up-failure.js';
 
 export async function observeRound(
   { scope, request }: NextRound,
@@ -164,12 +166,26 @@ export function previewRound(round: Round, run: UpRun, { observer }: ActionConte
 export async function confirmRound(round: Round, run: UpRun, context: UpContext): Promise<ConfirmedRound> {
   const { request, observed } = round;
   const questions = questionsOf(round, run);
-  if (request.announcesConsequences) for (const { meaning } of questions) context.observer.warn(meaning);
+  if (request.announcesConsequences) {
+    refuseUnverifiedQuorum(round);
+    for (const { meaning } of questions) context.observer.warn(meaning);
+  }
   await confirmChange({ steps: stepsOf(round), questions }, changeOptionsOf(request, context));
   const mayBeStale = round.scope === 'all' && questions.length > 0 && !request.yes;
   const current = mayBeStale ? await observeAfterPrompt(round, run, context) : observed;
   run.accept(consequencesOf(round));
   return { ...round, current };
+}
+
+/** Rejects an outage that the user cannot have expected, so that running the command is no consent to it. */
+function refuseUnverifiedQuorum(round: Round): void {
+  const { name } = round.request;
+  const risk = consequencesOf(round).find(({ kind }) => kind === 'unverified-quorum');
+  if (!risk) return;
+  throw new ZkdError('timeout', formatMeaning(name, [risk.text]), {
+    suggestions: [USE_LONGER_TIMEOUT, cmd`zkd cluster status ${name}`],
+    details: { cluster: name },
+  });
 }
 
 function questionsOf({ stages, request, observed: { record } }: Round, { confirmed }: UpRun): ChangeQuestion[] {

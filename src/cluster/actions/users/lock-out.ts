@@ -98,9 +98,9 @@ export async function lockOut(
     if (questions.length > 0 && !yes) await refuseChangedRecord(observed, context);
     plan.implied.forEach(warn);
     await saveProgress(engine, progress);
-    const recoveryCommands = [request.continuation];
+    const continuation = (): Suggestion[] => [request.continuation];
     const rollingSteps = createRollingSteps(
-      { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: false, skipped: plan.unavailable },
+      { name, timeoutMs, verb: 'restarted', order, continuation, isForced: false, skipped: plan.unavailable },
       context,
     );
     await applyPlan({ engine, plan, observed, observer, signal, rollingSteps });

@@ -6,7 +6,7 @@ import type { Engine, LogLine } from '../../../engine/index.js';
 import { MYID_FILE } from '../../model/names.js';
 import { hasCrashedRecently } from '../problems/container-problems.js';
 import { findLogProblem } from '../problems/log-problems.js';
-import { analyzeLog, isEvidenceLine } from '../../../servers/server-log/index.js';
+import { analyzeLog, isEvidenceLine, findStartPhase, type StartPhase } from '../../../servers/server-log/index.js';
 import type { Evidence, MemberView } from '../member-view.js';
 import { hasRoundTrip } from '../../../servers/health/index.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
@@ -19,6 +19,8 @@ const MAX_LOG_LINES = 20_000;
 const RECENT_REJECTION_MS = 10_000;
 /** The space that a server preallocates for each transaction log. */
 const MIN_FREE_KIB = 64 * 1024;
+/** A server that spends longer than this in one phase of its start is assumed to hang. */
+const MAX_PHASE_MS = 15 * 60_000;
 
 const needsEvidence = (member: MemberView): boolean =>
   member.health.probeFailure !== null || !hasRoundTrip(member) || hasCrashedRecently(member);
@@ -73,8 +75,14 @@ async function readEvidence(
     findings,
     myid: myid?.toString('utf8').trim() ?? null,
     hasFreeSpace,
+    startPhase: readStartPhase(lines, nowMs),
   };
   return { evidence, hasRejectedConnection };
+}
+
+function readStartPhase(lines: readonly LogLine[], nowMs = Date.now()): StartPhase | undefined {
+  const start = findStartPhase(lines);
+  return start && nowMs - Date.parse(start.since.time) < MAX_PHASE_MS ? start.phase : undefined;
 }
 
 async function readLog(engine: Engine, { container, details }: ObservedMember): Promise<LogLine[]> {

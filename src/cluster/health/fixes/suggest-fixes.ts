@@ -14,6 +14,9 @@ import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } fr
 import { bufferSizeFor } from '../../../servers/server-log/index.js';
 import { isNeverStarted } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
+import { suggestUndo } from '../../model/undo.js';
+import { isStarting, mayBeSlow } from '../liveness.js';
+import { consentFlags, findSuspectedChange } from './undo-change.js';
 
 /** Returns the fixes for an ensemble, in the order in which to run them. */
 export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
@@ -40,8 +43,9 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
     .flatMap(({ id, problem }) => (problem ? [{ id, remedy: problem.remedy }] : []))
     .filter(({ id }) => disputed?.includes(id) ?? true)
     .sort((a, b) => LAST_ACTIONS.indexOf(a.remedy.action) - LAST_ACTIONS.indexOf(b.remedy.action))
-    .flatMap(({ id, remedy }) => suggestCommands(remedy, id, view, readiness));
-  const fixes = [...memberFixes, ...suggestReplacingLostHosts(lostHosts, observed)];
+    .flatMap(({ id, remedy }) => suggestForMember(remedy, id, view, readiness));
+  const undo = suggestUndo(name, findSuspectedChange(view, readiness) ?? {}, consentFlags(view, readiness));
+  const fixes = [...undo, ...memberFixes, ...suggestReplacingLostHosts(lostHosts, observed)];
   return fixes.length > 0 ? uniqueSuggestions(fixes) : [cmd`zkd cluster logs ${name} --tail 50`];
 }
 
@@ -53,17 +57,25 @@ function hasObserverWithData(view: EnsembleView): boolean {
 /** The actions that are suggested last, in this order, because they need the other members to be running. */
 const LAST_ACTIONS: readonly Remedy['action'][] = ['restart', 'other-leader', 'rebuild', 'logs'];
 
-function suggestCommands(
-  remedy: Remedy,
-  id: number,
-  view: EnsembleView,
-  { leader, evaluations, dispute }: ReadinessResult,
-): Suggestion[] {
+const suggestWaiting = (name: string): Advice => cmd`zkd cluster wait ${name} --timeout 5m`;
+
+/** Suggests more time before a restart if the member may only be slow, and no restart at all during its start. */
+function suggestForMember(remedy: Remedy, id: number, view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
+  const { name } = view.observed;
+  const member = view.members.find((candidate) => candidate.id === id);
+  if (member && isStarting(member) && remedy.action === 'nothing') return [suggestWaiting(name)];
+  const commands = suggestCommands(remedy, id, view, readiness);
+  if (!member || !mayBeSlow(member) || remedy.action !== 'restart') return commands;
+  const restarts = commands.map((command) => advice`If member ${id} still does not respond: ${command}`);
+  return [cmd`zkd cluster wait ${name} --timeout 1m`, ...restarts];
+}
+
+function suggestCommands(remedy: Remedy, id: number, view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
+  const { leader, evaluations, dispute } = readiness;
   const { name, record } = view.observed;
   const { size, heapBytes, memoryBytes } = record?.settings ?? DEFAULT_SETTINGS;
   const upCommand = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
-  // With one or two voters, a change causes a short outage, which the user has to confirm.
-  const suggestChange = (...flags: string[]): Advice[] => [upCommand(...flags, ...(size > 2 ? [] : ['--yes']))];
+  const suggestChange = (...flags: string[]): Advice[] => [upCommand(...flags, ...consentFlags(view, readiness))];
   const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + NON_HEAP_MEMORY_BYTES))];
   // All rebuilds go into one command, because a rebuild waits until all other members are healthy.
   const rebuilds = evaluations.flatMap((evaluation) =>

@@ -9,6 +9,8 @@ import type { ObservedMember } from '../../observe/observe.js';
 /** The exit code of a member on a swarm whose host does not have its data. */
 export const DATA_ELSEWHERE_EXIT_CODE = 79;
 const KILLED_EXIT_CODE = 137;
+/** The exit codes after SIGKILL, after SIGTERM, and after a crash of the engine or its host. */
+const STOPPED_EXIT_CODES = [KILLED_EXIT_CODE, 143, 255];
 
 /** Returns whether the engine keeps restarting a member that does not serve, so that waiting longer will not help. */
 export function isCrashLoop(member: MemberView): boolean {
@@ -35,6 +37,19 @@ const uptimeMs = ({ observed }: MemberView): number => Date.now() - Date.parse(o
 /** Returns whether the engine has recently restarted a member after a crash. Reboots and manual starts do not count. */
 export const hasCrashedRecently = (member: MemberView): boolean =>
   (member.observed?.details?.restarts ?? 0) > 0 && uptimeMs(member) < RECOVERY_MS;
+
+/** Returns whether a member's server has exited by itself, as opposed to a stop, a kill or a reboot. */
+export function hasCrashed(member: MemberView): boolean {
+  const { observed, evidence } = member;
+  if (isCrashLoop(member)) return true;
+  if (observed?.container.state === 'running')
+    return hasCrashedRecently(member) && findFatal(evidence?.lastCrash ?? []) !== undefined;
+  const { exitCode = null, outOfMemory = false } = observed?.details ?? {};
+  if (outOfMemory) return true;
+  if (exitCode === null || STOPPED_EXIT_CODES.includes(exitCode)) return false;
+  // A server exits with 0 if an error ends its main thread.
+  return exitCode !== 0 || findFatal(evidence?.logTail ?? []) !== undefined;
+}
 
 /** Returns the problem of a member that is serving requests now, but is likely to crash again. */
 export function findCrashProblem(member: MemberView): Problem | undefined {

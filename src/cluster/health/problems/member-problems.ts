@@ -10,6 +10,8 @@ import {
 } from '../../../servers/health/index.js';
 import type { MemberView } from '../member-view.js';
 import { findContainerProblem, findProblemInEvidence } from './container-problems.js';
+import type { StartPhase } from '../../../servers/server-log/index.js';
+import { startPhaseOf } from '../liveness.js';
 
 interface Election {
   readonly voters: number;
@@ -26,7 +28,16 @@ export function findAccessProblem(member: MemberView): Problem | undefined {
   return createProblem(swarmError, 'nothing');
 }
 
+const START_CAUSES: Readonly<Record<StartPhase, string>> = {
+  launching: 'it is still starting',
+  loading: 'it is still loading its data',
+  joining: 'it is still starting, and has loaded its data',
+  syncing: 'it is still receiving data from the leader',
+};
+
 export function explainMissingMode(member: MemberView, all: readonly MemberView[]): Problem {
+  const phase = startPhaseOf(member);
+  if (phase) return createProblem(START_CAUSES[phase], 'nothing');
   const voters = all.filter(isVoter);
   const election: Election = {
     voters: voters.length,

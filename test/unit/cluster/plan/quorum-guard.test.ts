@@ -11,9 +11,10 @@ import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const RECORD = sampleRecord({ size: 9 });
 
-type MemberCondition = 'serving' | 'observing' | 'cut-off' | ProbeFailure;
+type MemberCondition = 'serving' | 'observing' | 'cut-off' | 'detached' | ProbeFailure;
 
 function member(id: number, condition: MemberCondition): MemberView {
+  if (condition === 'detached') return { ...member(id, 'port-closed'), isAttached: false };
   const isUnresponsive = condition !== 'serving' && condition !== 'observing' && condition !== 'cut-off';
   const mode = condition === 'observing' ? 'observer' : 'follower';
   const health: MemberHealth = {
@@ -73,13 +74,14 @@ describe('stopping or removing members', () => {
     ['the same one twice', ['serving', 'serving', 'serving'], [2, 2]],
     ['all observers', ['serving', 'observing', 'observing'], [2, 3]],
     ['a voter that does not serve', ['serving', 'serving', 'port-closed'], [3]],
-    ['what has no quorum', ['serving', 'port-closed', 'not-serving'], [1]],
+    ['what has no quorum', ['serving', 'detached', 'not-serving'], [1]],
     ['what is all silent', ['not-serving', 'not-serving', 'not-serving'], [1, 2, 3]],
     ['nobody', ['serving'], []],
   ])('is allowed: %s', (_, members, affected) => expect(lossOf(ensemble(...members), ...affected)).toBeUndefined());
 
   it.each<[string, MemberCondition[], number[]]>([
     ['the only one', ['serving'], [1]],
+    ['a voter whose partner is still starting', ['not-serving', 'port-closed', 'detached'], [1]],
     ['one of two', ['serving', 'serving'], [1]],
     ['two of four', ['serving', 'serving', 'serving', 'serving'], [1, 2]],
     ['the second of three', ['serving', 'serving', 'port-closed'], [1]],
@@ -101,7 +103,7 @@ describe('stopping or removing members', () => {
   });
 
   it('is rejected exactly if an existing quorum would be lost', () => {
-    const condition = fc.constantFrom<MemberCondition>('serving', 'observing', 'port-closed', 'not-serving');
+    const condition = fc.constantFrom<MemberCondition>('serving', 'observing', 'detached', 'not-serving');
     fc.assert(
       fc.property(
         fc.array(condition, { minLength: 1, maxLength: 9 }),

@@ -50,7 +50,7 @@ describe('waiting for ready', () => {
       'silent',
       async ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' }),
       'it does not respond on its client port (timeout)',
-      'zkd cluster restart zk --member 1',
+      'zkd cluster wait zk --timeout 1m',
     ],
   ])('times out with causes and a suggestion if members are %s', async (_, harm, cause, suggestion) => {
     const world = await upWorld();

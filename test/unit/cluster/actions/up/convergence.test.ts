@@ -86,7 +86,7 @@ async function apply({ engine, observer }: World, plan: Plan): Promise<void> {
     observed,
     observer,
     signal,
-    waits: { awaitQuorum: async () => undefined },
+    waits: { awaitMember: async () => undefined, awaitQuorum: async () => undefined },
   });
 }
 

@@ -2,8 +2,6 @@
 import { expect, it } from 'vitest';
 import { readStatus } from '../../../../../src/cluster/index.js';
 import { settingsVolumeName } from '../../../../../src/cluster/model/names.js';
-import { DEFAULT_SETTINGS } from '../../../../../src/cluster/model/settings.js';
-import { suggestUndo } from '../../../../../src/cluster/plan/change.js';
 import { ZkdError } from '../../../../../src/errors.js';
 import { LOG } from '../../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
@@ -49,7 +47,7 @@ it.each([
   expect(details['failedRollbacks']).toMatchObject(
     steps.map((step) => ({ step: expect.stringContaining(step) as string })),
   );
-  expect(suggestions).toEqual(['zkd cluster up zk']);
+  expect(suggestions).toEqual(['zkd cluster up zk', 'zkd cluster up zk --heap 256m']);
   expect((await world.inventory()).includes('container zkd-zk-1 running')).toBe(
     !steps.includes('start member 1 again'),
   );
@@ -89,27 +87,4 @@ it('a resize reports a saved change that it cannot cancel', async () => {
   world.broken.clear();
   await world.up({ explicitSettings: { size: 3, observers: 0 } });
   expect((await world.up()).cluster?.members).toHaveLength(3);
-});
-
-it('the suggestion to undo a roll does not print Java options', () => {
-  const found = [
-    { setting: 'heap', is: '256m', wanted: '512m' },
-    { setting: 'java-options', is: '-Dkey=hunter2', wanted: 'none' },
-  ];
-  const previous = { ...DEFAULT_SETTINGS, javaOptions: '-Dkey=hunter2' };
-  expect(suggestUndo('zk', found, previous)).toEqual([
-    'To undo the change, add the previous value of --java-options to: zkd cluster up zk --heap 256m',
-  ]);
-});
-
-it('the suggestion to undo a roll resets the settings that had no value', () => {
-  const previous = { ...DEFAULT_SETTINGS, set: { audit: 'none' } };
-  const found = [
-    { setting: 'memory', is: 'heap + 256m', wanted: '2g' },
-    { setting: 'set snapCount', is: 'none', wanted: '500' },
-    { setting: 'set audit', is: 'none', wanted: 'all' },
-  ];
-  expect(suggestUndo('zk', found, previous)).toEqual([
-    'zkd cluster up zk --memory none --set snapCount= --set audit=none',
-  ]);
 });

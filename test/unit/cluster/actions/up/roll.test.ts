@@ -253,7 +253,7 @@ describe('a member that recovers', () => {
     });
     world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const { plan, outages } = await world.up({ explicitSettings: HEAP_512, timeoutMs: 3000 });
-    expect(plan[1]).toContain('replace member 1 (unhealthy)');
+    expect(plan[1]).toContain('replace member 1 (health unknown)');
     expect(outages.map(({ member }) => member)).toContain(1);
     expect(running).toBe(2);
   });

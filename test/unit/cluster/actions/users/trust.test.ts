@@ -101,6 +101,24 @@ describe.each([false, true])('a new user (ephemeral ensemble: %s)', { timeout: 6
 });
 
 describe('a new user', { timeout: 60_000 }, () => {
+  it('reaches a stalled server by a reload, even after a timeout', async () => {
+    const world = await secureWorld({ size: 1 });
+    const { id } = world.engine.container('zkd-zk-1');
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
+    expect(await failureOf(add(world, 'alice'))).toMatchObject({ code: 'timeout' });
+    setTimeout(() => world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined), 18_000);
+    expect(restartsIn((await add(world, 'alice')).plan)).toEqual([]);
+    expect(world.engine.container('zkd-zk-1').id).toBe(id);
+    expect(await listUsers(world.engine, 'zk')).toMatchObject([{ state: 'active' }]);
+  });
+
+  it('is removed from a stalled majority only after a confirmation', async () => {
+    const world = await worldWithAlice();
+    for (const id of [1, 2]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'silent' });
+    expect(await failureOf(removeAlice(world))).toMatchObject({ code: 'usage' });
+    expect(await userCounts(world)).toEqual([1, 1, 1]);
+  });
+
   it('is listed as unfinished until the reload is verified, and up finishes that without a restart', async () => {
     const world = await secureWorld({ size: 1 });
     let writes = 0;

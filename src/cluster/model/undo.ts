@@ -1,0 +1,102 @@
+/**
+ * Describes how to undo a change of settings. Each container that a change creates has this in a label, because the
+ * previous settings are stored nowhere else once the last member has been replaced. Pure.
+ */
+import type { Labels } from '../../engine/index.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
+import { isSecretKey } from '../../runtime/text/redact.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { hasAlias } from './alias.js';
+import { firstPort } from './members.js';
+import { LABEL } from './names.js';
+import { readRecord, type EnsembleRecord } from './record.js';
+import { formatSetting, SETTINGS, settingsByChangePolicy, type Settings } from './settings.js';
+
+/** The previous values, by `SettingDifference.setting`. A value is null if it may be secret. */
+export type PreviousValues = Readonly<Record<string, string | null>>;
+
+const SET_PREFIX = 'set ';
+const UNDOABLE_KEYS = ['image', 'clientPort', ...settingsByChangePolicy('replace')] as const;
+
+/** Returns the values that lead back from `to` to `from`. A conversion to TLS and a first alias cannot be undone. */
+export function findPreviousValues(from: EnsembleRecord, to: EnsembleRecord): PreviousValues {
+  if (from.settings.secure !== to.settings.secure || hasAlias(from.settings) !== hasAlias(to.settings)) return {};
+  const before = listValues(from);
+  const after = listValues(to);
+  // If the tag has moved, only the id selects the previous image.
+  if (from.image.used === to.image.used && from.image.id !== to.image.id) before.set('image', from.image.id);
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (setting) => before.get(setting) !== after.get(setting),
+  );
+  // An empty value removes a key of zoo.cfg.
+  return Object.fromEntries(
+    changed.map((setting) => [setting, mayBeSecret(setting, from) ? null : (before.get(setting) ?? '')]),
+  );
+}
+
+/** Returns each setting in the form that its flag accepts. */
+function listValues(record: EnsembleRecord): Map<string, string> {
+  const { settings, image } = record;
+  const format = (key: keyof Settings): string => {
+    if (key === 'image') return image.used;
+    if (key === 'clientPort') return String(firstPort(record));
+    return settings[key] === null ? 'none' : formatSetting(key, settings[key]);
+  };
+  return new Map([
+    ...UNDOABLE_KEYS.map((key) => [SETTINGS[key].flag, format(key)] as const),
+    ...Object.entries(settings.set).map(([key, value]) => [`${SET_PREFIX}${key}`, value] as const),
+  ]);
+}
+
+const keyOf = (setting: string): string | undefined =>
+  setting.startsWith(SET_PREFIX) ? setting.slice(SET_PREFIX.length) : undefined;
+
+function mayBeSecret(setting: string, { settings }: EnsembleRecord): boolean {
+  if (setting === SETTINGS.javaOptions.flag) return settings.javaOptions !== null;
+  const key = keyOf(setting);
+  return key !== undefined && isSecretKey(key) && Object.hasOwn(settings.set, key);
+}
+
+/**
+ * Returns the label for a container that replaces the one with `oldLabels`. If that container has failed, its settings
+ * are not worth returning to, so its own previous values are passed on. For the same reason, an undo has no undo.
+ */
+export function undoLabels(oldLabels: Labels, record: EnsembleRecord, hasOldFailed: boolean): Labels {
+  const old = readRecord(oldLabels);
+  if (!old) return {};
+  const earlier = readPreviousValues(oldLabels, old);
+  const current = listValues(record);
+  const candidates = Object.entries({ ...findPreviousValues(old, record), ...(hasOldFailed && earlier) });
+  const entries = candidates.filter(([setting]) => earlier[setting] !== (current.get(setting) ?? ''));
+  if (entries.length === 0) return {};
+  return { [LABEL.undo]: JSON.stringify({ revision: record.revision, values: Object.fromEntries(entries) }) };
+}
+
+/** Reads the label of a container, unless it belongs to another revision. An older zkd copies the label unchanged. */
+export function readPreviousValues(labels: Labels, { revision }: EnsembleRecord): PreviousValues {
+  const stored = parseStoredObject(labels[LABEL.undo] ?? '{}');
+  if (stored?.['revision'] !== revision) return {};
+  return Object.fromEntries(Object.entries(stored['values'] ?? {}).filter(isPreviousValue));
+}
+
+function isPreviousValue(entry: [string, unknown]): entry is [string, string | null] {
+  const [setting, value] = entry;
+  const isKnown = keyOf(setting) !== undefined || UNDOABLE_KEYS.some((key) => SETTINGS[key].flag === setting);
+  return isKnown && (value === null || typeof value === 'string');
+}
+
+/** Suggests the command that restores the values, if there are any. `consent` has the flags that confirm an outage. */
+export function suggestUndo(name: string, values: PreviousValues, consent: readonly string[]): Suggestion[] {
+  const entries = Object.entries(values);
+  if (entries.length === 0) return [];
+  const flags = entries.flatMap(([setting, value]) => (value === null ? [] : formatFlag(setting, value)));
+  const command = cmd`zkd cluster up ${name} ${flags} ${consent}`;
+  const hidden = entries.filter(([, value]) => value === null).map(([setting]) => `--${setting}`);
+  if (hidden.length === 0) return [command];
+  return [advice`To undo the change, add the previous value of ${hidden.join(' and ')} to: ${command}`];
+}
+
+function formatFlag(setting: string, value: string): string[] {
+  const key = keyOf(setting);
+  return key === undefined ? [`--${setting}`, value] : ['--set', `${key}=${value}`];
+}
