@@ -2,8 +2,9 @@
  * A leader is missing a write while a client is busy. The short form is
  * test/unit/cluster/actions/recovery/disputed-data.test.ts.
  */
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { damage, DAMAGE, expectSuggestedFix } from '../support/damage.js';
 import {
@@ -21,7 +22,7 @@ import {
   type Cluster,
 } from '../support/scenario.js';
 import { useFolder } from '../support/worlds/backup-world.js';
-import { zkd } from '../support/zkd.js';
+import { zkd, startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const fileOf = useFolder();
@@ -132,4 +133,33 @@ it('a fresh copy of the leader does not outvote the last good member', async () 
   expect((await run(['cluster', 'up', cluster.name, '--rebuild', '1'])).exitCode).toBe(12);
   expect(await holders(cluster)).toEqual([1]);
   await keepDataOf(cluster, 1);
+});
+
+it('a leader without the znode of a lock admits a second holder, zkd stops the first, and the rebuild warns', async () => {
+  const settings = ['--tick-time', '500ms', '--set', 'maxSessionTimeout=120000', ...WITHOUT_SYNC];
+  const { cluster } = await up(ensembles.name(), '--image', IMAGE, '--client-port', 'auto', ...settings);
+  const { name, members } = cluster;
+  const through = (id: number): string[] => ['--connect', members[id - 1]?.address ?? '', '--session-timeout', '2m'];
+  const holder = startZkd(['lock', 'run', '/lock', ...through(1), '--', 'sh', '-c', 'echo held; exec sleep 600']);
+  onTestFinished(() => void holder.kill());
+  await once(holder.stdout, 'data');
+  await succeed(['cluster', 'restart', name, '--member', '3']);
+  await createZnode(cluster, '/later', '');
+  // Member 3 stops last, so that no member has a later transaction.
+  await docker('stop', '--time', '0', container(cluster, 1), container(cluster, 2));
+  await damage(DAMAGE.middle, container(cluster, 3));
+  await docker('start', container(cluster, 1));
+  await expect.poll(async () => (await fetchStatus(name)).cluster.leader, { timeout: 60_000 }).toBe(3);
+  await docker('start', container(cluster, 2));
+
+  expect(await zkd(['lock', 'run', '/lock', ...through(3), '--no-wait', '--', 'true'])).toMatchObject({ exitCode: 0 });
+  expect(await holder).toMatchObject({ exitCode: 8 });
+  const readFixes = async () => (await fetchStatus(name)).suggestions;
+  await expect.poll(readFixes, { timeout: 60_000 }).toEqual([`zkd cluster up ${name} --rebuild 3`]);
+  const { stderr } = await zkd(['cluster', 'up', name, '--rebuild', '3']);
+  const [, endSessions = ''] = /two holders.*: zkd (.*)/.exec(stderr) ?? [];
+  expect(await zkd(endSessions.split(' '))).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('ends all sessions') as string,
+  });
 });

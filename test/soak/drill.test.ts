@@ -184,7 +184,7 @@ function realEnvironment(name: string, lock: Lock): DrillEnvironment {
       return znodes;
     },
     async zkd(verb, ...args) {
-      const mayFail = ['up', 'restart', 'start'].includes(verb) && !args.includes('--accept-data-loss');
+      const mayFail = ['up', 'restart', 'start', 'wait'].includes(verb) && !args.includes('--accept-data-loss');
       const timeout = mayFail ? ['--timeout', '15s'] : [];
       const result = await run(['cluster', verb, ...args, ...timeout]);
       if (verb !== 'status') return result;
@@ -201,6 +201,13 @@ function realEnvironment(name: string, lock: Lock): DrillEnvironment {
         case 'kill':
         case 'pause':
           return docker(fault, container).then(ignore, ignore);
+        case 'stall':
+          cuts.push(() => docker('kill', '--signal', 'CONT', container).catch(ignore));
+          return docker('kill', '--signal', 'STOP', container).then(ignore, ignore);
+        case 'throttle':
+          cuts.push(() => docker('update', '--cpu-quota', '-1', container).catch(ignore));
+          await docker('update', '--cpu-quota', '2000', container);
+          return;
         case 'lag':
           await docker('kill', container).catch(ignore);
           return writeMuch().catch(ignore);

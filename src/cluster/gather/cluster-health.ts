@@ -11,6 +11,8 @@ import { type StepObserver, step } from '../../runtime/step-observer.js';
 import { findProtectedMembers } from '../health/liveness.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { hasCrashed } from '../health/problems/container-problems.js';
+import { isElecting, viewAfterElection } from '../health/await-election.js';
+import { gatherEvidence } from '../health/checks/evidence.js';
 
 /** How long zkd waits for all members, including those that the engine is restarting. */
 const SETTLE_TIMEOUT_MS = 10_000;
@@ -30,7 +32,8 @@ export async function readClusterHealth(
   const deadline = performance.now() + options.timeoutMs;
   const timeoutMs = Math.min(options.timeoutMs, SETTLE_TIMEOUT_MS);
   const { ensemble } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
-  const view = await awaitSlowMembers(engine, ensemble, { ...options, timeoutMs: deadline - performance.now() });
+  const waited = await awaitSlowMembers(engine, ensemble, { ...options, timeoutMs: deadline - performance.now() });
+  const view = await awaitElection(engine, waited, options);
   const ids = view.members.map(({ id }) => id);
   const late = await findLateStarters(engine, observed, ids);
   return { view, health: { ...healthOf(view), late } };
@@ -46,6 +49,13 @@ async function awaitSlowMembers(engine: Engine, view: EnsembleView, options: Hea
     awaitReady(engine, view.observed, { ...options, only, level: 'in-sync', onWait });
   const { ensemble } = await step(options, stepName, wait, { isSuccess: ({ outcome }) => outcome === 'ready' });
   return ensemble;
+}
+
+/** Waits for an election, because the other waits end early if a member has exited. */
+async function awaitElection(engine: Engine, view: EnsembleView, options: HealthOptions): Promise<EnsembleView> {
+  if (!isElecting(view.members)) return view;
+  const elected = await viewAfterElection(engine, view.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS });
+  return gatherEvidence(engine, elected);
 }
 
 /** Predicts the health after a network fault has ended, when every running member will be in sync again. */

@@ -3,10 +3,11 @@ import { activePartition } from '../observe/faults.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { buildPreparation, prepareCopyFromMemory, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { planRebuild } from './rebuild.js';
+import { planRebuild, findDataInMemory } from './rebuild.js';
 import { hasDataOnlyInMemory, prepareRecovery } from './recovery.js';
 import { checkMemberData, explainDataLoss } from './unusable-data.js';
 import type { ActionContext } from '../../action-context.js';
+import { describeLockRisk } from '../plan/plan-rebuild.js';
 
 /**
  * Plans the preparation without changing the ensemble. Rejects if it would be unsafe to set a member's files aside.
@@ -29,10 +30,16 @@ export async function planPreparation(
   const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss, mayBeIdle };
   const data = await checkMemberData(observed, context, options);
   const isRequested = acceptDataLoss && (data.needsRecovery || isRecoveryDue || fromMember !== undefined);
+  const inMemory = await findDataInMemory(request, data, context);
+  if (inMemory) return buildPreparation(request, observed, { partition, data: inMemory });
   const rebuild = await planRebuild(request, observed, context, isRequested);
   if (data.needsRecovery && !acceptDataLoss) throw await explainDataLoss(data, context);
   const isRecovery = isRequested || (rebuild !== undefined && rebuild.sources === undefined);
-  if (!isRecovery) return buildPreparation(request, observed, { partition, rebuild, data });
+  if (!isRecovery) {
+    const warning = rebuild && describeLockRisk(observed.name, rebuild, data.progress);
+    if (warning) context.observer.warn(warning);
+    return buildPreparation(request, observed, { partition, rebuild, data });
+  }
   const isSourceInMemory = fromMember === undefined || data.running.unsaved.some(({ id }) => id === fromMember);
   if (hasDataOnlyInMemory(data) && isSourceInMemory) return { ...prepareCopyFromMemory(request, data), partition };
   const choice = { command: 'up', fromMember, rebuild: request.rebuild, timeoutMs } as const;

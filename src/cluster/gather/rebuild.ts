@@ -12,6 +12,9 @@ import { disputedSyncError, mayCopyDisputedData } from '../plan/dispute-guard.js
 import { mayKeepMinorityData, noSourcesError, type Rebuild } from '../plan/plan-rebuild.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { ActionContext } from '../../action-context.js';
+import type { DataCheck } from '../plan/unusable-data.js';
+import { checkProgress } from '../health/checks/check-progress.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
 
 /**
  * Plans the rebuild, if one is requested. Rejects with `refused` if the other members may have the wrong data, unless
@@ -34,7 +37,26 @@ export async function planRebuild(
     return { ids, sources: undefined };
   const sources = await requireSources(engine, view, ids);
   if (mayCopyDisputedData(view.members, ids)) throw disputedSyncError(view, ids);
-  return { ids, sources };
+  const differing = evaluateReadiness(view.members).evaluations.filter(({ sameData }) => sameData === false);
+  return { ids, sources, differing: differing.map(({ id }) => id) };
+}
+
+/**
+ * Verifies the files if the quorum cannot do without the members to be rebuilt. Returns the result if all these members
+ * have damaged files, because the data in their memory can then be saved instead.
+ */
+export async function findDataInMemory(
+  { rebuild: ids = [], acceptDataLoss, isSavingData }: UpRequest,
+  data: DataCheck,
+  { engine, signal }: ActionContext,
+): Promise<DataCheck | undefined> {
+  if (ids.length === 0 || acceptDataLoss || isSavingData || !data.hasQuorum || data.needsRecovery) return undefined;
+  const voters = data.view.members.filter(isVoter);
+  const others = voters.filter(({ id, health }) => health.status?.mode && !ids.includes(id));
+  if (others.length >= quorumOf(voters.length)) return undefined;
+  const running = await unlessAborted(checkProgress(engine, data.view, { verifiesAll: true }), signal);
+  const isDamaged = (id: number): boolean => running.unsaved.some((member) => member.id === id);
+  return ids.every(isDamaged) ? { ...data, running } : undefined;
 }
 
 /** Returns the other voting members that have the same data. Rejects with `refused` if they do not form a quorum. */

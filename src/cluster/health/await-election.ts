@@ -38,7 +38,7 @@ export async function viewAfterElection(
 }
 
 /** Returns whether enough voting members respond to form a quorum, but have not formed one yet. */
-function isElecting(members: readonly MemberView[]): boolean {
+export function isElecting(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ health }) => health.role === 'participant');
   const responding = voters.filter(
     ({ health }) => health.probeFailure === null || health.probeFailure === 'not-serving',

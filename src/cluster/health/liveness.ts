@@ -5,7 +5,7 @@
 import { hasBadCertificate, hasTimedOut, isVoter, quorumOf } from '../../servers/health/index.js';
 import type { StartPhase } from '../../servers/server-log/index.js';
 import type { MemberView } from './member-view.js';
-import { findProblemInEvidence, hasCrashed, isCrashLoop } from './problems/container-problems.js';
+import { findProblemInEvidence, isCrashLoop } from './problems/container-problems.js';
 
 /** Returns whether a member runs and is not crashing, so that it may be serving clients, or may be about to. */
 export function isLive(member: MemberView): boolean {
@@ -25,7 +25,7 @@ export function findProtectedMembers(members: readonly MemberView[]): MemberView
 /** Returns what a member is doing if it is still starting, and nothing shows that its start will fail. */
 export function startPhaseOf(member: MemberView): StartPhase | undefined {
   const { health, evidence } = member;
-  if (!isLive(member) || health.status?.mode || findProblemInEvidence(member) || hasCrashed(member)) return undefined;
+  if (!isLive(member) || health.status?.mode || findProblemInEvidence(member)) return undefined;
   // A server that reports an election waits for the other members.
   const isElecting = evidence?.startPhase === 'joining' && health.probeFailure === 'not-serving';
   return isElecting ? undefined : evidence?.startPhase;

@@ -60,6 +60,8 @@ export interface Progress {
    * again.
    */
   readonly suspects?: readonly number[];
+  /** The members that may have had a write error. They stay in the list until their checksums are found intact. */
+  readonly unverified?: readonly number[];
 }
 
 export const emptyProgress = (ensemble: string, revision: number): Progress => ({
@@ -114,9 +116,9 @@ export const REFRESH_INTERVAL_MS = 60_000;
 
 /** Returns whether `stored` is recent, and `next` differs from it only in its zxids. */
 export function isMinorUpdate(stored: Progress, next: Progress): boolean {
-  const essentials = ({ members, loss, suspects, agreedZxid }: Progress): string => {
+  const essentials = ({ members, loss, suspects, unverified, agreedZxid }: Progress): string => {
     const files = Object.entries(members).map(([id, member]) => [id, { ...member, zxid: undefined }]);
-    return JSON.stringify({ files, loss, suspects, hasAgreed: agreedZxid !== undefined });
+    return JSON.stringify({ files, loss, suspects, unverified, hasAgreed: agreedZxid !== undefined });
   };
   const isRecent = Date.parse(next.recordedAt) - Date.parse(stored.recordedAt) < REFRESH_INTERVAL_MS;
   return isRecent && essentials(stored) === essentials(next);

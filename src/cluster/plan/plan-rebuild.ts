@@ -1,12 +1,13 @@
 /** Checks that the members to be rebuilt can copy their data from the other members. */
 import { ZkdError } from '../../errors.js';
-import { cmd, suggestsCommand } from '../../runtime/text/suggestion.js';
+import { cmd, suggestsCommand, advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import { findLostVoters } from '../health/checks/diagnose.js';
 import { isVoter } from '../../servers/health/index.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import type { Progress } from '../model/progress.js';
 
 export interface Rebuild {
   readonly ids: readonly number[];
@@ -15,6 +16,24 @@ export interface Rebuild {
    * members keep their data.
    */
   readonly sources: readonly number[] | undefined;
+  /** The members whose data differs from that of the quorum. */
+  readonly differing?: readonly number[];
+}
+
+/**
+ * Returns a warning if a rebuilt member has served different data. Its clients may not have seen the holder of a lock,
+ * and as the leader it may have deleted the holder's znode on all members. A rebuild ends no session.
+ */
+export function describeLockRisk(
+  name: string,
+  { ids, sources = [], differing = [] }: Rebuild,
+  progress: Progress | undefined,
+): Suggestion | undefined {
+  const diverged = ids.filter((id) => differing.includes(id) || progress?.suspects?.includes(id));
+  const [source] = sources;
+  if (diverged.length === 0 || source === undefined) return undefined;
+  const endSessions = cmd`zkd cluster up ${name} --accept-data-loss --from-member ${source}`;
+  return advice`Locks and elections of clients may have two holders, because ${formatMemberIds(diverged)} had different data. The rebuild ends no session. Afterwards, restart those clients, or end all sessions with a short outage: ${endSessions}`;
 }
 
 /**

@@ -29,6 +29,8 @@ export interface UpRequest {
   readonly owner?: string;
   /** The members whose data is set aside, so that they copy the data of the others. */
   readonly rebuild?: readonly number[];
+  /** Whether the rebuild is an attempt to save data that is only in memory. Its caller handles a rejection. */
+  readonly isSavingData?: boolean;
   /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */
   readonly fromMember?: number;
   /** Whether an earlier stage has gone back to less data, so that a recovery has to follow. */

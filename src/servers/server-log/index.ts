@@ -19,3 +19,4 @@ export { NEEDED_INFO_MESSAGES } from './needed-messages.js';
 export { analyzeOutage } from './saved/explain-outage.js';
 export { OutageTracker } from './saved/outage-tracker.js';
 export { findStartPhase, type StartPhase } from './start-phase.js';
+export { showsWriteError } from './write-errors.js';

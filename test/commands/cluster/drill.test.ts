@@ -60,7 +60,8 @@ function fakeEnvironment(world: World): DrillEnvironment {
     name: 'zk',
     acknowledged,
     // Fake servers have their data only in one log. They neither verify it nor put their epochs into it.
-    without: ['unlink', 'unlink-all', 'corrupt', 'corrupt-all', 'revert', 'revert-idle', 'revert-all'],
+    // They use no CPU time.
+    without: ['throttle', 'unlink', 'unlink-all', 'corrupt', 'corrupt-all', 'revert', 'revert-idle', 'revert-all'],
     lock: fakeLock(world, statuses),
     async searchVolumes(volumes) {
       const found: (string[] | undefined)[] = [];
@@ -68,7 +69,7 @@ function fakeEnvironment(world: World): DrillEnvironment {
       return found;
     },
     async zkd(verb, ...args) {
-      const timeout = ['up', 'restart', 'start', 'rescue'].includes(verb) ? ['--timeout', '300ms'] : [];
+      const timeout = ['up', 'restart', 'start', 'rescue', 'wait'].includes(verb) ? ['--timeout', '300ms'] : [];
       const result = await runJson(`cluster:${verb}`, [...args, ...timeout], world);
       if (verb === 'status') statuses.push(result.document as unknown as StatusDocument);
       return result;
@@ -85,12 +86,13 @@ function fakeEnvironment(world: World): DrillEnvironment {
     },
     async injectFault(fault, { container: name }) {
       const container = engine.container(name);
-      if (fault === 'partition') {
+      if (fault === 'partition' || fault === 'stall') {
         cut.push(name);
-        zooKeeper.setMisbehaviour(name, { isCutOff: true });
+        zooKeeper.setMisbehaviour(name, { isCutOff: true, probeFailure: fault === 'stall' ? 'silent' : undefined });
+        return;
       }
       if (fault === 'pause' && container.state === 'running') await engine.pauseContainer(name);
-      if (fault === 'partition' || fault === 'pause') return;
+      if (fault === 'pause') return;
       const loseFirstWrite = (): void =>
         putData(container, { ...dataOf(container), znodes: dataOf(container).znodes.slice(1) });
       if (fault === 'diverge') {

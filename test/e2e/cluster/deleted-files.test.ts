@@ -1,6 +1,6 @@
 /** Deletes or replaces the files of real members, and then runs the fixes that zkd suggests. */
 import { afterEach, expect, it } from 'vitest';
-import { damage, expectSuggestedFix } from '../../support/damage.js';
+import { damage, expectSuggestedFix, DAMAGE } from '../../support/damage.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   IMAGE,
@@ -277,4 +277,33 @@ itInSoak('an intact ensemble starts after purges, resizes and a member that was 
     await cluster('up', '--size', size, '--yes');
     await expectZnodes('first');
   }
+});
+
+/** Lets a write fail in the middle of a record, as on a full disk, and waits until the member has rejoined. */
+async function tearLog(created: Cluster, id: number): Promise<void> {
+  const [container = ''] = containers([id]);
+  const limit = (bytes: string) => docker('exec', container, 'prlimit', '--pid', '1', `--fsize=${bytes}:unlimited`);
+  const connect = created.members.find((member) => member.id === created.leader)?.address ?? '';
+  await limit('20000');
+  for (let count = 0; count < 7; count += 1)
+    await createZnode({ ...created, connect }, `/large-${count}`, 'x'.repeat(3000));
+  await expect.poll(() => docker('logs', container), { timeout: 30_000 }).toContain('File too large');
+  await limit('unlimited');
+  await cluster('wait');
+}
+
+it('up rebuilds a member that has appended behind a torn record', async () => {
+  const created = await start();
+  const id = created.leader === 1 ? 2 : 1;
+  await tearLog(created, id);
+  await expectSuggestedFix(name, /missing or damaged: log\./, `zkd cluster up ${name}`);
+  expect(await docker('volume', 'ls', '--quiet')).toContain(`zkd-${name}-${id}-old-`);
+});
+
+itInSoak('--rebuild saves the data of a single server whose log is damaged without an error', async () => {
+  await start('--size', '1', '--set', 'snapCount=1000');
+  await execInMembers([1], DAMAGE.log);
+  await cluster('up', '--rebuild', '1');
+  await cluster('restart');
+  expect((await zkd(['znode', 'get', '/first', '--cluster', name])).stdout).toBe('precious');
 });

@@ -108,7 +108,7 @@ export class Lock implements LockCheck {
     const next = await this.#acquire();
     const answers = holder ? await this.#resumeEverywhere(holder) : ['expired'];
     // A leader with outdated data can expire a former holder, which deletes the current holder's znode on all members.
-    const mustHaveExpired = expected === 'ended' || (expected === 'kept' && next !== undefined);
+    const mustHaveExpired = expected === 'ended' || (expected !== 'warned' && next !== undefined);
     if (mustHaveExpired) expect(answers, 'the session of the previous holder').toEqual(['expired']);
     if (holder && !next) {
       expect(expected, 'the lock is still taken after a recovery').not.toBe('ended');

@@ -15,8 +15,10 @@ import {
 } from './drill-recovery.js';
 import { generatePlan, playRound, recordOutcome, suggestionsOf, warningsOf } from './drill-rounds.js';
 
+/** `stall` freezes a server, and `throttle` leaves it almost no CPU time. The engine shows it as running. */
+const SLOWDOWNS = ['stall', 'throttle'] as const;
 /** `lag`: the member is stopped, and falls so far behind that it gets a snapshot. */
-const OUTAGES = ['kill', 'pause', 'partition', 'lag'] as const;
+const OUTAGES = ['kill', 'pause', 'partition', 'lag', ...SLOWDOWNS] as const;
 /** `damage` keeps the server from loading its data. `unlink` removes the logs of a server that keeps running. */
 const LOSSES = ['empty', 'damage', 'unlink'] as const;
 /**
@@ -50,6 +52,8 @@ const WAYS = ['advice', 'rescue', 'accept', 'restore'] as const;
 const MAX_FIXES = 12;
 /** The faults that remove no files, and after which ZooKeeper keeps the data of the member. */
 const HARMLESS: readonly Fault[] = ['kill', 'pause', 'lag'];
+const STILL_SILENT = /^If member \d+ still does not respond: /;
+const USE_YES = 'Run the same command with --yes';
 const CHOICE = /^To keep the data of members? (\d+).*?: (.*)$/;
 
 export type Disaster = (typeof DISASTERS)[number];
@@ -66,8 +70,11 @@ export interface RoundAudit {
   end(wasReset: boolean): Promise<string[]>;
 }
 
-/** What has to have happened to the holder's session. It is `unknown` if servers may have lost it with their files. */
-export type LockExpectation = 'kept' | 'ended' | 'unknown';
+/**
+ * What has to have happened to the holder's session. It is `unknown` if servers may have lost it with their files. Only
+ * with `warned`, after a warning from zkd, may the session have outlived its lock.
+ */
+export type LockExpectation = 'kept' | 'ended' | 'unknown' | 'warned';
 
 export interface LockCheck {
   /** Checks the lock of a healthy ensemble, takes it if it is free, and returns a line for the transcript. */
@@ -85,7 +92,7 @@ export interface DrillEnvironment extends WriteStore {
   zkd(verb: string, ...args: string[]): Promise<CommandResult>;
   injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void>;
   injectDisaster(disaster: Disaster, victims: readonly Member[], spared: Member | undefined): Promise<void>;
-  /** Ends all partitions. */
+  /** Ends all partitions and slowdowns. */
   heal(): Promise<void>;
   /** Gives the servers and the writers some time. */
   pass(): Promise<void>;
@@ -105,6 +112,7 @@ const faults: fc.Arbitrary<[Fault | Disaster, number][]> = fc.oneof(
   { weight: 4, arbitrary: steps([...OUTAGES, ...LOSSES], 1, 2) },
   { weight: 3, arbitrary: fc.tuple(step(SPREADING), steps(OUTAGES, 0, 1)).map(([first, rest]) => [first, ...rest]) },
   { weight: 5, arbitrary: steps(DISASTERS, 1, 1) },
+  { weight: 2, arbitrary: steps(SLOWDOWNS, 2, 3) },
   // Only this one makes histories diverge.
   { weight: 1, arbitrary: steps(['revert'] as const, 1, 1) },
 );
@@ -129,6 +137,9 @@ class Round implements RoundResult {
   #everywhere: readonly string[] = [];
   /** The members that may be missing some of those writes through no fault of zkd. */
   readonly #damaged = new Set<number>();
+  readonly #stalled = new Set<number>();
+  /** Whether zkd has warned that a lock may have two holders. */
+  #hasLockWarning = false;
   readonly #faults: (Fault | Disaster)[] = [];
   /** The writes in the last backup. */
   #backedUp: readonly string[] | undefined;
@@ -169,19 +180,33 @@ class Round implements RoundResult {
     await audit?.deleteTree();
     for (const [command, number] of commands) {
       await environment.pass();
+      const before = this.#members;
       await this.#command(command, pick(number), members.length, seed);
       await this.#status();
+      if (command !== 'down') this.#expectStalledQuorumKept(before);
     }
     await environment.heal();
     await this.#repair();
     const wasRecovered = this.recoveries.length > 0;
-    if (!wasRecovered) await this.#checkLock(this.#mayLoseSessions() ? 'unknown' : 'kept');
+    if (!wasRecovered) await this.#checkLock(this.#expectedLock());
     this.transcript.push(...((await audit?.end(wasRecovered)) ?? []));
     if (audit?.replaces) await this.#checkLock('ended');
   }
 
-  #mayLoseSessions(): boolean {
-    return this.#hasDisaster || this.#faults.includes('gap') || this.#faults.includes('diverge');
+  /** A lock may have two holders only if zkd has said so. */
+  #expectedLock(): LockExpectation {
+    if (this.#hasLockWarning) return 'warned';
+    const mayLoseSessions = this.#hasDisaster || this.#faults.includes('gap') || this.#faults.includes('diverge');
+    return mayLoseSessions ? 'unknown' : 'kept';
+  }
+
+  /** Checks that no member was stopped or replaced while the quorum was only stalled. */
+  #expectStalledQuorumKept(before: readonly Member[]): void {
+    const isOnlySlow = this.#faults.every((fault) => SLOWDOWNS.some((slowdown) => slowdown === fault));
+    if (before.some(({ state }) => state !== 'running')) this.#stalled.clear();
+    if (!isOnlySlow || 2 * this.#stalled.size < before.length) return;
+    const describe = ({ containerId, state }: Member): string => `${containerId} ${state}`;
+    expect(this.#members.map(describe), 'the members of a stalled quorum').toEqual(before.map(describe));
   }
 
   async #checkLock(expected: LockExpectation): Promise<void> {
@@ -190,7 +215,8 @@ class Round implements RoundResult {
 
   async #injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
     this.transcript.push(`${fault} ${member.mode} ${member.id}`);
-    // After a partition, ZooKeeper may sync a member with any leader.
+    if (fault === 'stall') this.#stalled.add(member.id);
+    // After a partition or a slowdown, ZooKeeper may sync a member with any leader.
     if (!HARMLESS.includes(fault) && fault !== 'unlink-all') this.#damaged.add(member.id);
     await this.environment.injectFault(fault, member, all);
   }
@@ -311,11 +337,15 @@ class Round implements RoundResult {
   }
 
   async #follow(suggestion: string): Promise<readonly string[]> {
-    const [, , verb = '', ...args] = suggestion.split(' ');
-    expect(suggestion).toMatch(/^zkd cluster (up|stop|restart|logs) /);
+    const command = suggestion.replace(STILL_SILENT, '');
+    if (command !== suggestion && (await this.#status()).healthy) return [];
+    // The environment sets its own time limits.
+    const [, , verb = '', ...args] = command.replace(/ --timeout \S+/, '').split(' ');
+    expect(command).toMatch(/^zkd cluster (up|stop|restart|logs|wait) /);
     if (verb === 'logs') return [];
     // After `down`, only `up` can see a loss. Its error names only the flag to add.
     const next = await this.#run(verb, ...args);
+    if (next.includes(USE_YES)) return this.#run(verb, ...args, '--yes');
     return next.map((text) => text.replace(/^Run the same command with(?= --accept-data-loss$)/, suggestion));
   }
 
@@ -326,7 +356,10 @@ class Round implements RoundResult {
 
   async #execute(verb: string, args: readonly string[]): Promise<CommandResult> {
     const result = await this.environment.zkd(verb, ...args);
-    recordOutcome(this.transcript, `${verb} ${args.slice(1).join(' ')}`, result);
+    const command = `${verb} ${args.slice(1).join(' ')}`;
+    if (suggestionsOf(result).includes(USE_YES)) this.transcript.push(`${command}: requires confirmation`);
+    else recordOutcome(this.transcript, command, result);
+    this.#hasLockWarning ||= result.stderr.includes('may have two holders');
     return result;
   }
 

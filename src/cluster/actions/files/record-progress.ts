@@ -53,6 +53,7 @@ export async function checkShutdown(
   );
   const progress = await unlessAborted(checkProgress(engine, view), signal);
   const check = withComparison(progress, await comparison);
+  warnAboutUnreadFiles(name, check, context);
   const atRisk = check.unsaved.filter(({ id }) => ids.includes(id));
   if (atRisk.length === 0) return check;
   const voters = view.members.filter(isVoter);
@@ -91,6 +92,18 @@ export function warnAboutDataProblems(
   check: ProgressCheck,
   { observer }: Pick<ActionContext, 'observer'>,
 ): void {
+  warnAboutUnreadFiles(name, check, { observer });
   for (const { member, cause } of listProgressCauses(check))
     observer.warn(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
+}
+
+export function warnAboutUnreadFiles(
+  name: string,
+  { unread = [] }: ProgressCheck,
+  { observer }: Pick<ActionContext, 'observer'>,
+): void {
+  for (const id of unread)
+    observer.warn(
+      advice`member ${id}: it may have had a write error, but its files could not be verified; see ${cmd`zkd doctor --cluster ${name}`}`,
+    );
 }

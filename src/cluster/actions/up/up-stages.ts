@@ -18,6 +18,7 @@ import { saveUnsavedData } from './save-data.js';
 import { refuseOutdatedSteps } from './up-conflicts.js';
 import type { ConfirmedRound, NextRound, Round, UpRun } from './up-run.js';
 import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
+import { warnAboutUnreadFiles } from '../files/record-progress.js';
 
 type StageResult = 'done' | NextRound;
 type StageOf<Kind extends Stage['kind']> = Extract<Stage, { kind: Kind }>;
@@ -68,6 +69,7 @@ async function prepare(
   const steps = formatPreparation(preparation);
   const recordProgress = steps.length + round.lines.length === 0 ? refreshProgress : saveProgress;
   await recordProgress(engine, preparation.running);
+  if (preparation.running) warnAboutUnreadFiles(request.name, preparation.running, context);
   if (steps.length === 0) return 'done';
   await saveUnsavedData(unsaved, run, context);
   if (recovery) await recover(await withAvailableImage(engine, recovery, record), context);

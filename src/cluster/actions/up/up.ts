@@ -50,7 +50,13 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
   // A rebuild is a run of its own, because it must apply only the stored settings while data is only in memory, and
   // its caller continues if it is rejected.
   const rebuild = (id: number): Promise<unknown> =>
-    complete(new UpRun({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id] }, { rebuild }, context));
+    complete(
+      new UpRun(
+        { ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id], isSavingData: true },
+        { rebuild },
+        context,
+      ),
+    );
   const saved = new Set<string>();
   for (let attempt = 1; ; attempt += 1) {
     const run = new UpRun(request, { ...start, rebuild }, context);

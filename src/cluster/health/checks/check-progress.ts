@@ -3,7 +3,6 @@
  * record is a file in each container that stores the zxid and the data files that each member had at the last check.
  */
 import type { Engine } from '../../../engine/index.js';
-import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';
 import { isStandalone } from '../../model/members.js';
 import { quorumOf, isVoter } from '../../../servers/health/index.js';
@@ -22,15 +21,22 @@ import {
   type MemberProgress,
   type Progress,
 } from '../../model/progress.js';
-import { readLaterStarts } from '../../observe/files/later-starts.js';
 import type { ServerStart } from '../../../servers/server-log/index.js';
 import type { MemberView } from '../member-view.js';
-import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
+import { missingFiles, neededFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
 import { findCleanCheck, forgetCleanCheck, rememberCleanCheck } from './clean-checks.js';
 import { readFileSignature } from './file-signature.js';
 import { topologyOf } from '../../topology/topology-of.js';
-import { ignoreError } from '../../../runtime/ignore-error.js';
+import {
+  attempt,
+  examineMember,
+  listMemberFiles,
+  listUnverified,
+  zxidOf,
+  type ExaminedMember,
+  type RunningMember,
+} from './examine-member.js';
 
 /** A member whose data is complete only in its server's memory, because some of its files are missing or damaged. */
 export interface UnsavedMember {
@@ -43,6 +49,8 @@ export interface UnsavedMember {
 
 export interface ProgressCheck {
   readonly unsaved: readonly UnsavedMember[];
+  /** The members whose checksums were due to be verified, but whose files could not be read. */
+  readonly unread?: readonly number[];
   /** The updated progress record, including any `loss`. Undefined if zkd cannot store one for this ensemble. */
   readonly progress: Progress | undefined;
   /** The record that is already stored in the containers, if they all have the same one. */
@@ -55,13 +63,7 @@ export interface ProgressCheck {
   readonly signature?: string;
 }
 
-interface RunningMember {
-  readonly view: MemberView;
-  readonly container: string;
-  readonly files: RunningFiles;
-}
-
-interface CheckedMember extends RunningMember {
+interface CheckedMember extends ExaminedMember {
   readonly recorded: MemberProgress | undefined;
   readonly loss: Loss | undefined;
   /** See `MemberProgress.hasGap`. The health check reports such a member, because its data differs. */
@@ -69,20 +71,16 @@ interface CheckedMember extends RunningMember {
 }
 
 const EMPTY_CHECK: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
-const ENGINE_TIMEOUT_MS = 10_000;
-const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
 
-/** Returns undefined if `work` fails or times out, so that no command fails or hangs because of the progress record. */
-function attempt<T>(work: Promise<T>): Promise<T | undefined> {
-  const timeout = AbortSignal.timeout(ENGINE_TIMEOUT_MS);
-  return unlessAborted(work, timeout).catch(ignoreError('Commands work without the progress record'));
-}
-
-const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
-  SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
-
-/** Compares the running members with the progress record, without changing the ensemble. */
-export async function checkProgress(engine: Engine, { observed, members }: EnsembleView): Promise<ProgressCheck> {
+/**
+ * Compares the running members with the progress record, without changing the ensemble. Verifies the checksums of a
+ * member only after a write error, unless `verifiesAll` is set.
+ */
+export async function checkProgress(
+  engine: Engine,
+  { observed, members }: EnsembleView,
+  { verifiesAll = false } = {},
+): Promise<ProgressCheck> {
   const { record, restore } = observed;
   if (!record) return EMPTY_CHECK;
   forgetCleanCheck(record.ensemble);
@@ -92,14 +90,18 @@ export async function checkProgress(engine: Engine, { observed, members }: Ensem
   const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
   const baseline = restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
-  const checked = await Promise.all(
-    running.map((member) => checkStarts(engine, member, baseline, isStandalone(record))),
-  );
-  const progress = advanceProgress(baseline, checked, findLoss(checked, members));
+  const { hasFileAccess } = topologyOf(record.settings);
+  const examine = async (member: RunningMember): Promise<ExaminedMember> =>
+    hasFileAccess ? examineMember(engine, member, baseline, verifiesAll) : { ...member, starts: [] };
+  const examined = await Promise.all(running.map(examine));
+  const checked = examined.map((member) => checkStarts(member, baseline, isStandalone(record)));
+  const unverified = hasFileAccess ? await listUnverified(engine, observed, examined, baseline) : undefined;
+  const progress = advanceProgress({ ...baseline, unverified }, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
-  const canBeStored = topologyOf(record.settings).hasFileAccess && !copies.some(isNewerProgress);
+  const canBeStored = hasFileAccess && !copies.some(isNewerProgress);
   return {
     unsaved,
+    unread: examined.filter(({ checksums }) => checksums === 'unread').map(({ view }) => view.id),
     progress: canBeStored ? progress : undefined,
     stored: new Set(copies).size === 1 ? stored : undefined,
     containers: running.map(({ container }) => container),
@@ -155,34 +157,22 @@ export async function refreshProgress(engine: Engine, check: ProgressCheck = EMP
 async function rememberIfClean(engine: Engine, check: ProgressCheck, recordAgeMs: number): Promise<void> {
   const { signature, progress, unsaved, containers } = check;
   if (!signature || !progress || unsaved.length > 0 || needsRecovery(progress) || progress.suspects) return;
+  if (progress.unverified) return;
   const dueAtMs = Date.now() + REFRESH_INTERVAL_MS - recordAgeMs;
   const recordChangedAtMs = await readRecordChangeTime(engine, containers[0]);
   if (recordChangedAtMs) rememberCleanCheck(progress.ensemble, { signature, recordChangedAtMs, dueAtMs });
-}
-
-async function listMemberFiles(engine: Engine, view: MemberView): Promise<RunningMember[]> {
-  const container = view.observed?.container;
-  if (container?.state !== 'running' || container.swarmError !== undefined || view.change) return [];
-  const files = await attempt(listRunningFiles(engine, container.id));
-  return files ? [{ view, container: container.id, files }] : [];
 }
 
 /**
  * Checks whether a server has started with missing data since the progress record was written, and whether writes were
  * lost.
  */
-async function checkStarts(
-  engine: Engine,
-  member: RunningMember,
-  baseline: Progress,
-  isStandaloneServer: boolean,
-): Promise<CheckedMember> {
-  const { view, container, files } = member;
+function checkStarts(member: ExaminedMember, baseline: Progress, isStandaloneServer: boolean): CheckedMember {
+  const { view, files, starts } = member;
   const recorded = baseline.members[view.id];
   const committed = committedZxid(baseline);
   if (committed === 0n || recorded?.process === files.process)
     return { ...member, recorded, loss: undefined, hasGap: recorded?.hasGap === true };
-  const starts = (await attempt(readLaterStarts(engine, container, baseline.recordedAt))) ?? [];
   const hasGap = starts.at(-1)?.hasMismatch === true && missingFiles(files, recorded).length > 0;
   const incompleteStarts = starts.filter((start) => start.zxid < committed);
   // A leader has all committed transactions, unless they were lost.

@@ -19,7 +19,7 @@ export interface RunningFiles {
   readonly isNewestSnapshotTruncated: boolean;
   /** The logs that can be read. */
   readonly logs: readonly string[];
-  /** Logs that exist, but have lost their header. A server that has to open one of them does not start. */
+  /** Logs that have lost their header, or have a damaged record. A server cannot load its data from them. */
   readonly damagedLogs: readonly string[];
   /** Logs that are deleted or damaged, although the server writes to them. */
   readonly lostOpenLogs: readonly string[];
@@ -39,16 +39,20 @@ const LOG_MAGIC = 'ZKLG';
 const EXCERPT = /^==> \S+\/(\S+) <==\n(.{0,5}?)(?=\n==> )/gms;
 
 /** Lists the data files of a running member. Returns undefined if its container cannot run the script. */
-export async function listRunningFiles(engine: Engine, container: string): Promise<RunningFiles | undefined> {
+export async function listRunningFiles(
+  engine: Engine,
+  container: string,
+  knownDamage: readonly string[] = [],
+): Promise<RunningFiles | undefined> {
   const list = async (): Promise<RunningFiles | undefined> =>
-    parseRunningFiles((await engine.exec(container, { command: ['sh', '-c', LIST_FILES] })).stdout);
+    parseRunningFiles((await engine.exec(container, { command: ['sh', '-c', LIST_FILES] })).stdout, knownDamage);
   const files = await list();
   // The server may have finished the snapshot after the script read it, and before it listed the open files.
   return files?.isNewestSnapshotTruncated ? list() : files;
 }
 
 /** Parses the output of the script. A damaged file counts as missing. Pure. */
-function parseRunningFiles(output: Buffer): RunningFiles | undefined {
+function parseRunningFiles(output: Buffer, knownDamage: readonly string[]): RunningFiles | undefined {
   const text = output.toString('utf8');
   const values = (key: string): string[] =>
     text.split('\n').flatMap((line) => (line.startsWith(`${key} `) ? [line.slice(key.length + 1)] : []));
@@ -60,7 +64,7 @@ function parseRunningFiles(output: Buffer): RunningFiles | undefined {
     isDeleted: deleted !== undefined,
   }));
   const isOpen = (file: string): boolean => openFiles.some(({ name }) => name === file);
-  const damaged = [...findDamagedFiles(output), ...values('emptied')];
+  const damaged = [...findDamagedFiles(output), ...values('emptied'), ...knownDamage];
   const usable = values('file').filter((file) => !damaged.includes(file));
   const closed = [...usable, ...damaged].filter((file) => !isOpen(file));
   const snapshots = snapshotsIn(closed);

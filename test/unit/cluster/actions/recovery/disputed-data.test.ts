@@ -267,3 +267,11 @@ it('--accept-data-loss does not rebuild a member of the majority', async () => {
   loseZnode(world, 3);
   expect((await failureOf(world.up({ rebuild: [1, 2], acceptDataLoss: true }))).code).toBe('refused');
 });
+
+it.each([true, false])('a rebuild warns about locks only if the member had different data (%s)', async (differs) => {
+  const world = await withZnode();
+  if (differs) loseZnode(world, 3);
+  await world.up({ rebuild: [3] });
+  const warnings = world.progressLines.filter((line) => line.includes('two holders'));
+  expect(warnings).toEqual(differs ? [expect.stringContaining('--accept-data-loss --from-member 1')] : []);
+});

@@ -264,7 +264,7 @@ describe('a roll that cannot continue', () => {
     const world = await runningWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
     world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
-    const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
+    const failure = await failureOf(world.up({ explicitSettings: HEAP_512, yes: true }));
     expect(failure.code).toBe('timeout');
     expect(failure.message).not.toMatch(/another (zkd|process)|has been removed/i);
     expect(await world.inventory()).toEqual(healthyInventory(3, 2));
