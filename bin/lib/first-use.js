@@ -15,6 +15,9 @@ const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyg
 /** The table of commands, which zkd needs only to print a suggestion. */
 const COMMAND_TABLE = './commands.json';
 
+/** Files of zkd that many commands import through an index, but never call. They have no side effects. */
+const DELAYED_FILE = /^const (require_\w+) = (require\("[./\w]*\/(?:access|container-access|znodes)\.js"\));$/gm;
+
 const STUB_PREFIX = '\0first-use:';
 const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
 const fileOf = (id) => `library-${basename(id, '.json')}.js`;
@@ -37,6 +40,8 @@ module.exports = new Proxy({}, {
 
 export const loadAtFirstUse = {
   name: 'load-at-first-use',
+  // The bundler reads each import from the object of its file at the time of use.
+  renderChunk: (code) => code.replace(DELAYED_FILE, 'let $1 = new Proxy({}, { get: (_, name) => ($1 = $2)[name] });'),
   resolveId: {
     filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/] },
     async handler(id, importer = '', { kind }) {

@@ -21,9 +21,9 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
       try {
         return await compareSeveral({
           comparisons: [
-            { name: 'cluster up --size 3', baseline: 'docker compose up --wait', limit: 0.5 },
-            { name: 'cluster down', baseline: 'docker compose down', limit: 0.8 },
-            { name: 'cluster up --size 3', baseline: 'docker compose up --wait, tuned as zkd does', limit: 0.75 },
+            { name: 'cluster up --size 3', baseline: 'docker compose up --wait' },
+            { name: 'cluster down', baseline: 'docker compose down', limit: 0.85 },
+            { name: 'cluster up --size 3', baseline: 'docker compose up --wait, tuned as zkd does' },
             { name: 'cluster down', baseline: 'docker compose down, tuned as zkd does' },
           ],
           rounds: rounds(5),

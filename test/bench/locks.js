@@ -73,7 +73,7 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
           name: 'zkd lock run -- true',
           baseline: 'a kazoo script',
           rounds: rounds(20),
-          limit: 1,
+          limit: 0.9,
           measureBaseline: () => kazoo.lockRun(HOSTS, '/bench-kazoo', 'true'),
           measureSubject: () => zkd('run', '/bench-zkd', '--quiet', '--', 'true'),
         }),

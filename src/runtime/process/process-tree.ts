@@ -4,7 +4,6 @@
  * process group; it has the mark; it is a child of a member; it was a member at an earlier listing; or it is an orphan
  * in a group that only zkd and the command use.
  */
-import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../errors.js';
 import { currentTimestamp } from '../timestamp.js';
 import { KnownMembers, type KnownMember } from './known-members.js';
@@ -13,6 +12,7 @@ import { signalCommand, type CommandProcess } from './process-group.js';
 import { MARK_VARIABLE, type ListOptions, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group.js';
+import { createUuid } from '../random-uuid.js';
 
 /** The mark of a process that belongs to no tree, whoever its parent is. */
 export const INDEPENDENT_MARK = 'independent';
@@ -41,7 +41,7 @@ export class ProcessTree {
   #listError: string | null = null;
   #uncertainty: string | null = null;
 
-  constructor(mark: string = randomUUID(), table: ProcessTable = processTable()) {
+  constructor(mark: string = createUuid(), table: ProcessTable = processTable()) {
     this.mark = mark;
     this.#table = table;
   }

@@ -12,7 +12,7 @@ import {
 import { cancelDowngrade } from '../../apply/cancel-downgrade.js';
 import { ensureRecordSaved } from '../../apply/save-record.js';
 import { executeChange, type ChangePlan } from '../../../runtime/change.js';
-import { saveProgress } from '../../health/checks/check-progress.js';
+import type { ProgressCheck } from '../../health/checks/check-progress.js';
 import {
   buildRemovalResult,
   describeNetworkSteps,
@@ -58,8 +58,7 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
       return previewRemoval(observed, allMembers, volumeNames, observed.networks.length);
     },
     async apply() {
-      await saveProgress(engine, check);
-      const outcome = await removeAll(request, observed, conflicts, context);
+      const outcome = await removeAll(request, observed, { conflicts, check }, context);
       return buildRemovalResult({ ...outcome, startedAt });
     },
   };
@@ -69,7 +68,7 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
 async function removeAll(
   request: DownRequest,
   observed: ObservedEnsemble,
-  conflicts: readonly ExternalContainer[],
+  { conflicts, check }: { readonly conflicts: readonly ExternalContainer[]; readonly check: ProgressCheck | undefined },
   context: RemovalContext,
 ): Promise<Omit<RemovalOutcome, 'startedAt'>> {
   const { engine } = context;
@@ -80,7 +79,7 @@ async function removeAll(
     await cancelDowngrade(observed, context);
   }
   await endPartitions(engine, observed.partitionContainers);
-  const removal = removeMembers(allMembers, observed.networks, context);
+  const removal = removeMembers(allMembers, observed.networks, context, check);
   const networkRemoval = removal.allDetached.then((allDetached) =>
     allDetached && !context.signal.aborted ? removeNetworks(observed, conflicts, context) : NO_NETWORKS,
   );

@@ -1,10 +1,10 @@
 /** Stops and removes the containers of members, for `down` and `rm`. */
-import { isUp } from '../../../engine/index.js';
+import { isUp, type Engine } from '../../../engine/index.js';
 import { messageOf } from '../../../errors.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import { stopImmediately } from '../../apply/stop-container.js';
 import type { ChangeOptions } from '../../../runtime/change.js';
-import type { ProgressCheck } from '../../health/checks/check-progress.js';
+import { type ProgressCheck, saveProgress } from '../../health/checks/check-progress.js';
 import type { MemberAction } from '../member-actions.js';
 import { checkShutdown } from '../files/record-progress.js';
 import type { ActionContext } from '../../../action-context.js';
@@ -36,17 +36,21 @@ interface PendingRemoval {
 /**
  * Removes members in parallel. A failure of one does not stop the others. Each member is disconnected from `networks`,
  * which the caller then removes, while its server is still stopping. That saves time, because disconnecting takes half
- * the time of a stop, and the engine disconnects one container at a time.
+ * the time of a stop, and the engine disconnects one container at a time. Each member gets its copy of the progress
+ * in `check` before it stops.
  */
 export function removeMembers(
   members: readonly ObservedMember[],
   networks: readonly { readonly id: string }[],
   context: RemovalContext,
+  check?: ProgressCheck,
 ): PendingRemoval {
+  const saves = saveProgressInTurn(context.engine, check);
   const removals = members.map((member) => {
-    const result = removeMember(member, context);
-    // The stop has already been requested at this point.
-    const detached = detachMember(member, networks, result, context);
+    const saved = saves.get(member.container.id) ?? Promise.resolve();
+    const result = saved.then(() => removeMember(member, context));
+    // The stop has already been requested when this runs.
+    const detached = saved.then(() => detachMember(member, networks, result, context));
     return { result, detached };
   });
   const allDetached = Promise.all(removals.map(({ detached }) => detached)).then(
@@ -54,6 +58,19 @@ export function removeMembers(
     ignoreError('The result of the member reports the failure, and the network is kept', { fallback: false }),
   );
   return { allDetached, members: Promise.all(removals.map(({ result }) => result)) };
+}
+
+/**
+ * Writes one copy of the progress record before the others, and returns the writes by container. The others then use
+ * the time in which the engine waits for the first member to leave the network.
+ */
+function saveProgressInTurn(engine: Engine, check: ProgressCheck | undefined): Map<string, Promise<void>> {
+  const [first, ...others] = check?.containers ?? [];
+  if (!check || first === undefined) return new Map();
+  const save = (container: string): Promise<void> => saveProgress(engine, { ...check, containers: [container] });
+  const firstSave = save(first);
+  const otherSaves = others.map((container) => [container, firstSave.then(() => save(container))] as const);
+  return new Map([[first, firstSave], ...otherSaves]);
 }
 
 /** Stops and removes a member's container. Reports a failure in the result, and rejects only after an abort. */
