@@ -1,5 +1,5 @@
 // A plugin for the bundler. It delays modules that every command imports, but few call, until their first use.
-import { basename } from 'node:path';
+import { basename, posix } from 'node:path';
 
 /** Node's modules that take milliseconds to load. Only the imports of zkd and oclif are delayed. */
 const NODE_MODULES = [
@@ -15,8 +15,9 @@ const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyg
 /** The table of commands, which zkd needs only to print a suggestion. */
 const COMMAND_TABLE = './commands.json';
 
-/** Files of zkd that many commands import through an index, but never call. They have no side effects. */
-const DELAYED_FILE = /^const (require_\w+) = (require\("[./\w]*\/(?:access|container-access|znodes)\.js"\));$/gm;
+/** Modules of zkd that many commands import through an index, but never call. They have no side effects. */
+const RARELY_CALLED = /src[\\/](servers[\\/]access|znodes|zookeeper[\\/]files)[\\/]/;
+const FILE_IMPORT = /^const (require_\w+) = require\("(\.[^"]+)"\);$/gm;
 
 const STUB_PREFIX = '\0first-use:';
 const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
@@ -38,10 +39,18 @@ module.exports = new Proxy({}, {
   getPrototypeOf: load,
 });`;
 
+/** Delays the built files that contain those modules. The bundler reads each import only where the code uses it. */
+function delayOwnFiles(code, fileName, chunks) {
+  return code.replace(FILE_IMPORT, (statement, variable, path) => {
+    const imported = chunks[posix.join(posix.dirname(fileName), path)];
+    if (!imported?.moduleIds.some((id) => RARELY_CALLED.test(id))) return statement;
+    return `let ${variable} = new Proxy({}, { get: (_, name) => (${variable} = require("${path}"))[name] });`;
+  });
+}
+
 export const loadAtFirstUse = {
   name: 'load-at-first-use',
-  // The bundler reads each import from the object of its file at the time of use.
-  renderChunk: (code) => code.replace(DELAYED_FILE, 'let $1 = new Proxy({}, { get: (_, name) => ($1 = $2)[name] });'),
+  renderChunk: (code, { fileName }, _, { chunks }) => delayOwnFiles(code, fileName, chunks),
   resolveId: {
     filter: { id: [matchAny([...NODE_MODULES, ...OCLIF_LIBRARIES, COMMAND_TABLE]), /^\.\/library-/] },
     async handler(id, importer = '', { kind }) {
