@@ -100,9 +100,9 @@ async function waitUntilAccepted(
   const options = { probe, timeoutMs: PROBE_TIMEOUT_MS, signal };
   let rejections = 0;
   const check = async (): Promise<ReloadOutcome | undefined> => {
+    if (!(await isServing(memberAddress, options))) return 'unknown';
     // A handshake is not enough, because the server then checks the certificate again against what it has loaded.
     if (await isServing(address, { ...options, timeoutMs: RELOAD_TIMEOUT_MS })) return 'accepted';
-    if (!(await isServing(memberAddress, options))) return 'unknown';
     rejections += 1;
     const current = await engine.readFile(member.container, TLS_FILE.users);
     return current?.toString() === written ? undefined : 'rejected';

@@ -86,7 +86,7 @@ function describeChanges(
   return `${saved}This command has ${verb} ${formatMemberIds(changed)}${exception}`;
 }
 
-/** Puts the undo first if a member with the new settings has crashed or cannot start, and otherwise last. */
+/** Puts the undo first if a member with the new settings has crashed or cannot start. */
 function orderSuggestions(
   error: ZkdError,
   roll: RollDescription,
@@ -98,7 +98,7 @@ function orderSuggestions(
   const continuation = roll.continuation(remaining);
   if (!result) {
     const undo = suggestUndo(name, previous, needsConsent ? ['--yes'] : []);
-    return failed === null ? [...fixes, ...continuation, ...undo] : [...undo, ...continuation, ...fixes];
+    return failed === null ? [...fixes, ...undo, ...continuation] : [...undo, ...continuation, ...fixes];
   }
   const { ensemble, readiness } = result;
   // The labels also know the settings from before an earlier attempt that has failed.

@@ -5,7 +5,7 @@
 import { hasBadCertificate, hasTimedOut, isVoter, quorumOf } from '../../servers/health/index.js';
 import type { StartPhase } from '../../servers/server-log/index.js';
 import type { MemberView } from './member-view.js';
-import { findProblemInEvidence, isCrashLoop } from './problems/container-problems.js';
+import { findProblemInEvidence, isCrashLoop, uptimeMs } from './problems/container-problems.js';
 
 /** Returns whether a member runs and is not crashing, so that it may be serving clients, or may be about to. */
 export function isLive(member: MemberView): boolean {
@@ -26,9 +26,19 @@ export function findProtectedMembers(members: readonly MemberView[]): MemberView
 export function startPhaseOf(member: MemberView): StartPhase | undefined {
   const { health, evidence } = member;
   if (!isLive(member) || health.status?.mode || findProblemInEvidence(member)) return undefined;
+  if (isBeforeFirstLine(member)) return 'launching';
   // A server that reports an election waits for the other members.
   const isElecting = evidence?.startPhase === 'joining' && health.probeFailure === 'not-serving';
   return isElecting ? undefined : evidence?.startPhase;
+}
+
+/** On a busy host, the start script of the image can take this long to print its first line. */
+const MAX_FIRST_LINE_MS = 60_000;
+
+function isBeforeFirstLine(member: MemberView): boolean {
+  const { health, evidence } = member;
+  const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
+  return isClosed && evidence?.logTail.length === 0 && uptimeMs(member) < MAX_FIRST_LINE_MS;
 }
 
 export const isStarting = (member: MemberView): boolean => startPhaseOf(member) !== undefined;

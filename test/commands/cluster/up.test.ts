@@ -188,14 +188,14 @@ describe('cluster up', () => {
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
     expect(stderr).toContain('Failed while waiting until the ensemble is ready');
-    expect(stderr).toMatch(/^Error: Ensemble "zk" .* 200 ms\n {2}member 2: its client port is closed/m);
+    expect(stderr).toMatch(/^Error: Ensemble "zk" .* 200 ms\n {2}member 2: it is still starting/m);
     expect(stderr).toContain('Everything that was created has been removed');
     expect(await world.inventory()).toEqual([]);
     const json = await runJson('cluster:up', ['--timeout', '200ms', '--keep-on-failure'], world);
     expect(json).toMatchObject({
       exitCode: 7,
       document: {
-        error: { code: 'timeout', details: { causes: [{ member: 2, cause: 'its client port is closed' }] } },
+        error: { code: 'timeout', details: { causes: [{ member: 2, cause: 'it is still starting' }] } },
       },
     });
     expect(await world.inventory()).not.toEqual([]);

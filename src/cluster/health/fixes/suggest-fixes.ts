@@ -65,7 +65,9 @@ function suggestForMember(remedy: Remedy, id: number, view: EnsembleView, readin
   const member = view.members.find((candidate) => candidate.id === id);
   if (member && isStarting(member) && remedy.action === 'nothing') return [suggestWaiting(name)];
   const commands = suggestCommands(remedy, id, view, readiness);
-  if (!member || !mayBeSlow(member) || remedy.action !== 'restart') return commands;
+  const isInFirstElection = member?.evidence?.startPhase === 'joining';
+  const mayNeedTime = member !== undefined && (mayBeSlow(member) || isInFirstElection);
+  if (!mayNeedTime || remedy.action !== 'restart') return commands;
   const restarts = commands.map((command) => advice`If member ${id} still does not respond: ${command}`);
   return [cmd`zkd cluster wait ${name} --timeout 1m`, ...restarts];
 }

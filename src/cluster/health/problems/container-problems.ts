@@ -32,7 +32,8 @@ export function selectRelevantLog(member: MemberView): readonly string[] {
 /** How long a member that has crashed for a known cause must run before it counts as healthy again. */
 const RECOVERY_MS = 300_000;
 
-const uptimeMs = ({ observed }: MemberView): number => Date.now() - Date.parse(observed?.details?.startedAt ?? '');
+export const uptimeMs = ({ observed }: MemberView): number =>
+  Date.now() - Date.parse(observed?.details?.startedAt ?? '');
 
 /** Returns whether the engine has recently restarted a member after a crash. Reboots and manual starts do not count. */
 export const hasCrashedRecently = (member: MemberView): boolean =>

@@ -33,7 +33,7 @@ function stallNextStart({ engine, zooKeeper }: World, name: string, line: string
   const { onStart } = engine;
   engine.onStart = (container) => {
     if (container.name === name) {
-      engine.log(container.id, line);
+      if (line !== '') engine.log(container.id, line);
       zooKeeper.setMisbehaviour(name, { probeFailure: 'port-closed' });
     }
     return onStart?.(container);
@@ -89,6 +89,7 @@ describe('members that do not respond', () => {
 
 describe('a slow start', () => {
   it.each([
+    ['', 'still starting'],
     ['Using config: /conf/zoo.cfg', 'still starting'],
     ['Reading snapshot /data/version-2/snapshot.0', 'still loading its data'],
     ['Getting a snapshot from leader 0x5', 'still receiving data'],
