@@ -138,6 +138,8 @@ class Round implements RoundResult {
   /** The members that may be missing some of those writes through no fault of zkd. */
   readonly #damaged = new Set<number>();
   readonly #stalled = new Set<number>();
+  /** A throttled member can pass zkd's check, and be too slow for the next write. */
+  #isThrottled = false;
   /** Whether zkd has warned that a lock may have two holders. */
   #hasLockWarning = false;
   readonly #faults: (Fault | Disaster)[] = [];
@@ -186,6 +188,7 @@ class Round implements RoundResult {
       if (command !== 'down') this.#expectStalledQuorumKept(before);
     }
     await environment.heal();
+    this.#isThrottled = false;
     await this.#repair();
     const wasRecovered = this.recoveries.length > 0;
     if (!wasRecovered) await this.#checkLock(this.#expectedLock());
@@ -215,6 +218,7 @@ class Round implements RoundResult {
 
   async #injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
     this.transcript.push(`${fault} ${member.mode} ${member.id}`);
+    if (fault === 'throttle') this.#isThrottled = true;
     if (fault === 'stall') this.#stalled.add(member.id);
     // After a partition or a slowdown, ZooKeeper may sync a member with any leader.
     if (!HARMLESS.includes(fault) && fault !== 'unlink-all') this.#damaged.add(member.id);
@@ -370,7 +374,7 @@ class Round implements RoundResult {
     );
     const { members } = status.cluster;
     this.#members = members;
-    if (status.healthy) {
+    if (status.healthy && !this.#isThrottled) {
       await this.#settleRecovery();
       for (const member of members)
         await this.#expectAll(`member ${member.id}`, () => this.environment.writeAndRead(member));
