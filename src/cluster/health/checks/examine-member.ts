@@ -20,7 +20,7 @@ export interface RunningMember {
 export interface ExaminedMember extends RunningMember {
   /** The server's startups since the progress record was written. */
   readonly starts: readonly ServerStart[];
-  /** Set if the checksums had to be verified, and are not known to be intact. `unread` means that the attempt failed. */
+  /** Set if the checksums had to be verified, and are not known to be intact. `unread` is a failed attempt. */
   readonly checksums?: 'suspect' | 'unread';
 }
 

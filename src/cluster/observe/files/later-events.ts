@@ -1,7 +1,7 @@
 /**
- * Reads from a server's log the startups and the write errors of the server since the progress record was written. The log
- * is needed because the engine also restarts servers when zkd is not running. A server's current zxid cannot show a
- * data loss afterwards, because every election raises it.
+ * Reads a server's startups and write errors since the progress record was written. The log is needed because the
+ * engine also restarts servers when zkd is not running. A server's current zxid cannot show a data loss afterwards,
+ * because every election raises it.
  */
 import type { Engine, LogLine } from '../../../engine/index.js';
 import { readStarts, type ServerStart, showsWriteError } from '../../../servers/server-log/index.js';

@@ -70,6 +70,9 @@ async function readLog(engine: Engine, container: string, name: string): Promise
 }
 
 async function* streamFile(engine: Engine, container: string, path: string): Bytes {
-  for await (const { content } of engine.streamFiles(container, path)) return yield* content;
+  for await (const { content } of engine.streamFiles(container, path)) {
+    yield* content;
+    return;
+  }
   throw new ZkdError('failure', `${path} was removed while zkd was verifying it`);
 }

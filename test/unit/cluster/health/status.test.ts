@@ -154,7 +154,7 @@ describe('the status of an ensemble', () => {
     const world = await upWorld();
     // The engine must not restart the member during the check.
     world.engine.restartDelayMs = 60_000;
-    world.engine.log('zkd-zk-1', 'Peer state changed: following - broadcast');
+    world.engine.log('zkd-zk-1', 'Committing global session 0x1');
     await (harm(world) as Promise<unknown> | undefined);
     const { healthy, causes, cluster } = await statusOf(world);
     expect(healthy).toBe(false);
