@@ -14,7 +14,7 @@ export const isServerShell = ({ command, env }: AttachedExecOptions): boolean =>
 export function createFakeShell(files: FakeFileSystem, runOther: RunCommand) {
   return async ({ input, write }: Pick<FakeProgram, 'input' | 'write'>): Promise<number> => {
     for await (const text of input) {
-      const [, command = '', endMarker = ''] = /^(.*)\nprintf (\w+)\n$/s.exec(text.toString()) ?? [];
+      const [, command = '', endMarker = ''] = /^\{ (.*)\n\}; printf (\w+)\n$/s.exec(text.toString()) ?? [];
       const output = readFiles(files, command) ?? (await runOther(command));
       if (output) await write(output);
       await write(endMarker);

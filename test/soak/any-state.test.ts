@@ -88,7 +88,10 @@ describe('a server on a host', { tags: ['sshd', 'root'] }, () => {
       'not the folder in the file',
     );
     await stop();
-    expect(await history(2182)).toMatchObject({ stdout: '', stderr: expect.stringContaining('--server-config') });
+    expect(await history(2182)).toMatchObject({
+      stdout: '',
+      stderr: expect.stringContaining('--server-config') as string,
+    });
     expect(await readLog(2182)).toBe('');
     expect((await history(2182, '--server-config=/srv/typo')).stderr).toContain('it has no file /srv/typo');
     await expectOwnHistory(2182, 9, '--server-config=/srv/odd/server.conf');

@@ -1,4 +1,4 @@
-/** Runs the doctor's advice for a damaged member of servers that zkd does not manage, and reads them without a quorum. */
+/** Runs the doctor's advice for a damaged member of external servers, and reads them without a quorum. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -7,7 +7,7 @@ export interface AccessOptions {
   readonly timeoutMs?: number;
   /** Returns the signal that ends scripts. */
   readonly interruption?: () => AbortSignal;
-  /** Sends `conf` to the client port. The result is empty if the word is not allowed, and undefined without a response. */
+  /** Sends `conf`. The result is empty if the word is not allowed, and undefined without a response. */
   readonly readConf?: () => Promise<string | undefined>;
 }
 

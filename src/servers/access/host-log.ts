@@ -76,5 +76,5 @@ function explainMissingLog(found: ReadonlyMap<string, string>): Unavailable {
   const reason = found.has('pid')
     ? 'it has no log file that this user can find'
     : 'its process was not found, and neither was its log in the usual places';
-  return new Unavailable(reason, { fix: 'To examine a log that is elsewhere, run: zkd doctor --log FILE' });
+  return new Unavailable(reason, { fix: 'If the log is elsewhere, copy it, and pass it to the doctor with --log' });
 }

@@ -16,6 +16,14 @@ const MISSING_PROGRAM = /^zkd needs (\w+)\n/;
 const noResponse = (limitMs: number): Unavailable =>
   new Unavailable(`its shell did not respond within ${limitMs / 1000}s`, { fix: RAISE_TIMEOUT });
 
+/** Ends a script and its children once zkd closes the shell. Neither ssh nor an engine passes a signal on. */
+const endWithInput = (script: string): string => `{ read -r <&9 || kill 0; } >/dev/null 2>&1 &
+(
+${script}
+) 9<&-
+kill -KILL $!
+wait 2>/dev/null`;
+
 /** Runs a bash script in a new shell, like {@link runInShell}. */
 export function runScript(
   server: ServerAccess,
@@ -34,9 +42,8 @@ export async function runInShell(
 ): Promise<string | Unavailable> {
   const limitMs = limitOf(options, SCRIPT_TIMEOUT_MS);
   const seconds = Math.ceil((limitMs + GRACE_MS) / 1000);
-  const words = [script, ...args].map(inShellQuotes).join(' ');
-  // The script must not read the shell's input, which has the next commands.
-  const command = `timeout ${seconds} bash -c ${words} </dev/null ||
+  const words = [endWithInput(script), ...args].map(inShellQuotes).join(' ');
+  const command = `timeout ${seconds} bash -c ${words} 9<&0 </dev/null ||
 for program in timeout bash; do command -v $program >/dev/null || echo "zkd needs $program"; done`;
   const output = await waitAtMost(limitMs, shell.readText(command));
   if (output === undefined) return noResponse(limitMs);

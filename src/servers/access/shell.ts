@@ -58,7 +58,8 @@ export class Shell {
     this.#signal.throwIfAborted();
     while (this.#runningCommands > 0) await this.#read();
     this.#runningCommands += 1;
-    await this.#process.write(Buffer.from(`${command}\nprintf ${this.#endMarker.toString()}\n`));
+    // The shell reads all of this before it runs the group, so a command can wait for the end of the input.
+    await this.#process.write(Buffer.from(`{ ${command}\n}; printf ${this.#endMarker.toString()}\n`));
     while (this.#runningCommands > 0) yield* await this.#read();
   }
 

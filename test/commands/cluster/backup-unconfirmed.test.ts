@@ -31,8 +31,8 @@ describe('a backup without a quorum', () => {
     const unread = [{ server: 'zk3:2181', reason: 'it has no file /zoo.cfg' }];
     expect(backup).toMatchObject({ zxid: '0x100000002', external: { server: 'zk2:2181' }, unconfirmed: { unread } });
     expect(await servers.run('znode:history', ['/b', '--backup', file])).toMatchObject({
-      stdout: expect.stringContaining('created /b'),
-      stderr: expect.stringMatching(/unconfirmed.*zk3:2181/),
+      stdout: expect.stringContaining('created /b') as string,
+      stderr: expect.stringMatching(/unconfirmed.*zk3:2181/) as string,
     });
   });
 
@@ -72,8 +72,8 @@ it('the history without a quorum has the best logs, and says what is unconfirmed
     await servers.run('znode:history', ['/b', '--connect', servers.connect, '--exec-via', servers.execVia]),
   ).toMatchObject({
     exitCode: 9,
-    stdout: expect.stringContaining('created /b'),
-    stderr: expect.stringMatching(/files of zk2:2181\. No quorum has confirmed.*may be on zk3:2181/),
+    stdout: expect.stringContaining('created /b') as string,
+    stderr: expect.stringMatching(/files of zk2:2181\. No quorum has confirmed.*may be on zk3:2181/) as string,
   });
 });
 

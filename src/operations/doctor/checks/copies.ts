@@ -150,12 +150,12 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
   const outlook = mayHaveData
     ? describeBest(stock, stock.copies.filter(hasWrites))
     : ['no server has data that can be loaded'];
-  const lacksSnapshots = servers.some((server) => findOutageFault(server)?.kind === 'snapshots-missing');
+  const hasNoSnapshots = servers.some((server) => findOutageFault(server)?.kind === 'snapshots-missing');
   const step = mayHaveData ? RESCUE : RESTORE;
   return [
     dataFailure(
       [...causes, ...outlook].join('; '),
-      lacksSnapshots ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
+      hasNoSnapshots ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
     ),
   ];
 }

@@ -110,7 +110,7 @@ it('an outage lists what each server has, and names the most complete copy', asy
     status: 'unknown',
     message: expect.stringMatching(
       /zk1:2181 has data up to 0x100000003.*zk3:2181 are unknown: no shell.*is on zk2:2181$/,
-    ),
+    ) as string,
   });
 });
 

@@ -19,7 +19,7 @@ it.each([1, 31, 32, 33, 100])(
   async (size) => {
     const shell = await open(async ({ input, write }) => {
       for await (const text of input) {
-        const [command = '', end = ''] = text.toString().slice(0, -1).split('\nprintf ');
+        const [command = '', end = ''] = text.toString().slice(2, -1).split('\n}; printf ');
         const output = command.repeat(50) + end;
         for (let at = 0; at < output.length; at += size) await write(output.slice(at, at + size));
       }
