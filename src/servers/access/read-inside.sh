@@ -17,11 +17,13 @@ keys+='|clientPort|clientPortAddress|secureClientPort|client\.portUnification|sk
 printf '%s\n' "${words[@]}" | sed -nE "s/^-Xmx/heap=/p; s/^-D(zookeeper\.)?((jute\.maxbuffer|4lw\.commands\.whitelist|$keys)=)/\2/p"
 if [[ $config ]]; then
   sed -nE "s/^\s*($keys)\s*[=:]\s*(\S+).*/\1=\4/p; s/^\s*(4lw\.commands\.whitelist)\s*[=:]\s*/\1=/p" "$config"
+  # The last line of a file may have no line end, as in the dynamic files that ZooKeeper writes.
+  echo
   dynamic=$(setting dynamicConfigFile "$config")
   if [[ $dynamic && $dynamic != /* ]]; then dynamic=$process/cwd/$dynamic; fi
   if [[ $dynamic ]]; then echo "dynamicConfigFile=$dynamic"; fi
-  echo "listed servers=$(grep -cE '^\s*server\.[0-9]+\s*[=:]' "${dynamic:-$config}")"
   sed -nE 's/\\:/:/g; s/^\s*((server|group|weight)\.[0-9]+)\s*[=:]\s*(\S+).*/configured \1=\3/p' "${dynamic:-$config}"
+  echo
   # The entrypoint of the official image writes zoo.cfg only if neither a mount nor the image provides one.
   if [[ $config -ot /.dockerenv ]] || cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF -e "$config" -e "${config%/*}"; then
     echo "provided config=$config"
