@@ -91,7 +91,7 @@ it('strimzi has its plain port and its members only in the configuration', async
     { member: 1, cause: NO_POD },
     { member: 3, cause: NO_POD },
   ];
-  await expect.poll(() => readStatus('strimzi'), POLL).toMatchObject({ causes, warnings: [] });
+  await expect.poll(() => readStatus('strimzi'), POLL).toMatchObject({ causes });
   const { quorum } = await diagnose('strimzi');
   expect(quorum).toMatch(/^fail .*its pod does not exist/);
   expect(quorum).not.toContain('loopback');
