@@ -15,6 +15,7 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   'health.md': ['cluster status', 'cluster wait'],
   'installation.md': ['completion'],
   'locks.md': ['lock', 'leader'],
+  'outage.md': ['cluster unpack'],
   'registry.md': ['containers', 'lb'],
   'remotes.md': ['remote'],
   'repair.md': ['cluster rescue'],
