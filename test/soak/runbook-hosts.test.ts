@@ -93,14 +93,17 @@ describe('a runbook for hosts', { tags: ['sshd', 'root'] }, () => {
 
   it('does not replace the files of servers that have run since an interruption', async () => {
     const operator = createOperator(site.execVia);
+    await ledger.write();
     await operator.write(['rescue', '--from-member', '1']);
     await operator.run('SIGKILL', { killAt: '== 5.' });
     await Promise.all(site.hosts.map((host) => host.startServer()));
+    await site.waitUntilServing();
     await ledger.write();
     expect(await operator.run(1)).toContain('has not loaded the prepared data');
     await Promise.all(site.hosts.map((host) => host.stopServer()));
     expect(await operator.run(1)).toContain('may have new writes');
     await Promise.all(site.hosts.map((host) => host.startServer()));
+    await site.waitUntilServing();
     await ledger.check();
   });
 });

@@ -17,7 +17,9 @@ async function deploy(layout: 'bitnami' | 'pravega', config: readonly string[] =
   const namespace = layout;
   const zooKeeper = await deployZooKeeper(node, { namespace, layout, config: ['preAllocSize=64', ...config] });
   const kubectl = (...args: string[]): Promise<string> => node.kubectl(`--namespace=${namespace}`, ...args);
-  onTestFinished(async () => void (await kubectl('delete', 'statefulset', zooKeeper.name)));
+  onTestFinished(async () => {
+    await kubectl('delete', 'statefulset', zooKeeper.name);
+  });
   const forwardAll = () => Promise.all(zooKeeper.pods.map((pod) => forwardPort(node, { namespace, pod }, ensembles)));
   const ledger = new Ledger(await forwardAll());
   await ledger.write(ledger.addresses.at(-1));

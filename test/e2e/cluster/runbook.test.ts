@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, useEnsembles } from '../../support/scenario.js';
+import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.js';
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
 
@@ -54,6 +54,26 @@ describe('a runbook for containers', () => {
     await operator.write(['restore', 'night.tar.gz']);
     await docker('exec', ...containers, 'sh', '-c', 'rm /data/version-2/* /datalog/version-2/*');
     expect(await operator.run(12)).toContain('only in its memory');
+    await ledger.check();
+  });
+
+  itInSoak('uses the copy of an earlier run if the server has lost its files since', async () => {
+    const { containers, ledger, operator } = await startServers(1);
+    await docker('kill', ...containers);
+    await operator.write(['rescue']);
+    await operator.run(1, { answers: 'yes\nno\n' });
+    await docker(
+      'run',
+      '--rm',
+      '--volumes-from',
+      ...containers,
+      '--entrypoint=rm',
+      IMAGE,
+      '-r',
+      '/data/version-2',
+      '/datalog/version-2',
+    );
+    await operator.run();
     await ledger.check();
   });
 

@@ -44,7 +44,10 @@ stop_servers() {
 
 start_servers() { is_up || kube scale statefulset "$STATEFULSET" --replicas="$REPLICAS"; }
 
+has_helpers=false
 open_files() {
+  if $has_helpers; then return; fi
+  has_helpers=true
   close_files
   helper_pods | "${KUBECTL[@]}" create --filename=-
   kube wait pod "${SERVERS[@]/%/-recovery}" --for=condition=Ready --timeout=5m

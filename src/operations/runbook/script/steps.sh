@@ -13,14 +13,14 @@ main() {
     ask "Stop all servers of $TARGET_NAME?"
 
     step '2. Copy the files of the running servers, and stop all servers'
-    if is_up; then each_folder copy_running; fi
+    if is_up; then copy_all running; fi
     record stopping
     stop_servers
     wait_until_stopped
 
     step '3. Copy the files of every server'
     open_files
-    each_folder copy_stopped
+    copy_all stopped
 
     step '4. Prepare the data, and ask again'
     prepare_data
@@ -110,6 +110,12 @@ check_with_zkd() {
   ((status == 0)) || exit "$status"
 }
 
+## The copies of an earlier run still count, because a server may have lost data since.
+copy_all() {
+  if [[ -d $WORK/$1 ]]; then mv "$WORK/$1" "$WORK/earlier-$1-$(date +%s)"; fi
+  each_folder "copy_$1"
+}
+
 copy_running() {
   local real
   if real=$(call server_shell real_path </dev/null 2>/dev/null); then
@@ -142,13 +148,12 @@ copy_stopped() {
   [[ $actual == "$(list_old)" ]] || fail "The copy of $folder on $server differs from the original."
 }
 
-## Copies one version-2 to this machine. The copy of an earlier run is kept.
+## Copies one version-2 to this machine.
 download() {
   rm -rf "$WORK/partial"
   mkdir -p "$WORK/partial" "${2%/*}/data" "${2%/*}/datalog"
   call "$1" pack </dev/null | gzip -dcf | (cd "$WORK/partial" && tar -xof - && cat >/dev/null) ||
     fail "Cannot copy $folder of $server."
-  if [[ -d $2/version-2 ]]; then mv "$2/version-2" "$(mktemp -d "$WORK/earlier-$server-$kind.XXXXXX")" || exit; fi
   mv "$WORK/partial" "$2/version-2" || exit
   echo "Copied $folder of $server"
 }
@@ -157,8 +162,12 @@ prepare_data() (
   cd "$WORK"
   rm -rf prepared
   options=(--data-dir prepared/data --data-log-dir prepared/datalog)
-  for copy in stopped/* running/*; do
-    if [[ -d $copy ]]; then options+=("$COPIES_FLAG" "$copy"); fi
+  seen=''
+  for copy in stopped/* running/* earlier-*/*; do
+    [[ -d $copy ]] || continue
+    content="<$(checksums "$copy"/*/version-2)>"
+    if [[ $copy == stopped/* || $seen != *"$content"* ]]; then options+=("$COPIES_FLAG" "$copy"); fi
+    seen+=$content
   done
   if [[ $CHOICE ]]; then options+=(--choose "$CHOICE"); fi
   zkd cluster "${UNPACK[@]}" "${options[@]}" | tee prepared.txt
@@ -201,7 +210,8 @@ verify_only() {
 ## Only the last of the prepared files has the new epoch, so a server in that epoch has loaded all of them.
 verify() {
   local epoch zxids zxid
-  zkd cluster wait "${TARGET[@]}" --timeout 5m --quiet
+  ## The second attempt looks up the ports again, which may be unknown until a server runs.
+  zkd cluster wait "${TARGET[@]}" --timeout 1m 2>/dev/null || zkd cluster wait "${TARGET[@]}" --timeout 4m
   epoch=$(sed -n 's/^epoch: \([0-9]*\),.*/\1/p' "$WORK/prepared.txt")
   zxids=$(zkd cluster status "${TARGET[@]}" --timeout 30s --json | sed -n 's/^ *"zxid": "\(0x[0-9a-f]*\)".*/\1/p')
   for zxid in ${zxids:-0}; do
