@@ -226,7 +226,7 @@ it(
     // As under systemd, stdout is not a file. The file of the earlier run must not be taken for the log.
     await docker('exec', '--detach', '--user=zookeeper', host.container, 'zkServer.sh', 'start-foreground');
     await vms.waitUntilServing();
-    expect(await runDoctor(target)).toMatch(/^log unknown: .*journalctl .*\| zkd doctor --log -$/m);
+    expect(await runDoctor(target)).toMatch(/^log unknown: .*no log file.* with --log$/m);
 
     await docker(
       'exec',
