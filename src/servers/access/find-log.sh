@@ -50,6 +50,9 @@ is_own() {
     [[ $file -ef $config ]]
   elif [[ $start == *' to port '* ]]; then
     grep -qE " to port (\S*:)?$port(\s|$)" <<<"$start"
+  elif [[ $file == /* && -f $file ]] && has_address "$file"; then
+    # The server has failed before it opened its port.
+    true
   else
     "$1"
   fi
