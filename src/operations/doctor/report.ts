@@ -1,5 +1,5 @@
 /** Builds the doctor's report: the conclusion, and the checks without the advice for explained symptoms. Pure. */
-import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
 import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
@@ -35,7 +35,7 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const state = facts ? describeLiveState(facts, checks, problems) : describeSavedState(logs, checks, problems);
   const urgent = problems.filter(({ isExplained, rank }) => !isExplained && rank !== 'hygiene');
   const labels = createLabels(facts, logs);
-  const present = conclude(state, problems, labels);
+  const present = conclude(state, problems, labels, facts?.servers);
   const conclusion = facts ? addReservation(present, checks) : addLastOutage(present, state.isOutage, logs, labels);
   const pointers = [facts && describeLastOutage(logs), conclusion.state === 'healthy' ? undefined : suggestTrace(logs)];
   const report = {
@@ -57,12 +57,15 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
   };
 }
 
-/** A check passes with a fix if only the user can tell whether its finding is a problem, as for an empty tree. */
+/** Only the user can tell whether an empty tree is a problem, so the check `copies` then passes with a fix. */
 function addReservation(conclusion: Conclusion, checks: readonly CheckFinding[]): Conclusion {
   const { summary, causes, evidence, nextSteps } = conclusion;
-  const check = checks.find(({ status, cures }) => status === 'pass' && cures.length > 0);
+  const check = checks.find(({ id, status, cures }) => id === 'copies' && status === 'pass' && cures.length > 0);
   if (!check || conclusion.state === 'degraded') return conclusion;
-  const steps = [...nextSteps, ...check.cures].slice(0, MAX_LINES - causes.length - evidence.length);
+  const fixes = check.cures.map((fix) =>
+    conclusion.state === 'healthy' ? advice`Nothing, if it is new or unused. ${fix}` : fix,
+  );
+  const steps = [...nextSteps, ...fixes].slice(0, MAX_LINES - causes.length - evidence.length);
   return { ...conclusion, summary: `${summary}. Note that ${check.message}`, nextSteps: steps };
 }
 

@@ -73,7 +73,7 @@ export function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): r
   return uniqueSuggestions(servers.flatMap((server) => explainFailure(server, facts).fixes));
 }
 
-export const SAVE_LOGS = 'Save the logs of these servers, for example with kubectl logs, and pass them with --log';
+export const SAVE_LOGS = 'Save the logs of these servers to files, and pass them with --log';
 
 const suggestLog = ({ runtime }: ServerFacts): Suggestion => runtime?.logCommand ?? SAVE_LOGS;
 

@@ -71,10 +71,11 @@ const DEFAULT_HEAP_BYTES = 1000 * MIB;
 function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {
   const mib = Math.max(Math.ceil((2 * heapBytes) / MIB), MIN_SUGGESTED_HEAP_MIB);
   const optionVariable = findHeapOptionVariable(server.runtime?.env ?? {});
+  const recreation = server.runtime?.container ? ', which requires recreating the container' : '';
   return suggestChange(server, {
     flags: ['--heap', `${mib}m`],
     variable: optionVariable ? undefined : `ZK_SERVER_HEAP=${mib}`,
-    general: `Start Java with -Xmx${mib}m${optionVariable ? ` in ${optionVariable}` : ''}`,
+    general: `Start Java with -Xmx${mib}m${optionVariable ? ` in ${optionVariable}${recreation}` : ''}`,
   });
 }
 

@@ -1,5 +1,7 @@
 /** Chooses the causes and the next steps with which the report starts. Pure. */
 import { advice, cmd, uniqueSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ServerFacts } from '../server-facts.js';
+import { suggestKeepingData } from './keep-data.js';
 import { causesOutage, isCause, type Problem } from './ranking.js';
 
 export interface Conclusion<Text = Suggestion> {
@@ -29,15 +31,16 @@ export function conclude(
   { state, summary, isOutage }: State,
   problems: readonly Problem[],
   labelOf: ServerLabel,
+  servers: readonly ServerFacts[] = [],
 ): Conclusion {
-  const chosen = takeFitting(groupByCause(selectRelevant(problems, isOutage)));
+  const chosen = takeFitting(groupByCause(selectRelevant(problems, isOutage)), servers);
   const describe = (group: readonly Problem[]): string => describeGroup(group, labelOf);
   return {
     state,
     summary,
     causes: chosen.filter((group) => group.some(isCause)).map(describe),
     evidence: chosen.filter((group) => !group.some(isCause)).map(describe),
-    nextSteps: limitSteps(chosen.flat(), MAX_LINES - chosen.length),
+    nextSteps: limitSteps(chosen.flat(), servers, MAX_LINES - chosen.length),
   };
 }
 
@@ -56,10 +59,10 @@ function groupByCause(problems: readonly Problem[]): Problem[][] {
 }
 
 /** Returns the first group, and the next if all their steps fit. */
-function takeFitting(groups: readonly Problem[][]): Problem[][] {
+function takeFitting(groups: readonly Problem[][], servers: readonly ServerFacts[]): Problem[][] {
   // Without any cause, only the best evidence is named.
   const first = groups.slice(0, groups[0]?.some(isCause) ? MAX_CAUSES : 1);
-  return first.length + listSteps(first.flat()).length <= MAX_LINES ? first : first.slice(0, 1);
+  return first.length + listSteps(first.flat(), servers).length <= MAX_LINES ? first : first.slice(0, 1);
 }
 
 function describeGroup(group: readonly Problem[], labelOf: ServerLabel): string {
@@ -70,13 +73,18 @@ function describeGroup(group: readonly Problem[], labelOf: ServerLabel): string 
   return labels.length === 0 ? cause : `${[...new Set(labels)].join(', ')}: ${cause}`;
 }
 
-function limitSteps(problems: readonly Problem[], limit: number): Suggestion[] {
-  const steps = listSteps(problems);
+function limitSteps(problems: readonly Problem[], servers: readonly ServerFacts[], limit: number): Suggestion[] {
+  const steps = listSteps(problems, servers);
   if (steps.length <= limit) return steps;
   return [...steps.slice(0, limit - 1), `Continue with the steps of the check "${problems[0]?.check}" below`];
 }
 
-function listSteps(problems: readonly Problem[]): Suggestion[] {
+const listSteps = (problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] => [
+  ...suggestKeepingData(problems, servers),
+  ...listFixes(problems),
+];
+
+function listFixes(problems: readonly Problem[]): Suggestion[] {
   const steps = uniqueSuggestions(problems.flatMap(({ fixes }) => joinIntroductions(fixes)));
   const repairs = steps.filter((step) => START_COMMANDS.every((verb) => listContainers(step, verb).length === 0));
   const starts = START_COMMANDS.flatMap((verb) => {

@@ -1,9 +1,11 @@
+import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
-import type { ServerRuntime } from '../../../../src/servers/access/index.js';
+import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
+import { readInventory } from '../../../../src/zookeeper/files/index.js';
 import {
   clients,
   DOWN,
@@ -13,6 +15,7 @@ import {
   metricsWith,
   RUNTIME,
   settings,
+  status,
 } from '../../../support/doctor-facts.js';
 import { readSample } from '../../../support/logs/samples.js';
 
@@ -203,9 +206,57 @@ describe('the conclusion', () => {
     expect(concludeFrom([{ log }, {}, {}])).toContain('same id');
   });
 
+  it('says that a new ensemble needs no restore', async () => {
+    const inventory = await readInventory(Readable.from([]));
+    const location = { folders: new Map(), read: () => Readable.from([]) };
+    const copy = { name: 'zoo', inventory, settings: new Map(), dataFolders: ['/data'], location };
+    const empty = { files: { copy }, ...status({ nodeCount: 5 }) };
+    expect(concludeFrom([empty, empty, empty])).toMatch(/^Healthy.*no znodes.\nNext: Nothing, if .*cluster restore/);
+  });
+
+  it('has no step for a healthy server whose files could not be read', () => {
+    const files = { copy: new Unavailable('permission denied', { fix: 'Use sudo' }) };
+    expect(concludeFrom([{ files }, {}, {}])).toMatch(/^Healthy.*$/);
+  });
+
   it('has at most six lines if every server has another fault', () => {
     const servers = ['disk-full', 'permissions', 'heap-full', 'myid-missing', 'invalid-config'].map(crashed);
     expect(concludeFrom(servers, { voters: 5 }).split('\n')).toHaveLength(6);
+  });
+});
+
+describe('a fix that needs a new container', () => {
+  const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
+  const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
+    ...crashed(sample),
+    runtime: { ...RUNTIME, state: 'stopped', exitCode: 1, env, anonymousVolumes },
+  });
+  const stepsFor = (...servers: Server[]) => reportOn(servers).conclusion.nextSteps;
+
+  it('follows one step that keeps the anonymous volumes of all affected servers', () => {
+    const server = crashedOn('heap-full', '/data');
+    expect(stepsFor(server, server, {})).toEqual([
+      expect.stringMatching(/docker create --name zoo1-volumes --volumes-from zoo1 zookeeper && .* zoo2 zookeeper$/),
+      'Start Java with -Xmx128m in JVMFLAGS, which requires recreating the container',
+      'docker start zoo1 zoo2',
+    ]);
+  });
+
+  it.each([
+    ['/data', 'add --volumes-from zoo1-volumes'],
+    ['/', 'copy its data'],
+  ])('follows a precaution for a running server with data on %s', (mountPoint, expected) => {
+    const disks = HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint }));
+    const runtime = { ...RUNTIME, anonymousVolumes: ['/data'] };
+    expect(stepsFor({ ...clients(60), disks, runtime }, {}, {})[0]).toContain(expected);
+  });
+
+  it('comes first if the data is on named volumes', () => {
+    expect(stepsFor(crashedOn('heap-full', '/logs'), {}, {})[0]).toMatch(/^Start Java/);
+  });
+
+  it('is the only kind of fix that gets a precaution', () => {
+    expect(stepsFor(crashedOn('disk-full', '/data'), {}, {})[0]).toMatch(/^Free up/);
   });
 });
 

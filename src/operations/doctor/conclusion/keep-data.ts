@@ -1,0 +1,55 @@
+/** Suggests a precaution for a fix that needs a new container, if that container would start without data. Pure. */
+import { advice, cmd, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { labelOf } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import type { Problem } from './ranking.js';
+
+/** The variables of a container cannot be changed, so a fix that names one implies a new container. */
+const NEEDS_NEW_CONTAINER = /create (?:the container|it)|\bZOO_|JVMFLAGS|ZK_SERVER_HEAP/i;
+
+const needsNewContainer = ({ rank, isExplained, fixes }: Problem): boolean =>
+  rank !== 'hygiene' && !isExplained && fixes.some((fix) => typeof fix === 'string' && NEEDS_NEW_CONTAINER.test(fix));
+
+/** Returns the precautions for the fixes of these problems. */
+export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
+  const changes = problems.filter(needsNewContainer);
+  const affected = servers
+    .filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined)
+    .filter((server) => changes.some((problem) => concerns(problem, server)));
+  const withoutVolumes = affected.filter(hasDataInContainer);
+  const anonymous = affected.filter(hasDataOnAnonymousVolume);
+  return [
+    ...(withoutVolumes.length > 0 ? [suggestCopying(withoutVolumes)] : []),
+    ...(anonymous.length > 0 ? [suggestHoldingVolumes(anonymous)] : []),
+  ];
+}
+
+const concerns = ({ server, fixes }: Problem, { name }: ServerFacts): boolean =>
+  server === undefined || server === name || fixes.some((fix) => /all servers|the containers/.test(String(fix)));
+
+const hasDataInContainer = ({ disks = [] }: ServerFacts): boolean =>
+  disks.some(({ device, mountPoint }) => device === 'tmpfs' || mountPoint === '/');
+
+function hasDataOnAnonymousVolume({ disks, runtime }: ServerFacts): boolean {
+  const anonymous = runtime?.anonymousVolumes ?? [];
+  if (disks) return disks.some(({ mountPoint }) => anonymous.includes(mountPoint));
+  // The data folders of a stopped container are unknown.
+  return anonymous.some((mountPoint) => mountPoint !== runtime?.env['ZOO_LOG_DIR']);
+}
+
+const listNames = (servers: readonly ServerFacts[]): string =>
+  new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(servers.map(labelOf));
+
+const suggestCopying = (servers: readonly ServerFacts[]): Suggestion =>
+  `Before you stop or recreate ${listNames(servers)}, copy its data to named volumes, or it will be lost`;
+
+/** The engine keeps a volume that another container uses, even after `docker rm --volumes` or with `--rm`. */
+function suggestHoldingVolumes(servers: readonly ServerFacts[]): Suggestion {
+  const commands = servers.map((server) => {
+    const name = labelOf(server);
+    return cmd`docker create --name ${name}-volumes --volumes-from ${name} ${server.runtime?.container?.image ?? []}`;
+  });
+  const names = listNames(servers);
+  const flag = `--volumes-from ${servers.length === 1 ? names : 'NAME'}-volumes`;
+  return advice`If you recreate ${names}, add ${flag}, or it will lose the data on its anonymous volumes. First run: ${joinSuggestions(commands, ' && ')}`;
+}
