@@ -1,6 +1,7 @@
 /** Reads and checks the settings of one side for its tunnel and for `--exec-via`. */
 import { checkPlaceholders, parseCommandRoute, parseSshRoute, type Route } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
+import { isLoopback } from '../../runtime/loopback.js';
 import type { AccessSettings } from '../../servers/remotes/index.js';
 import type { ConnectTarget } from '../../zookeeper/index.js';
 import type { Side } from './side.js';
@@ -29,7 +30,8 @@ export function checkExecVia(access: AccessSettings, { servers }: ConnectTarget)
   if (command === undefined) return;
   const placeholders = checkPlaceholders(command, '--exec-via');
   const hostCount = new Set(servers.map(({ host }) => host)).size;
-  if (hostCount > 1 && !placeholders.includes('%h'))
+  const isThisMachine = command === 'env' && servers.every(({ host }) => isLoopback(host));
+  if (hostCount > 1 && !isThisMachine && !placeholders.includes('%h'))
     throw new ZkdError('usage', "--exec-via must contain %h for the server's host", {
       suggestions: ["--exec-via 'ssh %h sudo -n -u zookeeper'"],
     });

@@ -32,15 +32,37 @@ if [[ $host =~ ^[0-9]+(\.[0-9]+){3}$ ]] && { [[ $host == 127.* ]] || grep -qsFw 
   local_ip=$host
 fi
 
+# Prints the client address in the server's own member line of the file $1, or in all lines if its id is unknown.
+# $2 is the server's process, if it has one.
+list_member_addresses() {
+  local process=$2 id dynamic
+  id=$(tr -cd 0-9 2>/dev/null <"$(resolve "$(setting dataDir "$1")" "$1")/myid")
+  dynamic=$(setting dynamicConfigFile "$1")
+  if [[ $dynamic && $dynamic != /* ]]; then dynamic=$process/cwd/$dynamic; fi
+  sed -nE "s/\\\\:/:/g; s/^\s*server\.${id:-[0-9]+}\s*[=:].*;\s*(\S+)\s*$/\1/p" "${dynamic:-$1}" 2>/dev/null
+}
+
+# Prints the IP address to which the file $1 binds its server, and fails unless zkd is looking for another one.
+find_other_ip() {
+  local bound
+  [[ $local_ip ]] || return
+  bound=$(setting clientPortAddress "$1")
+  [[ $bound ]] || bound=$(list_member_addresses "$@" | sed -nE 's/:[0-9]+$//p')
+  [[ $bound =~ ^[1-9][0-9.]+$ && $bound != "$local_ip" ]] && echo "$bound"
+}
+
 # Succeeds if a configuration file gives its server the address that zkd is looking for.
 has_address() {
-  local bound id dynamic
-  bound=$(setting clientPortAddress "$1")
-  [[ $local_ip && $bound =~ ^[1-9][0-9.]+$ && $bound != "$local_ip" ]] && return 1
+  find_other_ip "$@" >/dev/null && return 1
   grep -qsE "^\s*(secureC|c)lientPort\s*[=: ]\s*$port\s*$" "$1" && return
-  id=$(tr -cd 0-9 2>/dev/null <"$(setting dataDir "$1")/myid")
-  dynamic=$(setting dynamicConfigFile "$1")
-  grep -qsE "^\s*server\.${id:-[0-9]+}\s*[=:].*;(.*:)?$port\s*$" "${dynamic:-$1}"
+  list_member_addresses "$@" | grep -qE "(^|:)$port$"
+}
+
+# Forgets the named file if it is that of a neighbour. A tunnel can lead from loopback to any other network.
+check_named_config() {
+  local bound
+  [[ $named_config && ! $sockets ]] && bound=$(find_other_ip "$named_config") || return
+  if [[ ${bound%%.*} == "${local_ip%%.*}" ]]; then missing="other-address $bound" named_config=''; fi
 }
 
 # Prints the sockets that listen on the server's address. They have the state 0A, and the tenth column is the inode.
@@ -83,7 +105,9 @@ find_process() {
   # The sockets of another user's process are hidden, and a server that is starting has none yet.
   if ((${#matches[@]} == 0)); then
     for server in "${servers[@]}"; do
-      if [[ ${config_of[$server]} -ef $named_config ]] || has_address "${config_of[$server]}"; then matches+=("$server"); fi
+      if [[ ${config_of[$server]} -ef $named_config ]] || has_address "${config_of[$server]}" "$server"; then
+        matches+=("$server")
+      fi
     done
   fi
   # A port that responds, although no server here has it, is mapped or belongs to a proxy.
@@ -181,8 +205,9 @@ for candidate in /proc/[0-9]*; do
   javas=$((javas + 1))
   examine_java "$candidate"
 done
+check_named_config
 find_process
-find_folders "$@"
+[[ $missing ]] || find_folders "$@"
 if [[ $process ]]; then
   check_folders
   read_words "$process"

@@ -83,6 +83,11 @@ export function explainMissingFolders(found: Pairs, { kind, clientPort }: Server
       return because(`several configuration files could be its own: ${detail}`);
     case 'other-folder':
       return because(`it writes its logs to ${detail}, which is not the folder in the file of --server-config`);
+    case 'other-address':
+      return because(
+        `the file of --server-config belongs to the server at ${detail}`,
+        "Use %h for the server's host in the path of --server-config",
+      );
     case 'in-container':
       return because(
         'it runs in a container, whose files the shell does not see',

@@ -73,7 +73,9 @@ it('the history without a quorum has the best logs, and says what is unconfirmed
   ).toMatchObject({
     exitCode: 9,
     stdout: expect.stringContaining('created /b') as string,
-    stderr: expect.stringMatching(/files of zk2:2181\. No quorum has confirmed.*may be on zk3:2181/) as string,
+    stderr: expect.stringMatching(
+      /files of zk2:2181\. No quorum has confirmed.*may be on zk3:2181.*--server-config/s,
+    ) as string,
   });
 });
 

@@ -36,7 +36,7 @@ export async function findBestCopy(
   const withOtherWrites = stock.copies.filter(hasOtherWrites).map(({ name }) => name);
   const unconfirmed = { unread, withOtherWrites };
   const heading = `zkd uses the files of ${copy.name}. ${describeUnconfirmed(unconfirmed)}`;
-  context.observer.warn([heading, ...describeServers(comparison)].join('\n'));
+  context.observer.warn([heading, ...describeServers(comparison), ...listFixes(comparison)].join('\n'));
   return { copy, unconfirmed };
 }
 
@@ -48,6 +48,9 @@ export async function openBestCopy(servers: readonly NamedServer[], context: Rea
 
 const listUnread = ({ unread }: Comparison): Unconfirmed['unread'] =>
   Array.from(unread, ([server, { reason }]) => ({ server, reason }));
+
+const listFixes = ({ unread }: Comparison): Set<string> =>
+  new Set([...unread.values()].flatMap(({ fix }) => fix ?? []));
 
 /** Lists the members in a server's configuration that were not read, if zkd was given fewer servers than those. */
 function listOmittedMembers({ settings }: ServerCopy, { stock, unread }: Comparison): Unconfirmed['unread'] {
@@ -70,8 +73,7 @@ function describeServers(comparison: Comparison): string[] {
 function noCopyError(comparison: Comparison, member: number | undefined): ZkdError {
   const owner = member === undefined ? 'any server' : `member ${member}`;
   const summary = `zkd cannot reach a server that is part of a quorum, or read usable files of ${owner}`;
-  const fixes = new Set([...comparison.unread.values()].flatMap(({ fix }) => fix ?? []));
   return new ZkdError('zookeeper-unavailable', [summary, ...describeServers(comparison)].join('\n'), {
-    suggestions: [...fixes, cmd`zkd doctor`],
+    suggestions: [...listFixes(comparison), cmd`zkd doctor`],
   });
 }

@@ -15,8 +15,9 @@ import {
   zxidsOf,
   type Copy,
 } from '../../../zookeeper/files/index.js';
+import { formatHex } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
-import { fail, OUTAGE_SYMPTOMS, pass, ranked, unknown, type Finding, type OptionalCheck } from '../finding.js';
+import { fail, OUTAGE_SYMPTOMS, pass, ranked, unknown, warn, type Finding, type OptionalCheck } from '../finding.js';
 import { isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findOutageFault } from './log.js';
@@ -31,6 +32,7 @@ const BUILT_IN_ZNODES = 5;
 
 const RESCUE = cmd`zkd cluster rescue --runbook recover.sh`;
 const RESTORE = cmd`zkd cluster restore BACKUP --runbook recover.sh`;
+const KEEP_DROPPED = advice`That is normal for a member that crashed during a write. If the others were reset or restored, do not start it, and run: ${RESCUE}`;
 const CHECK_SNAPSHOTS =
   'Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true';
 
@@ -52,6 +54,8 @@ export const checkCopies: OptionalCheck = (facts) => {
   const listing = listCopies(stock, facts);
   if (parts.length > 0) return { ...fail(listing, ...parts.flatMap(({ cures }) => cures)), parts };
   const fixes = servers.flatMap(({ files }) => (files?.copy instanceof Unavailable ? (files.copy.fix ?? []) : []));
+  const dropped = listDroppedChanges(stock);
+  if (dropped.length > 0) return warn([listing, ...dropped].join('; '), KEEP_DROPPED, ...new Set(fixes));
   return stock.copies.length === servers.length ? pass(listing) : unknown(listing, ...new Set(fixes));
 };
 
@@ -70,7 +74,7 @@ function listCopies(stock: Copies, { servers }: Facts): string {
       : `the files of ${labelOf(server)} are unknown: ${reason}`;
   });
   const serving = stock.copies.filter(({ server }) => isAvailable(server));
-  const isQuorumComplete = serving.length > 0 && !findRicherCopy(stock);
+  const isQuorumComplete = serving.length > 0 && !findRicherCopy(stock) && listDroppedChanges(stock).length === 0;
   return [...lines, ...describeBest(stock, isQuorumComplete ? serving : stock.copies)].join('; ');
 }
 
@@ -107,6 +111,18 @@ function findRicherCopy(stock: Copies): Copies['copies'][number] | undefined {
   const servedZxid = maxZxid(serving.flatMap(({ inventory }) => zxidsOf(inventory)));
   const ahead = stock.copies.find((copy) => (stock.findMissingChange(undefined, copy) ?? 0n) > servedZxid);
   return findLostHistory(stock, ({ server }) => isAvailable(server)) ?? ahead;
+}
+
+/** Lists the changes that members lose when they join. The files do not show whether these were acknowledged. */
+function listDroppedChanges(stock: Copies): string[] {
+  const serving = stock.copies.filter(({ server }) => isAvailable(server));
+  const [served] = stock.findBest(serving.filter(({ server }) => server.files?.restartLoss === undefined));
+  if (!served) return [];
+  return stock.copies.flatMap((copy) => {
+    const zxid = serving.includes(copy) ? undefined : stock.findMissingChange(served.state, copy);
+    if (zxid === undefined) return [];
+    return `${labelOf(copy.server)} has changes up to ${formatHex(zxid)} that the quorum does not have`;
+  });
 }
 
 function adviseWithQuorum(stock: Copies, facts: Facts): Finding[] {

@@ -114,6 +114,15 @@ it('an outage lists what each server has, and names the most complete copy', asy
   });
 });
 
+it('a stopped member with changes that the quorum has dropped gets a warning', async () => {
+  const restored: Server = ['serving', { ...upTo(2), 'log.200000001': logOf(0x2_0000_0001n, 1) }];
+  const { checks } = await examine([restored, restored, ['down', upTo(50)]]);
+  expect(checks.find(({ id }) => id === 'copies')).toMatchObject({
+    status: 'warn',
+    message: expect.stringMatching(/different histories; zk3:2181 has changes up to 0x100000032/) as string,
+  });
+});
+
 describe('the files of a server at 0x100000005', () => {
   const findLoss = async (files: Files) => findRestartLoss(await inventoryOf(files), FIRST + 4n);
 
