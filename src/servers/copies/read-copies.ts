@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { hasCode, messageOf } from '../../errors.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
 import {
+  LogReader,
   logsSince,
   readInventory,
   snapshotsIn,
@@ -65,7 +66,9 @@ export async function readCopy(
     const folders = await openFolders(server, scope);
     scope.signal.throwIfAborted();
     if (folders instanceof Unavailable) return folders;
-    return { ...folders, name: server.name, inventory: await readRecentFiles(folders, SNAPSHOT_COUNTS[purpose]) };
+    const recent = await readRecentFiles(folders, SNAPSHOT_COUNTS[purpose]);
+    const origin = purpose === 'comparison' ? await readOrigin(folders) : undefined;
+    return { ...folders, name: server.name, inventory: { ...recent, origin } };
   } catch (error) {
     if (!hasCode(error, 'failure')) throw error;
     return new Unavailable(messageOf(error), { cause: error });
@@ -78,6 +81,20 @@ async function openFolders({ access, facts }: NamedServer, scope: Scope): Promis
   if (!access.copyFolders) return server;
   const state = ifAvailable(await access.readRuntime())?.state ?? 'running';
   return state === 'running' ? server : access.copyFolders(scope);
+}
+
+/** After a few elections, only the oldest log shows that a server has started from nothing. */
+async function readOrigin(folders: ServerFolders): Promise<Inventory['origin']> {
+  const { datalog } = versionFoldersOf(folders);
+  const sizes = folders.location.folders.get(datalog) ?? new Map<string, number>();
+  const [name] = logsSince([...sizes.keys()], 0n);
+  if (name === undefined) return undefined;
+  const reader = new LogReader(name);
+  for await (const chunk of folders.location.read(posix.join(datalog, name), sizes.get(name) ?? 0)) {
+    const [first] = reader.push(chunk);
+    if (first) return { zxid: first.zxid, timeMs: first.timeMs };
+  }
+  return undefined;
 }
 
 async function readRecentFiles(folders: ServerFolders, snapshotCount: number): Promise<Inventory> {

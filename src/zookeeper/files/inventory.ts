@@ -41,10 +41,14 @@ export interface TransactionLogEntry {
   readonly end: LogEnd['kind'];
 }
 
+export type Stamp = Pick<Transaction, 'zxid' | 'timeMs'>;
+
 /** The files of one server. Both lists start with the oldest file. */
 export interface Inventory {
   readonly snapshots: readonly SnapshotEntry[];
   readonly logs: readonly TransactionLogEntry[];
+  /** The first transaction of the oldest log, if only the recent files are listed. */
+  readonly origin?: Stamp;
 }
 
 export const NO_FILES: Inventory = { snapshots: [], logs: [] };

@@ -2,26 +2,39 @@
  * Recognises histories that use the same zxids for different transactions. Servers that restart without any files count
  * from the first epoch again, so only the times show that their writes are not the old ones. Pure.
  */
-import { rangesOf, type Inventory } from './inventory.js';
-import type { TransactionHeader } from './transaction-log.js';
+import { epochOf } from '../four-letter-words.js';
+import { rangesOf, type Inventory, type Stamp } from './inventory.js';
 
 /** Some transactions of a server, starting with the oldest. */
-export type Timeline = readonly Pick<TransactionHeader, 'zxid' | 'timeMs'>[];
+export type Timeline = readonly (Stamp & { readonly isOrigin?: true })[];
 
 /** How far the clocks of two leaders may differ. */
 const MAX_CLOCK_SKEW_MS = 5 * 60_000;
+/** How far the clock of one leader may be set back. */
+const MAX_CLOCK_STEP_MS = 10_000;
 
-export const timelineOf = (inventory: Inventory): Timeline =>
-  rangesOf(inventory).flatMap(({ first, firstTimeMs }) =>
+export function timelineOf(inventory: Inventory): Timeline {
+  const stamps = rangesOf(inventory).flatMap(({ first, firstTimeMs }) =>
     firstTimeMs === undefined ? [] : [{ zxid: first, timeMs: firstTimeMs }],
   );
+  return inventory.origin ? [{ ...inventory.origin, isOrigin: true }, ...stamps] : stamps;
+}
 
 export const areUnrelated = (a: Timeline, b: Timeline): boolean => hasStartedOver(a, b) || hasStartedOver(b, a);
 
-/** Returns whether the other history had already reached the oldest zxid of this one before that was written. */
-function hasStartedOver([oldest]: Timeline, other: Timeline): boolean {
-  const next = oldest && other.find(({ zxid }) => zxid >= oldest.zxid);
-  if (!oldest || !next) return false;
-  const toleranceMs = next.zxid === oldest.zxid ? 0 : MAX_CLOCK_SKEW_MS;
-  return next.timeMs + toleranceMs < oldest.timeMs;
+/** The origin may be left from a history that the server has given up, so it does not show what it has now. */
+const withoutOrigin = (timeline: Timeline): Timeline => timeline.filter(({ isOrigin }) => !isOrigin);
+
+function hasStartedOver(timeline: Timeline, other: Timeline): boolean {
+  const starts = [timeline[0], withoutOrigin(timeline)[0]];
+  return starts.some((start) => start !== undefined && wasReachedBefore(start, withoutOrigin(other)));
+}
+
+/** Returns whether another history had already reached the zxid of a transaction before that was written. */
+function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline): boolean {
+  const next = other.find((stamp) => stamp.zxid >= zxid);
+  if (!next) return false;
+  if (next.zxid === zxid) return next.timeMs < timeMs;
+  const toleranceMs = epochOf(next.zxid) === epochOf(zxid) ? MAX_CLOCK_STEP_MS : MAX_CLOCK_SKEW_MS;
+  return next.timeMs + toleranceMs < timeMs;
 }

@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { logOf } from '../../support/data-files.js';
+import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
+import { logOf, snapshotOf, stepsOf } from '../../support/data-files.js';
 import { creationsOf, ExternalServers, filesWith } from '../../support/worlds/external-servers-world.js';
 
 useFakeHostPorts();
@@ -43,6 +44,18 @@ describe('a backup without a quorum', () => {
     ]);
     const { backup } = await servers.backUpToFolder('--allow-unconfirmed');
     expect(backup).toMatchObject({ zxid: '0x100000002', unconfirmed: { withOtherWrites: ['zk2:2181'] } });
+  });
+
+  it('keeps the survivor, although emptied members have passed its epoch', async () => {
+    await loseQuorum();
+    const logAt = (zxid: bigint) => formatLog([{ ...stepsOf(1n).open(), zxid, timeMs: Date.now() }]);
+    const emptied = [1n, 2n, 3n, 4n].flatMap((epoch) => [
+      [`log.${epoch}00000001`, logAt((epoch << 32n) + 1n)] as const,
+      [`snapshot.${epoch}00000001`, snapshotOf('')] as const,
+    ]);
+    await servers.setFiles(Object.fromEntries(emptied), ['zk1']);
+    const { backup } = await servers.backUpToFolder('--allow-unconfirmed');
+    expect(backup).toMatchObject({ external: { server: 'zk2:2181' } });
   });
 
   it('removes no backup, and is not removed by --keep', async () => {
