@@ -42,9 +42,13 @@ async function eventually(isMet: () => boolean): Promise<void> {
   expect(await waitUntil(isMet, { timeoutMs: LONG_MS, intervalMs: 100 }), String(isMet)).toBe(true);
 }
 
-async function addReplica(name: string, extraLabels = {}): Promise<void> {
+async function addReplica(
+  name: string,
+  extraLabels = {},
+  restart: 'no' | 'unless-stopped' = 'unless-stopped',
+): Promise<void> {
   const labels = { 'zkd.service': 'web', 'zkd.port': '80', ...extraLabels };
-  const spec = { name, image: 'web:1', network: 'app', labels, restart: 'unless-stopped' } as const;
+  const spec = { name, image: 'web:1', network: 'app', labels, restart } as const;
   await world.engine.startContainer(await world.engine.createContainer(spec));
 }
 
@@ -67,6 +71,7 @@ beforeEach(async () => {
   engine.onStart = (container) => {
     const { id, name, startedAt } = container;
     Object.assign(container, { health: 'starting', lastHealthCheck: null });
+    if (colorOf(name) === 'hanging') return void poisoned.add(name);
     if (colorOf(name) === 'broken') poisoned.add(name);
     if (colorOf(name) === 'broken' || defective.has(name)) return engine.exit(id, 1);
     const check = setInterval(() => {
@@ -151,6 +156,13 @@ describe('a rejected value', () => {
     expect(NAMES.map(colorOf)).toEqual(['blue', 'blue', 'blue']);
   });
 
+  it('of another user comes with the command that removes it', async () => {
+    const [path = ''] = pathsBelow('rejections');
+    world.znodes.remove(path);
+    world.znodes.put(path, { acl: [{ scheme: 'digest', id: 'ops:hash', permissions: ['read'] }] });
+    expect((await config(`${SYNC} --restart`)).stderr).toContain(`zkd znode rm ${path}`);
+  });
+
   it('is read from version 1 of its format, and a newer version is refused', async () => {
     const [path = ''] = pathsBelow('rejections');
     const rejected =
@@ -169,6 +181,68 @@ it('a corrected value reaches replicas that all crash, even if the first has ano
   await reboot();
   setColor('red');
   await whileWatching('--restart', () => eventually(() => NAMES.every((name) => colorOf(name) === 'red')));
+});
+
+describe('replicas without a restart policy', () => {
+  const states = () => NAMES.map((name) => world.engine.container(name).state);
+
+  beforeEach(async () => {
+    for (const name of NAMES) {
+      await world.engine.removeContainer(name, { force: true });
+      await addReplica(name, {}, 'no');
+    }
+    await eventually(() => NAMES.every((name) => world.engine.container(name).health === 'healthy'));
+  });
+
+  it('lose only one to bad first files, which the corrected value starts again', async () => {
+    setColor('broken');
+    await config(`${SYNC} --restart`);
+    expect(await status()).toMatchObject({ targets: [{ container: 'web-1', rejected: {} }, {}, {}] });
+    world.znodes.put('/config/shop/size', { data: '1' });
+    expect(await config(`${SYNC} --restart`)).toMatchObject({ exitCode: 9 });
+    setColor('red');
+    await whileWatching('--restart', () => eventually(() => NAMES.every((name) => colorOf(name) === 'red')));
+    expect([[...poisoned], states()]).toEqual([['web-1'], ['running', 'running', 'running']]);
+  });
+
+  it('run again after a crash during --exec, which is not repeated', async () => {
+    await config(`${SYNC} --restart`);
+    let crashes = 0;
+    world.engine.onExec = ({ id, name }, { command }) => {
+      if (!command.includes('reload') || colorOf(name) !== 'broken') return {};
+      crashes += 1;
+      world.engine.exit(id, 1);
+      return { exitCode: 137 };
+    };
+    setColor('broken');
+    await whileWatching('--exec reload', () => sleep(LONG_MS));
+    expect([crashes, states()]).toEqual([1, ['running', 'running', 'running']]);
+    expect(world.znodes.text(pathsBelow('rejections')[0] ?? '')).not.toContain('reload');
+  });
+});
+
+it.each(['stops', 'restarts'])('a replica keeps no bad file if somebody %s it during its check', async (action) => {
+  const { engine } = world;
+  setColor('hanging');
+  const syncing = config(`${SYNC} --restart --health-timeout 20s`);
+  await eventually(() => poisoned.has('web-1'));
+  await sleep(WARM_UP_MS);
+  await engine.stopContainer('web-1');
+  if (action === 'restarts') await engine.startContainer('web-1');
+  expect(await syncing).toMatchObject({ exitCode: 9 });
+  expect([NAMES.map(colorOf), poisoned.size]).toEqual([['blue', 'blue', 'blue'], action === 'stops' ? 2 : 1]);
+});
+
+it('a bad value does not undo a good one that only a defective replica has missed', async () => {
+  await whileWatching('--restart', async () => {
+    await sleep(WARM_UP_MS);
+    defective.add('web-3');
+    setColor('red');
+    await eventually(() => pathsBelow('rejections').length > 0);
+    setColor('broken');
+    await sleep(LONG_MS);
+  });
+  expect(['web-1', 'web-2'].map(colorOf)).toEqual(['red', 'red']);
 });
 
 describe('config sync --watch', () => {

@@ -8,8 +8,9 @@ import { backupPathOf, readWithBackup } from './backup.js';
 import { versionOf } from './delivery-source.js';
 import type { ContainerDelivery, FileFailure } from './into-container.js';
 import type { Rejection } from './rejections.js';
+import { isStranded } from './stranded.js';
 
-/** A `broken` container is unhealthy or in a crash loop. */
+/** A `broken` container is unhealthy, in a crash loop, or stranded. */
 type Condition = 'healthy' | 'starting' | 'broken' | 'stopped';
 
 export function conditionOf(container: ContainerDetails | undefined): Condition {
@@ -27,13 +28,17 @@ export interface Examination {
   readonly hasContent: boolean;
   /** Whether an interrupted delivery has left a file that it had not verified yet. */
   readonly isUnfinished: boolean;
+  readonly isStranded?: boolean;
 }
 
 export async function examine(
   engine: Engine,
   { container: name, paths, hasApplied }: ContainerDelivery,
+  lastRejection: Rejection | undefined,
 ): Promise<Examination> {
   const container = await engine.findContainer(name);
+  if (container && (await isStranded(engine, container, paths, lastRejection)))
+    return { condition: 'broken', hasContent: false, isUnfinished: true, isStranded: true };
   const condition = conditionOf(container);
   const hasContent = container !== undefined && hasApplied(container.id);
   if (!container || hasContent || condition === 'stopped') return { condition, hasContent, isUnfinished: false };

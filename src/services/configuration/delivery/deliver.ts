@@ -42,7 +42,10 @@ export async function deliver(
   const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
   const examined = await Promise.all(
-    rollouts.map(async (rollout) => ({ ...rollout, ...(await examine(engine, deliveryOf(request, rollout))) })),
+    rollouts.map(async (rollout) => {
+      const examination = await examine(engine, deliveryOf(request, rollout), request.lastRejection);
+      return { ...rollout, ...examination };
+    }),
   );
   await new Rollout(session, engine, request, examined).run();
   return selectOutcomes(examined);
@@ -152,6 +155,8 @@ class Rollout {
       deliverIntoContainer(this.#engine, {
         ...delivery,
         isCanary,
+        isStranded: replica.isStranded,
+        isUnverified: !this.#isVerified,
         isOutOfService: replica.isOutOfService && !mayServe,
         onFailure(failure) {
           if (isChecked) rejection = rejectionOf(failure, delivery);

@@ -31,6 +31,7 @@ import {
   rejectionPathOfRecord,
   type Rejection,
 } from './rejections.js';
+import { isStranded } from './stranded.js';
 
 export interface TargetStatus {
   readonly container: string;
@@ -83,7 +84,9 @@ export async function readDeliveryStatus(
   const { departed, unrecorded } = await compareWithRunningInstances(session, stored, localEngine);
   const isUnread = (record: TargetRecord): boolean =>
     names.has(nameOf(record)) && stored.every((other) => nameOf(other) !== nameOf(record));
+  const stranded = localEngine ? await selectStranded(session, localEngine, departed) : [];
   const records = [
+    ...stranded,
     ...stored.filter((record) => !departed.includes(record)),
     ...unrecorded.filter((record) => !isUnread(record)),
   ].sort((a, b) => compare(nameOf(a), nameOf(b)));
@@ -264,16 +267,35 @@ function statusOf(record: TargetRecord, desired: DesiredVersion, containerProble
   };
 }
 
+const findRejection = (session: ZooKeeperSession, record: TargetRecord): Promise<Rejection | undefined> =>
+  readRejection(session, rejectionPath(record)).catch(
+    ignoreError('The versions show that the target is out of date', {
+      only: (error) => hasReason(error, 'no-auth', 'newer-format'),
+    }),
+  );
+
+/** Selects the instances that have exited because of their file. The status shows no other stopped instances. */
+async function selectStranded(
+  session: ZooKeeperSession,
+  { engine, view }: LocalEngine,
+  departed: readonly TargetRecord[],
+): Promise<TargetRecord[]> {
+  const stranded: TargetRecord[] = [];
+  for (const record of departed) {
+    if (record.engine.id !== view.engine.id || !view.containers.some(({ name }) => name === record.container)) continue;
+    const rejection = await findRejection(session, record);
+    const container = rejection && (await engine.findContainer(record.container));
+    if (container && (await isStranded(engine, container, [record.path], rejection))) stranded.push(record);
+  }
+  return stranded;
+}
+
 async function addRejection(
   session: ZooKeeperSession,
   record: TargetRecord,
   status: TargetStatus,
 ): Promise<TargetStatus> {
-  const rejection = await readRejection(session, rejectionPath(record)).catch(
-    ignoreError('The versions show that the target is out of date', {
-      only: (error) => hasReason(error, 'no-auth', 'newer-format'),
-    }),
-  );
+  const rejection = await findRejection(session, record);
   if (!rejection || rejection.version !== status.wanted) return status;
   const { container, cause, at } = rejection;
   if (status.inStep && container !== status.container) return status;

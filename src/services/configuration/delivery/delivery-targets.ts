@@ -79,15 +79,28 @@ export function findNamedContainers(named: readonly NamedTarget[], { containers 
   const targets = new Map<string, Target>();
   const missing = new Map<string, ZkdError>();
   for (const { container, path } of named) {
-    const found = containers.find(
-      ({ name, id }) => name === container || (container.length >= 12 && id.startsWith(container)),
-    );
+    const found = containers.find((local) => isNamed(local, container));
     // A file that is named several times is delivered once.
     if (found?.state === 'running' || found?.state === 'restarting')
       targets.set(`${found.name}:${path}`, targetOf(found, path, null));
     else missing.set(container, found ? notRunningError(container, found) : noSuchContainerError(container));
   }
   return { targets: [...targets.values()], missing: [...missing.values()] };
+}
+
+const isNamed = ({ name, id }: ContainerSummary, nameOrId: string): boolean =>
+  name === nameOrId || (nameOrId.length >= 12 && id.startsWith(nameOrId));
+
+/** Finds the selected files in containers that have exited, whichever ensemble they belong to. */
+export function findExitedTargets(selector: TargetSelector, { containers }: EngineView): Target[] {
+  const exited = containers.filter(({ state }) => state === 'exited');
+  if (selector.kind === 'service') {
+    const instances = exited.filter(({ labels }) => labelledService(labels) === selector.service);
+    return instances.map((instance) => targetOf(instance, selector.path, selector.service));
+  }
+  return selector.targets.flatMap(({ container, path }) =>
+    exited.filter((local) => isNamed(local, container)).map((local) => targetOf(local, path, null)),
+  );
 }
 
 const noSuchContainerError = (container: string): ZkdError =>

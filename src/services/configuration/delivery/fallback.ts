@@ -28,6 +28,8 @@ interface FallbackResult {
 export class Fallback {
   readonly #engine: Engine;
   #lastGood: RenderedContent | undefined;
+  /** When this process last completed a delivery (ISO 8601, UTC). */
+  #completedAt = '';
   #wasSecret = false;
   /** The names of containers whose delivery has failed. Their rollback or their drain may be unfinished. */
   readonly #failed = new Set<string>();
@@ -43,6 +45,7 @@ export class Fallback {
     for (const { container, outcome } of outcomes) if (outcome === 'failed') this.#failed.add(container);
     if (outcomes.length === 0 || !outcomes.every(hasFile)) return;
     this.#lastGood = content;
+    this.#completedAt = new Date().toISOString();
     this.#wasSecret = isSecret;
     this.#failed.clear();
     this.#rejectedBy.clear();
@@ -54,7 +57,8 @@ export class Fallback {
     const states = await Promise.all(request.targets.map((target) => this.#readState(session, request, target)));
     const accepting = states.filter(({ applied }) => applied?.version === newest.version);
     const others = states.filter((state) => !accepting.includes(state));
-    this.#lastGood ??= findLatestFile(others);
+    if (!this.#lastGood || haveMovedOn(others, this.#completedAt))
+      this.#lastGood = findLatestFile(others) ?? this.#lastGood;
     const lastGood = this.#lastGood;
     const isNewestGood = lastGood?.version === newest.version;
     // A container that was healthy with the newest content keeps it, and so does its replacement.
@@ -108,6 +112,12 @@ export class Fallback {
     const bytes = hasReceived ? await this.#engine.readFile(container.id, target.path) : undefined;
     return { target, containerId: container?.id, applied, bytes };
   }
+}
+
+/** Whether all healthy containers have received one version since that time, for example from another process. */
+function haveMovedOn(states: readonly TargetState[], since: string): boolean {
+  const files = states.flatMap(({ target, applied, bytes }) => (target.isHealthy && bytes && applied ? [applied] : []));
+  return new Set(files.map(({ version }) => version)).size === 1 && files.every(({ at }) => at > since);
 }
 
 /** Returns the most recently delivered file that is still intact. After a restart of zkd, only containers have it. */

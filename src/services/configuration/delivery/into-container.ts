@@ -12,7 +12,7 @@ import { retryUntil, waitUntil } from '../../../runtime/async/retry-until.js';
 import { withRollback } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { notifyProgram, type AfterDelivery } from './after-delivery.js';
-import { waitUntilHealthy, detectExternalStop } from './wait-until-healthy.js';
+import { waitUntilHealthy, detectCrash, detectExternalStop } from './wait-until-healthy.js';
 import { addDeliveredPaths } from './delivered-paths.js';
 import { versionOf } from './delivery-source.js';
 import {
@@ -24,7 +24,7 @@ import {
   type FileWithBackup,
 } from './backup.js';
 import type { RestartDrain } from './restart-drain.js';
-import { rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
+import { restoreOldFiles, rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
 import type { Rejection } from './rejections.js';
 
 export interface ContainerDelivery {
@@ -52,6 +52,10 @@ export interface ContainerDelivery {
    * is restarted at once if it is in a crash loop.
    */
   readonly isCanary?: boolean;
+  /** Whether an earlier file has made the container exit. As a canary, it is then started again. */
+  readonly isStranded?: boolean;
+  /** Whether no container has been healthy with the content yet. */
+  readonly isUnverified?: boolean;
   /** Called if the container has failed with the new file, before the rollback. */
   readonly onFailure?: (failure: FileFailure) => void;
   /** Runs work that restarts the container, and lets other commands know that the restart is not a crash. */
@@ -103,8 +107,10 @@ export async function deliverIntoContainer(engine: Engine, delivery: ContainerDe
   const timeoutMs = isServiceInstance ? 0 : delivery.timeoutMs;
   const attempt = async (): Promise<ContainerOutcome | undefined> => {
     const container = await engine.findContainer(delivery.container);
-    const needsStart = container?.state === 'restarting' && delivery.isCanary === true;
-    if (container?.state !== 'running' && !needsStart) return undefined;
+    if (!container) return undefined;
+    const hasCrashed = container.state === 'restarting' || (container.state === 'exited' && delivery.isStranded);
+    const needsStart = hasCrashed && delivery.isCanary;
+    if (container.state !== 'running' && !needsStart) return undefined;
     const adapted: ContainerDelivery = needsStart
       ? { ...delivery, after: { kind: 'restart' }, isOutOfService: true }
       : delivery;
@@ -237,18 +243,25 @@ async function replaceFiles(
     // The health checks of the load balancers may reject the new file, too.
     await delivery.drain?.undrain();
   };
+  const notify = (): Promise<string | undefined> => notifyProgram(engine, container, after, { timeoutMs, isSecret });
   // A restart counts as a notification even if the container does not start again.
   let isNotified = after.kind === 'restart';
   let warning: string | undefined;
   let kind: FileFailure['kind'] = 'notification';
   try {
-    warning = await notifyProgram(engine, container, after, { timeoutMs, isSecret });
+    warning = await (after.kind === 'command' ? detectCrash(engine, container, signal, notify) : notify());
     isNotified = true;
     kind = 'unhealthy';
     if (delivery.isServiceInstance) await detectExternalStop(engine, { containerId, signal }, waitUntilServing);
     else await waitUntilServing();
   } catch (error) {
+    // The next container may reject the file, so a stopped one must not start with it. Its backup stays in any case.
+    if (delivery.isUnverified && hasReason(error, 'not-running')) await restoreOldFiles(engine, replacement);
     if (!shouldRollBack(error, signal)) throw error;
+    if (hasReason(error, 'unwell')) {
+      isNotified = true;
+      kind = 'unhealthy';
+    }
     delivery.onFailure?.({ container, found, kind, error });
     const hadSameFiles = found.every(({ backup }, index) => isSameFile(backup, desired[index]));
     if (hadSameFiles)

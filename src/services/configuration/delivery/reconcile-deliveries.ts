@@ -26,6 +26,7 @@ import { conditionOf } from './canary.js';
 import { Fallback } from './fallback.js';
 import { GuardedDelivery } from './guarded-delivery.js';
 import { describeRejection, type Rejection } from './rejections.js';
+import { findStrandedTargets } from './stranded.js';
 
 /** How often to look for an agent while instances are waiting for one. */
 const AGENT_CHECK_INTERVAL_MS = 1000;
@@ -142,7 +143,9 @@ class Reconciler {
       renderContent(this.#request.source, sources, signal),
       hasSecrets(session, sources.configuration),
     ]);
-    const { targets, missing } = await this.#tracker.findTargets(view);
+    const { targets: running, missing } = await this.#tracker.findTargets(view);
+    const stranded = await findStrandedTargets(session, { engine: this.#context.engine, view }, this.#request);
+    const targets = [...running, ...stranded];
     this.#targets = targets;
     this.#forgetOutdated(content.version, view);
     const admissions: Promise<void>[] = [];

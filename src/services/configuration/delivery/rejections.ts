@@ -2,7 +2,8 @@
  * Stores which version of a file has failed in a container. A service has one znode for each file and engine, so that
  * the rejection survives the replacement of its containers.
  */
-import { hasReason } from '../../../errors.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { joinPath, nodeName, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { recordPath, writeDocument, type TargetRecord } from './delivery-records.js';
@@ -41,7 +42,16 @@ export async function readRejection(session: ZooKeeperSession, path: string): Pr
     return parseRejection(path, (await session.get(path)).data);
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
-    throw error;
+    if (!(error instanceof ZkdError) || !hasReason(error, 'no-auth')) throw error;
+    throw new ZkdError(
+      error.code,
+      'This file was rejected in a delivery with other credentials. Use those, or remove the rejection',
+      {
+        cause: error,
+        details: error.details,
+        suggestions: [cmd`zkd znode rm ${path}`],
+      },
+    );
   }
 }
 

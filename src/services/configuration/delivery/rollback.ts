@@ -87,7 +87,7 @@ async function describeFailure(problem: string, work: () => Promise<void>): Prom
  * Writes the old files back. Files that are still intact are skipped: on a read-only file system the delivery has
  * changed nothing, and writing them again would fail.
  */
-function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
+export function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
   return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {
       if (!backup || isSameFile(await engine.readEntry(containerId, path), backup)) continue;
