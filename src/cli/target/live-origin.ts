@@ -2,7 +2,7 @@
 import type { HistoryOrigin } from '../../operations/backup/index.js';
 import type { Connection, InspectorOptions } from '../../servers/connection/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { readOwners, type LookupContext, type Owners } from '../../servers/sessions/index.js';
+import { readOwners, type SessionlessLookupContext, type Owners } from '../../servers/sessions/index.js';
 import type { Target } from './target.js';
 
 /** Returns the origin for `cluster` if zkd manages the servers, and otherwise for the servers of the connection. */
@@ -17,7 +17,7 @@ export async function liveOrigin(
 /** Identifies the clients of the open sessions, to name who has made a change. Returns undefined if that fails. */
 export function readLiveOwners(
   { execVia }: Target,
-  withLookup: (work: (lookup: LookupContext) => Promise<Owners>) => Promise<Owners>,
+  withLookup: (work: (lookup: SessionlessLookupContext) => Promise<Owners>) => Promise<Owners>,
   warn: (text: string) => void,
 ): Promise<Owners | undefined> {
   // The clients of servers on other hosts are not containers of this engine, which need not even exist.

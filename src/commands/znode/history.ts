@@ -19,7 +19,7 @@ import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import type { Owner, Owners } from '../../servers/sessions/index.js';
+import type { Owner, Owners, SessionlessLookupContext } from '../../servers/sessions/index.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
@@ -127,7 +127,14 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
 
   async #readOwners(flags: Flags, warnings: Set<string>): Promise<Owners | undefined> {
     const warn = (text: string): void => void warnings.add(text);
-    return readLiveOwners(await this.targets.first(), (work) => this.withLookup(flags, work), warn);
+    // Without a quorum, a session would delay the history by the whole timeout.
+    const createLookup = async (): Promise<SessionlessLookupContext> => ({
+      ...this.inspectorOptions(flags, "Cannot identify the clients' containers"),
+      connection: await this.connection(flags),
+      signal: this.interruption(),
+      onPartial: () => this.setExitCode('partial'),
+    });
+    return readLiveOwners(await this.targets.first(), (work) => createLookup().then(work), warn);
   }
 
   /** Prints the changes and a summary. Returns false if stdout was closed before the end. */

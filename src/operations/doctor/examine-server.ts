@@ -59,8 +59,10 @@ export async function examineServer(
   const processFacts = ifAvailable(processPart);
   const listensOnLoopback =
     processFacts?.loopbackPorts.includes(serverPortOf(address, runtime)) ?? isListedOnLoopback(address, view);
-  // Unlike a published port, kubectl reaches the loopback address.
   const isPod = access.kind === 'pod';
+  // Unlike a published port, kubectl and a client on the same host reach the loopback address.
+  const isOnSameHost = access.kind === 'host' && isLoopback(address.host);
+  const reachesLoopback = isPod || isOnSameHost || probeFailure === 'not-serving';
   const rejectsConnections = probeFailure === 'closed' && showsRejections(responses);
   return {
     name: member.address,
@@ -82,7 +84,7 @@ export async function examineServer(
     disks: processFacts?.disks,
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
-    listensOnLoopback: listensOnLoopback && !isPod,
+    listensOnLoopback: listensOnLoopback && !reachesLoopback,
     isExposed: isPod ? !listensOnLoopback : isExposed,
   };
 }

@@ -13,7 +13,14 @@ export {
 export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
-export { readOwners, reportSessions, type LookupContext, type Owners, type SessionReport } from './lookup.js';
+export {
+  readOwners,
+  reportSessions,
+  type SessionlessLookupContext,
+  type LookupContext,
+  type Owners,
+  type SessionReport,
+} from './lookup.js';
 export { readServerSessionData, buildSessionReport, type ServerSessionData } from './child-watches.js';
 export { mayExceedConnectionLimit } from './connection-limit.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';

@@ -1,4 +1,4 @@
-/** `cluster backup` and `znode history` of external servers that have no quorum. */
+/** `cluster backup`, `znode history` and `doctor` of external servers that have no quorum. */
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -104,4 +104,12 @@ it("a remote's --server-config and the --timeout reach the script on the server"
   ]);
   await servers.run('cluster:backup', ['--cluster=prod', '--dir', servers.backups, '--timeout=2m']);
   expect(await readFile(record, 'utf8')).toBe("121 /it's $a/2181.cfg\n");
+});
+
+it('the doctor does not blame the loopback address of a server that it has reached there', async () => {
+  await loseQuorum();
+  await servers.setFacts('pid=1', 'loopback 2181=yes');
+  const { stdout } = await servers.run('doctor', ['--connect', servers.connect, '--exec-via', servers.execVia]);
+  expect(stdout).toMatch(/^Down: /);
+  expect(stdout).not.toContain('loopback');
 });
