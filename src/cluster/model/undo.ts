@@ -4,7 +4,7 @@
  */
 import type { Labels } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
-import { isSecretKey } from '../../runtime/text/redact.js';
+import { Redactor } from '../../runtime/text/redact.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from './alias.js';
 import { firstPort } from './members.js';
@@ -51,10 +51,16 @@ function listValues(record: EnsembleRecord): Map<string, string> {
 const keyOf = (setting: string): string | undefined =>
   setting.startsWith(SET_PREFIX) ? setting.slice(SET_PREFIX.length) : undefined;
 
+/** Matches the switches and sizes of the JVM, and properties that are true or false. */
+const HARMLESS_JAVA_OPTION = /^-(XX:[+-]\w+|(XX:\w+=|X[a-z]+)[\d.]+[kmg]?|D[\w.-]+=(true|false))$/i;
+
 function mayBeSecret(setting: string, { settings }: EnsembleRecord): boolean {
-  if (setting === SETTINGS.javaOptions.flag) return settings.javaOptions !== null;
-  const key = keyOf(setting);
-  return key !== undefined && isSecretKey(key) && Object.hasOwn(settings.set, key);
+  if (setting === SETTINGS.javaOptions.flag)
+    return settings.javaOptions?.split(/\s+/).some((option) => !HARMLESS_JAVA_OPTION.test(option)) ?? false;
+  const redactor = new Redactor([]);
+  return Object.entries(settings.set).some(
+    ([key, value]) => key === keyOf(setting) && redactor.value(key, value) !== value,
+  );
 }
 
 /**
@@ -98,5 +104,6 @@ export function suggestUndo(name: string, values: PreviousValues, consent: reado
 
 function formatFlag(setting: string, value: string): string[] {
   const key = keyOf(setting);
-  return key === undefined ? [`--${setting}`, value] : ['--set', `${key}=${value}`];
+  if (key !== undefined) return ['--set', `${key}=${value}`];
+  return value.startsWith('-') ? [`--${setting}=${value}`] : [`--${setting}`, value];
 }

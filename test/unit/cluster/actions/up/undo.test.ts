@@ -76,7 +76,27 @@ describe('the undo of a change', () => {
     expect(fixes.join()).not.toContain('--heap 256m');
   });
 
-  it('neither prints nor stores the previous Java options', async () => {
+  it('restores Java options that cannot be secret', async () => {
+    const world = await runningWorld({ javaOptions: '-XX:+UseG1GC -Xss512k' });
+    world.zooKeeper.crashWhere(() => true);
+    const { suggestions } = await failureOf(world.up({ explicitSettings: { javaOptions: '-XX:+Typo' } }));
+    expect(suggestions[0]).toEqual("zkd cluster up zk '--java-options=-XX:+UseG1GC -Xss512k'");
+  });
+
+  it.each(['https://app:hunter2@localhost', 'user=app;password=hunter2'])(
+    'neither prints nor stores the previous value %s',
+    async (source) => {
+      const world = await runningWorld({ set: { source } });
+      world.zooKeeper.crashWhere(() => true);
+      const { suggestions } = await failureOf(world.up({ explicitSettings: { set: { source: 'none' } } }));
+      expect(suggestions[0]).toEqual(
+        'To undo the change, add the previous value of --set source to: zkd cluster up zk',
+      );
+      expect(JSON.stringify(world.engine.container('zkd-zk-1').spec.labels)).not.toContain('hunter2');
+    },
+  );
+
+  it('neither prints nor stores other Java options', async () => {
     const world = await runningWorld({ javaOptions: '-Dkey=hunter2', set: { audit: 'none' } });
     world.zooKeeper.crashWhere(() => true);
     const { suggestions } = await failureOf(
