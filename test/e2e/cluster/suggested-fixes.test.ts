@@ -163,7 +163,7 @@ itInSoak('a member that hangs is restarted', async () => {
   const readFixes = async () => (await fetchStatus(name)).suggestions;
   await expect
     .poll(readFixes, { timeout: 60_000 })
-    .toEqual([`zkd cluster wait ${name} --timeout 1m`, `If member 1 still does not respond: zkd ${restart.join(' ')}`]);
+    .toEqual([`zkd cluster wait ${name} --timeout 1m`, `If member 1 does not recover: zkd ${restart.join(' ')}`]);
   await succeed(restart);
   expect((await fetchStatus(name)).causes).toEqual([]);
 });

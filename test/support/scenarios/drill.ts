@@ -52,7 +52,7 @@ const WAYS = ['advice', 'rescue', 'accept', 'restore'] as const;
 const MAX_FIXES = 12;
 /** The faults that remove no files, and after which ZooKeeper keeps the data of the member. */
 const HARMLESS: readonly Fault[] = ['kill', 'pause', 'lag'];
-const STILL_SILENT = /^If member \d+ still does not respond: /;
+const IF_NOT_RECOVERED = /^If member \d+ does not recover: /;
 const USE_YES = 'Run the same command with --yes';
 const CHOICE = /^To keep the data of members? (\d+).*?: (.*)$/;
 
@@ -341,7 +341,7 @@ class Round implements RoundResult {
   }
 
   async #follow(suggestion: string): Promise<readonly string[]> {
-    const command = suggestion.replace(STILL_SILENT, '');
+    const command = suggestion.replace(IF_NOT_RECOVERED, '');
     if (command !== suggestion && (await this.#status()).healthy) return [];
     // The environment sets its own time limits.
     const [, , verb = '', ...args] = command.replace(/ --timeout \S+/, '').split(' ');

@@ -15,7 +15,7 @@ import { bufferSizeFor } from '../../../servers/server-log/index.js';
 import { isNeverStarted } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
 import { suggestUndo } from '../../model/undo.js';
-import { isStarting, mayBeSlow } from '../liveness.js';
+import { isStarting } from '../liveness.js';
 import { consentFlags, findSuspectedChange } from './undo-change.js';
 
 /** Returns the fixes for an ensemble, in the order in which to run them. */
@@ -59,16 +59,17 @@ const LAST_ACTIONS: readonly Remedy['action'][] = ['restart', 'other-leader', 'r
 
 const suggestWaiting = (name: string): Advice => cmd`zkd cluster wait ${name} --timeout 5m`;
 
-/** Suggests more time before a restart if the member may only be slow, and no restart at all during its start. */
+/**
+ * Suggests more time before any restart, and no restart at all during a start. After a stall, a server closes its
+ * connections and rejoins by itself, and a single check cannot tell that from a lasting problem.
+ */
 function suggestForMember(remedy: Remedy, id: number, view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
   const { name } = view.observed;
   const member = view.members.find((candidate) => candidate.id === id);
   if (member && isStarting(member) && remedy.action === 'nothing') return [suggestWaiting(name)];
   const commands = suggestCommands(remedy, id, view, readiness);
-  const isInFirstElection = member?.evidence?.startPhase === 'joining';
-  const mayNeedTime = member !== undefined && (mayBeSlow(member) || isInFirstElection);
-  if (!mayNeedTime || remedy.action !== 'restart') return commands;
-  const restarts = commands.map((command) => advice`If member ${id} still does not respond: ${command}`);
+  if (remedy.action !== 'restart') return commands;
+  const restarts = commands.map((command) => advice`If member ${id} does not recover: ${command}`);
   return [cmd`zkd cluster wait ${name} --timeout 1m`, ...restarts];
 }
 

@@ -87,6 +87,19 @@ describe('members that do not respond', () => {
   });
 });
 
+describe('a member that rejoins after a stall', () => {
+  it.each(['closed', 'not-serving'] as const)('gets time before a restart if its probe is %s', async (probeFailure) => {
+    const world = createWorld();
+    await world.up();
+    world.engine.log('zkd-zk-1', 'PeerState set to LOOKING');
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure });
+    expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).suggestions).toEqual([
+      'zkd cluster wait zk --timeout 1m',
+      'If member 1 does not recover: zkd cluster restart zk --member 1',
+    ]);
+  });
+});
+
 describe('a slow start', () => {
   it.each([
     ['', 'still starting'],
@@ -101,6 +114,14 @@ describe('a slow start', () => {
     expect(message).toContain(cause);
     expect(suggestions).toEqual(['zkd cluster wait zk --timeout 5m', 'zkd cluster restart zk --member 2 --member 3']);
     expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).suggestions).toEqual([suggestions[0]]);
+  });
+
+  it('is over when a follower is up to date, even if it does not log its peer state', async () => {
+    const { engine, zooKeeper } = await withHanging(3, [1]);
+    engine.log('zkd-zk-1', 'Getting a diff from the leader 0x5');
+    engine.log('zkd-zk-1', 'Learner received UPTODATE message');
+    const { suggestions } = await readStatus(engine, 'zk', zooKeeper.probe);
+    expect(suggestions.join()).toContain('zkd cluster restart zk --member 1');
   });
 
   it('after down keeps its container when the time is up', async () => {
