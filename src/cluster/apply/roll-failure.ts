@@ -46,7 +46,10 @@ export function rollStoppedError(
     ? `Member ${member} is not in sync after it was ${verb}`
     : `Another member is not in sync after member ${member} was ${verb}`;
   const headline = progress.failed === null ? `Member ${member} was not ${verb}` : failure;
-  return withRollProgress(notReadyError(name, timeoutMs, result), roll, { ...progress, headline, result });
+  const notReady = notReadyError(name, timeoutMs, result);
+  const { message, suggestions, details } = withRollProgress(notReady, roll, { ...progress, headline, result });
+  // The JSON page lists the details of an error under the code that is written here.
+  return new ZkdError('timeout', message, { suggestions, details: { ...details } });
 }
 
 /** Creates the error for a member that did not start. Keeps the original code, for example that of a port conflict. */
