@@ -1,4 +1,4 @@
 /** Reads and compares the copies of the data that servers have on disk. Other modules import only from this file. */
 export { compareServers, readCopy, type Comparison, type NamedServer, type ServerCopy } from './read-copies.js';
 export { findServerFolders, versionFoldersOf, type FoundServer } from './server-folders.js';
-export { findLostHistory, findRestartLoss } from './verdicts.js';
+export { findLostHistory, findRestartLoss } from './losses.js';

@@ -10,7 +10,10 @@ function hasResponded({ server, health: { status, probeFailure } }: ProbedServer
 }
 
 /** Throws `usage` if no server responds at a guessed port, unless Kubernetes shows that none of them is running. */
-export async function checkGuessedPort({ tunnel, platform }: Connection, probed: readonly ProbedServer[]): Promise<void> {
+export async function checkGuessedPort(
+  { tunnel, platform }: Connection,
+  probed: readonly ProbedServer[],
+): Promise<void> {
   if (!tunnel?.portGuess || !platform || probed.some(hasResponded)) return;
   const { ifAvailable } = await loadServerAccess();
   const runtimes = await Promise.all(probed.map(({ server }) => platform.accessTo(server.address).readRuntime()));

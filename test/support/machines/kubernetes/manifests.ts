@@ -34,7 +34,8 @@ export function renderManifests(chart: Chart): object[] {
   const volumes = chart.storage === 'emptyDir' ? [] : chart.pods.map((pod) => persistentVolume(chart, pod));
   const { podManagement, usesEnvFrom } = chart.layout;
   const variables = usesEnvFrom ? [variablesMap(chart)] : [];
-  const workload = podManagement === 'operator' ? chart.pods.flatMap((pod) => podWithClaim(chart, pod)) : [statefulSet(chart)];
+  const workload =
+    podManagement === 'operator' ? chart.pods.flatMap((pod) => podWithClaim(chart, pod)) : [statefulSet(chart)];
   return [...volumes, configMap(chart), ...variables, ...services(chart), ...workload];
 }
 
@@ -201,7 +202,8 @@ function variablesOf({ layout, heapMb = 128, jvmFlags = [], logLevel }: Chart): 
 
 function environmentOf(chart: Chart): object {
   const address = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
-  if (chart.layout.usesEnvFrom) return { env: [address], envFrom: [{ configMapRef: { name: variablesNameOf(chart) } }] };
+  if (chart.layout.usesEnvFrom)
+    return { env: [address], envFrom: [{ configMapRef: { name: variablesNameOf(chart) } }] };
   const variables = Object.entries(variablesOf(chart)).map(([name, value]) => ({ name, value }));
   return { env: [...variables, address] };
 }

@@ -2,7 +2,16 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeCertificates } from '../../certificates.js';
-import { hasTls, podHostOf, requiresTls, servicePortOf, resolveChart, serviceHostOf, type Chart, type ZooKeeperOptions } from './chart.js';
+import {
+  hasTls,
+  podHostOf,
+  requiresTls,
+  servicePortOf,
+  resolveChart,
+  serviceHostOf,
+  type Chart,
+  type ZooKeeperOptions,
+} from './chart.js';
 import { renderManifests, renderSecret, secretNameOf, volumeFolderOf } from './manifests.js';
 import type { KubernetesNode } from './node.js';
 
@@ -78,7 +87,8 @@ async function checkServing(node: KubernetesNode, chart: Chart, pod: string): Pr
 }
 
 function srvrCommand(chart: Chart, address: string): string {
-  if (!requiresTls(chart)) return `exec 3<>/dev/tcp/${address}/${servicePortOf(chart)}; printf srvr >&3; timeout 5 cat <&3`;
+  if (!requiresTls(chart))
+    return `exec 3<>/dev/tcp/${address}/${servicePortOf(chart)}; printf srvr >&3; timeout 5 cat <&3`;
   const folder = `/state/${tlsFolderNameOf(chart)}`;
   const options = `-quiet -cert ${folder}/cert.pem -key ${folder}/key.pem -connect ${address}:${chart.layout.tlsPort}`;
   return `printf srvr | timeout 5 openssl s_client ${options}`;

@@ -1,4 +1,4 @@
-/** The doctor's verdicts on the servers' files, and its advice about damaged data. */
+/** The doctor's findings about the servers' files, and its advice about damaged data. */
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { createReport } from '../../../../src/operations/doctor/index.js';

@@ -1,4 +1,4 @@
-/** Draws conclusions from the files of servers. Pure. */
+/** Finds the data that a restart would lose, or that a quorum has lost. Pure. */
 import {
   areUnrelated,
   describeCopy,
