@@ -14,7 +14,7 @@ import {
   type Files,
   type Step,
 } from '../../support/data-files.js';
-import { runJson } from '../../support/run-command.js';
+import { runCommand, runJson } from '../../support/run-command.js';
 import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 
 const FIRST = 0x1_0000_0001n;
@@ -73,6 +73,17 @@ describe('unpacking a backup', () => {
     const { document } = await unpack(SAMPLE_BACKUP, ...(await copies({ old }, '--replaces')));
     expect(document['epoch']).toBeGreaterThan(900_000_000);
     expect(document['losses']).toEqual([expect.stringContaining('0x900000006')]);
+  });
+
+  it('reports the loss of later writes although the replaced servers are empty', async () => {
+    const argv = [SAMPLE_BACKUP, '--data-dir', at('out'), ...(await copies({ emptied: {} }, '--replaces'))];
+    const { stdout } = await runCommand('cluster:unpack', argv, new Error('No engine'));
+    expect(stdout).toContain('loss: any writes after that point');
+  });
+
+  it('explains what a killed run has left', async () => {
+    await mkdir(at('out/version-2.partial'), { recursive: true });
+    expect(JSON.stringify((await unpack(SAMPLE_BACKUP)).document)).toContain('incomplete data');
   });
 
   it('writes nothing in a dry run', async () => {

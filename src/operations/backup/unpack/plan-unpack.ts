@@ -45,8 +45,12 @@ async function checkEmpty(folder: string): Promise<void> {
   const names = await readdir(folder).catch(ignoreError('A missing folder is created', { only }));
   const name = names?.find((entry) => entry !== 'lost+found');
   if (name === undefined) return;
+  const fix =
+    name === PARTIAL_FOLDER
+      ? 'That is the incomplete data of another unpack, so no server may use it. Unpack into new folders'
+      : `Unpack into a new folder, and then move its ${VERSION_FOLDER} to the stopped server`;
   throw new ZkdError('conflict', `Folder "${folder}" is not empty: it contains ${name}`, {
-    suggestions: [`Unpack into a new folder, and then move its ${VERSION_FOLDER} to the stopped server`],
+    suggestions: [fix],
     details: { folder },
   });
 }
