@@ -37,6 +37,7 @@ export function checkDataIsOnDisk(survey: Survey): void {
         `${name} is running, but its files are unknown: ${unread.reason}`,
         ...(unread.fix ? [unread.fix] : []),
       );
+    checkOpenLog(server);
     const loss = findMemoryLoss(server, survey);
     if (loss === undefined) continue;
     throw noRunbookError(`${name} may have data that is only in its memory, because ${loss}`, [
@@ -49,16 +50,24 @@ export function checkDataIsOnDisk(survey: Survey): void {
   }
 }
 
-function findMemoryLoss({ status, copy }: SurveyedServer, { stock }: Survey): string | undefined {
+function checkOpenLog({ name, deletedLog }: SurveyedServer): void {
+  if (!deletedLog) return;
+  const { descriptor, folder } = deletedLog;
+  const path = `${folder}/${deletedLog.name}`;
+  throw noRunbookError(`${name} still has the deleted ${deletedLog.name} open, and a stop would destroy it`, [
+    advice`Keep it running. On ${name}, run as ZooKeeper's user: ${cmd`mkdir -p ${folder}`}; ${cmd`cp ${descriptor} ${path}`}`,
+    'Then run the same command again',
+  ]);
+}
+
+function findMemoryLoss({ status, copy, votedZxid }: SurveyedServer, { stock }: Survey): string | undefined {
   if (!status || !copy) return undefined;
-  const { zxid } = status;
-  if (zxid !== null) {
-    const isOnDisk = stock.copies.some(({ state }) => state && stock.includes(state, zxid));
-    return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid);
-  }
-  // Without a quorum, a server does not report how far it has got.
-  const isDamaged = copy.inventory.logs.at(-1)?.end === 'damaged';
-  return isDamaged ? 'its last transaction log is damaged' : findRestartLoss(copy.inventory, 0n);
+  const zxid = status.zxid ?? votedZxid ?? 0n;
+  const isOnDisk = stock.copies.some(({ state }) => state && stock.includes(state, zxid));
+  if (status.zxid !== null) return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid);
+  // A server may have got further than its last known vote, so its own files must also be intact.
+  if (copy.inventory.logs.at(-1)?.end === 'damaged') return 'its last transaction log is damaged';
+  return findRestartLoss(copy.inventory, isOnDisk ? 0n : zxid);
 }
 
 /** Throws `negative` if a quorum serves the most complete history. Otherwise returns why a quorum does not count. */

@@ -1,4 +1,5 @@
 /** Reads the state, the configuration and the files of each server. */
+import { hasReason } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import type { ServerAccess, Unavailable } from '../../servers/access/index.js';
 import { loadServerInspector } from '../../servers/connection/index.js';
@@ -12,14 +13,15 @@ import {
   type ServerStatus,
 } from '../../zookeeper/index.js';
 import type { SourceContext } from '../backup/index.js';
+import { readMemoryClues, type MemoryClues } from './memory-clues.js';
 import { noRunbookError } from './no-runbook.js';
 import type { RunbookRequest } from './request.js';
 
-export interface SurveyedServer {
+export interface SurveyedServer extends MemoryClues {
   readonly name: string;
   readonly address: Address;
   readonly access: ServerAccess;
-  /** The response to `srvr`, from before the files were read. */
+  /** The response to `srvr`, from before the files were read. Without a quorum, all of its values are null. */
   readonly status: ServerStatus | undefined;
   readonly copy: Copy<ServerCopy> | undefined;
   /** Why there is no copy. */
@@ -34,6 +36,7 @@ export interface Survey {
 }
 
 const PROBE_TIMEOUT_MS = 5000;
+const NO_QUORUM = parseServerStatus('');
 
 export async function surveyServers({ connection }: RunbookRequest, context: SourceContext): Promise<Survey> {
   const { signal, observer } = context;
@@ -52,7 +55,10 @@ export async function surveyServers({ connection }: RunbookRequest, context: Sou
   const readStatus = (address: Address): Promise<ServerStatus | undefined> =>
     connection
       .probe(address, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal })
-      .then(parseServerStatus)
+      .then(parseServerStatus, (error: unknown) => {
+        if (hasReason(error, 'not-serving')) return NO_QUORUM;
+        throw error;
+      })
       .catch(ignoreError('A server that does not respond may still have files'));
   const reached = await Promise.all(
     distinct
@@ -65,11 +71,13 @@ export async function surveyServers({ connection }: RunbookRequest, context: Sou
       })),
   );
   const { stock, unread } = await compareServers(reached, context);
-  const servers = reached.map((server) => {
+  const servers = reached.map(async (server) => {
     const copy = stock.copies.find(({ name }) => name === server.name);
-    return { ...server, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
+    const runsWithoutZxid = server.status ? server.status.zxid === null : copy?.settings.has('pid');
+    const clues = copy && runsWithoutZxid ? await readMemoryClues(server.access, copy, signal) : {};
+    return { ...server, ...clues, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
   });
-  return { servers, stock };
+  return { servers: await Promise.all(servers), stock };
 }
 
 function listMembers({ settings }: ServerCopy): ServerList | undefined {

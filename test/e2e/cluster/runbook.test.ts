@@ -7,6 +7,7 @@ import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.j
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
+const VERSION_FOLDERS = ['/data/version-2', '/datalog/version-2'];
 const SETTINGS = ['ZOO_CFG_EXTRA=preAllocSize=64', 'ZOO_ADMINSERVER_ENABLED=false', 'ZOO_SYNC_LIMIT=10'].map(
   (setting) => `--env=${setting}`,
 );
@@ -18,20 +19,31 @@ async function startServers(count: number, ...options: string[]) {
   return { containers, ledger, operator: new Operator(['--connect', connect]) };
 }
 
+async function waitForElection(container: readonly string[]): Promise<void> {
+  const readStatus = () => docker('exec', ...container, 'sh', '-c', 'echo srvr | nc -N 127.0.0.1 2181 || true');
+  await expect.poll(readStatus, { timeout: 60_000, interval: 500 }).toContain('not currently serving');
+}
+
 describe('a runbook for containers', () => {
-  it('rescues two damaged members despite a kill, and keeps later writes if it runs again', async () => {
+  it('rescues two damaged members despite a deleted log and a kill, and keeps later writes if it runs again', async () => {
     const { containers, ledger, operator } = await startServers(3);
     const lock = await ledger.holdLock();
     const damaged = containers.slice(0, 2);
     for (const container of damaged) await docker('exec', container, 'sh', '-c', damageLogsIn('/datalog'));
     await docker('kill', ...damaged);
 
+    const survivor = containers.slice(2);
+    await waitForElection(survivor);
+    await docker('exec', ...survivor, 'sh', '-c', 'rm "$(ls -t /datalog/version-2/log.* | head -n 1)"');
+    const { stderr } = await operator.write(['rescue'], 12);
+    await docker('exec', '--user=zookeeper', ...survivor, 'sh', '-c', /mkdir .*/.exec(stderr)?.[0] ?? 'false');
+
     await operator.write(['rescue']);
     await operator.run('SIGKILL', { killAt: 'Installed ' });
     await operator.run(0, { answers: '' });
     await lock.check('ended');
     await ledger.write();
-    await operator.run(0, { answers: '' });
+    expect(await operator.run(0, { answers: '' })).toContain('This run has changed nothing');
     await ledger.check();
     for (const container of containers)
       await docker('exec', container, 'sh', '-c', 'ls /datalog/version-2.before-*/log.*');
@@ -62,18 +74,25 @@ describe('a runbook for containers', () => {
     await docker('kill', ...containers);
     await operator.write(['rescue']);
     await operator.run(1, { answers: 'yes\nno\n' });
-    await docker(
-      'run',
-      '--rm',
-      '--volumes-from',
-      ...containers,
-      '--entrypoint=rm',
-      IMAGE,
-      '-r',
-      '/data/version-2',
-      '/datalog/version-2',
-    );
+    await docker('run', '--rm', '--volumes-from', ...containers, '--entrypoint=rm', IMAGE, '-r', ...VERSION_FOLDERS);
     await operator.run();
+    await ledger.check();
+  });
+
+  itInSoak('does not stop a server without a quorum that has loaded its logs and then lost them', async () => {
+    const { containers, ledger, operator } = await startServers(3);
+    const [first = '', second = '', survivor = ''] = containers;
+    await docker('kill', ...containers);
+    for (const container of [first, second])
+      await docker('run', '--rm', `--volumes-from=${container}`, '--entrypoint=rm', IMAGE, '-r', ...VERSION_FOLDERS);
+    await docker('start', survivor);
+    await waitForElection([survivor]);
+    await docker('exec', survivor, 'sh', '-c', 'rm /datalog/version-2/log.*');
+    expect((await operator.write(['rescue'], 12)).stderr).toContain('start only as many as its quorum needs');
+
+    await docker('start', first);
+    await ledger.write(ledger.addresses[0]);
+    await docker('start', second);
     await ledger.check();
   });
 

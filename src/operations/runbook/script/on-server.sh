@@ -42,10 +42,18 @@ create_staging() {
     fail "$real on $server is a mount point, so it cannot be set aside."
   fi
   rm -rf "$real.new-$ID"
-  read -r _ _ _ free _ <<<"$(df -Pk "${real%/*}/" | tail -n 1)"
-  ((free >= needed)) || fail "$folder on $server has $free KiB free, but needs $needed KiB."
+  free=$(free_kib)
+  ((free >= needed)) ||
+    fail "$folder on $server has $free KiB free, but needs $needed KiB. Enlarge its disk, or move other files away."
   mkdir "$real.new-$ID"
   if [[ -d $real ]]; then chmod "$(stat -c %a "$real")" "$real.new-$ID"; fi
+}
+
+free_kib() {
+  local real free
+  real=$(real_path)
+  read -r _ _ _ free _ <<<"$(df -Pk "${real%/*}/" | tail -n 1)"
+  echo "$free"
 }
 
 ensure_myid() {

@@ -9,7 +9,10 @@ main() {
   if ! has_reached installing; then
     step '1. Check the ensemble, and ask'
     check_target
-    if is_up; then check_with_zkd; fi
+    if is_up; then
+      check_with_zkd
+      each_folder warn_if_full
+    fi
     ask "Stop all servers of $TARGET_NAME?"
 
     step '2. Copy the files of the running servers, and stop all servers'
@@ -72,13 +75,18 @@ begin() {
   trap finish EXIT
   trap 'exit 130' INT TERM HUP
   if [[ ${1-} == --cancel ]]; then cancel; fi
+  if has_reached verified; then
+    echo "This recovery ended on $(<"$WORK/reached-verified"). To recover again, write a new runbook."
+  fi
 }
 
 finish() {
   local status=$?
   rm -f "$WORK/lock"
   ((status != 0)) || return 0
-  if has_reached installing; then
+  if has_reached verified; then
+    echo 'Nothing was changed. This script cannot repair a later outage, so run zkd doctor.'
+  elif has_reached installing; then
     echo "The recovery is not finished. The old files are in $WORK. To continue, run this script again."
   elif has_reached stopping; then
     echo 'The servers may be stopped, but their data is unchanged. To continue, run this script again.'
@@ -114,6 +122,13 @@ check_with_zkd() {
 copy_all() {
   if [[ -d $WORK/$1 ]]; then mv "$WORK/$1" "$WORK/earlier-$1-$(date +%s)"; fi
   each_folder "copy_$1"
+}
+
+warn_if_full() {
+  local free
+  free=$(call server_shell free_kib </dev/null 2>/dev/null) || return 0
+  [[ $free =~ ^[0-9]+$ ]] && ((free < 65536)) || return 0
+  echo "Warning: $folder on $server has only $free KiB free. Make room now, or step 4 fails with all servers stopped."
 }
 
 copy_running() {
@@ -217,7 +232,12 @@ verify() {
   for zxid in ${zxids:-0}; do
     ((zxid >> 32 >= ${epoch:?})) || fail "A server is at $zxid, so it has not loaded the prepared data of epoch $epoch."
   done
-  printf '\nDone: all servers of %s serve the recovered data. Resume whatever you have paused.\n' "$TARGET_NAME"
+  if has_reached verified; then
+    printf '\nAll servers of %s are serving. This run has changed nothing.\n' "$TARGET_NAME"
+  else
+    printf '\nDone: all servers of %s serve the recovered data. Resume whatever you have paused.\n' "$TARGET_NAME"
+    record verified
+  fi
   printf '\nTo go back to the old data of a SERVER (%s):\n' "${SERVERS[*]}"
   show zkd cluster restore --from-dir "$WORK/stopped/SERVER" "${TARGET[@]}" --runbook back.sh
   printf '\nTo remove the old files when you no longer need them:\n'
@@ -280,7 +300,7 @@ each_folder() {
 call() {
   local line
   {
-    declare -f fail checksums real_path give_to_owner "$2"
+    declare -f fail checksums real_path free_kib give_to_owner "$2"
     printf 'set -euo pipefail; ID=%q server=%q folder=%q\n' "$ID" "$server" "${folder-}"
     printf '{ echo; echo zkd-output;%s; exit; }\n' "$(printf ' %q' "${@:2}")"
     cat

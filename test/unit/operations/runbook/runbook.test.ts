@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
@@ -6,6 +7,7 @@ import { formatScript } from '../../../../src/operations/runbook/format-script.j
 import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded } from '../../../../src/operations/runbook/guards.js';
 import { describeHosts } from '../../../../src/operations/runbook/host-site.js';
 import { describeKubernetes } from '../../../../src/operations/runbook/kubernetes-site.js';
+import { findOwnVote } from '../../../../src/operations/runbook/memory-clues.js';
 import type { Site } from '../../../../src/operations/runbook/site.js';
 import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
@@ -24,6 +26,7 @@ interface Server {
   /** Without files, the server cannot be read. */
   readonly files?: Files;
   readonly status?: Pick<ServerStatus, 'mode' | 'zxid'>;
+  readonly votedZxid?: bigint;
   readonly ids?: readonly number[];
 }
 
@@ -41,7 +44,7 @@ async function surveyOf(all: readonly Server[], folder = '/data/zk'): Promise<Su
     copies.push({ name: `zk-${index}`, inventory, location, settings: new Map(), dataFolders: [folder] });
   }
   const stock = new Stock(copies);
-  const servers = all.map(({ status, ids = [] }, index) => {
+  const servers = all.map(({ status, votedZxid, ids = [] }, index) => {
     const name = `zk-${index}`;
     const copy = stock.copies.find((each) => each.name === name);
     const lines = ids.map((id, ordinal) => `server.${id}=zk-${ordinal}.zk.prod:2888:3888`);
@@ -54,6 +57,7 @@ async function surveyOf(all: readonly Server[], folder = '/data/zk'): Promise<Su
       status: status as ServerStatus,
       copy,
       unread,
+      votedZxid,
       members,
     };
   });
@@ -130,6 +134,7 @@ describe('no runbook is written', () => {
   it.each<[string, Server]>([
     ['has served more than its files have', { ...FOLLOWER, files: withWrites(1) }],
     ['has no quorum and no files', { files: {}, status: LOOKING }],
+    ['has voted with more than its files have', { ...STOPPED, status: LOOKING, votedZxid: FIRST + 2n }],
     ['cannot be read', { status: LOOKING }],
   ])('if a running server %s', async (_title, server) => {
     const survey = await surveyOf([server]);
@@ -156,7 +161,41 @@ describe('no runbook is written', () => {
   });
 });
 
+describe('a server without a quorum', () => {
+  const election = (zxid: string): string => `New election. My id = 3, proposed zxid=${zxid}`;
+  const notification = (leader: number): string =>
+    `my state:LOOKING; n.sid:3, n.state:LOOKING, n.leader:${leader}, n.round:0x2, n.peerEpoch:0x1, n.zxid:0x9, message`;
+
+  it.each<[string, string[], bigint | undefined]>([
+    ['its last election', [election('0x7'), election('0x0')], 0n],
+    ['a repeated vote', [notification(3)], 9n],
+    ['no vote for another member', [election('0x7'), notification(2)], 7n],
+    ['no vote as an observer', [election('0x8000000000000000')], undefined],
+  ])('shows its zxid in %s', (_title, lines, zxid) => {
+    expect(findOwnVote(lines, 3)).toBe(zxid);
+  });
+
+  it('may be stopped if it is empty, or if another has its writes on disk', async () => {
+    const empty = { files: { 'snapshot.0': snapshotOf('') }, status: LOOKING, votedZxid: 0n };
+    const survey = await surveyOf([empty, { ...empty, votedZxid: FIRST + 1n }, STOPPED]);
+    expect(() => checkDataIsOnDisk(survey)).not.toThrow();
+  });
+});
+
 describe('a runbook', () => {
+  it('warns about a full disk before the stop, and uploads nothing to it', async () => {
+    const survey = await surveyOf([STOPPED], tmpdir());
+    const withFreeKib = (free: number, code: string): Promise<string> =>
+      evaluate(
+        survey,
+        describeHosts(survey, 'env'),
+        `df() { echo disk 9 9 ${free} 9% /; }; export -f df; server_shell() { bash; }; file_shell() { bash; }; ${code}`,
+      );
+    expect(await withFreeKib(70_000, 'each_folder warn_if_full')).toBe('');
+    expect(await withFreeKib(10, 'each_folder warn_if_full')).toContain('only 10 KiB free');
+    await expect(withFreeKib(10, 'each_folder upload')).rejects.toThrow('has 10 KiB free, but needs');
+  });
+
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
     const survey = await surveyOf([STOPPED], folder);
