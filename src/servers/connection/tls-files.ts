@@ -1,6 +1,6 @@
 /**
- * Reads TLS files in the common formats: PEM, DER and PKCS12, encrypted or not. Every error has the code `usage`, and
- * names the file.
+ * Reads TLS files in the common formats: PEM, DER, PKCS12 and JKS, encrypted or not. Every error has the code `usage`,
+ * and names the file.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { messageOf, ZkdError } from '../../errors.js';
@@ -9,6 +9,7 @@ import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import { secureContextOf, type TlsOptions } from '../../zookeeper/index.js';
+import { isJks, parseJks, unprotectKey } from './jks.js';
 
 export interface TlsFiles {
   readonly ca: string;
@@ -31,8 +32,7 @@ interface Content {
   readonly keys: () => KeyObject[];
 }
 
-/** The first four bytes of a JKS and of a JCEKS key store. */
-const JKS_MAGIC_NUMBERS = ['feedfeed', 'cececece'];
+const JCEKS_MAGIC_NUMBER = 'cececece';
 
 /** Returns whether the bytes start like a PKCS12 store: with a sequence whose first value is the version 3. */
 const isPkcs12 = (bytes: Buffer): boolean =>
@@ -99,7 +99,8 @@ const asPem = (certificates: readonly X509Certificate[]): Buffer =>
 
 async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Content> {
   const passphrases = [...files.passphrases, ''];
-  if (JKS_MAGIC_NUMBERS.includes(bytes.toString('hex', 0, 4))) throw javaKeyStoreError(file);
+  if (bytes.toString('hex', 0, 4) === JCEKS_MAGIC_NUMBER) throw jceksError(file);
+  if (isJks(bytes)) return decodeJks(bytes, file, files);
   if (isPkcs12(bytes)) {
     const { pkcs12ToPem } = await import('./pkcs12.js');
     for (const passphrase of passphrases) {
@@ -135,12 +136,27 @@ function decodeDer(bytes: Buffer, passphrases: readonly string[]): Content {
   return { certificates: tryParse(() => new X509Certificate(bytes)), keys };
 }
 
-function javaKeyStoreError(file: string): ZkdError {
-  const converted = `${file.replace(/\.jks$/i, '')}.p12`;
+function decodeJks(bytes: Buffer, file: string, files: TlsFiles): Content {
+  const store = parseJks(bytes);
+  const certificates = store?.certificates.flatMap((der) => tryParse(() => new X509Certificate(der)));
+  if (!store || certificates?.length !== store.certificates.length) throw fileError(file, 'is a damaged JKS store');
+  const keys = (): KeyObject[] => {
+    // Each key can have its own passphrase, and only one key is needed.
+    const opened = store.protectedKeys.flatMap((key) =>
+      files.passphrases.flatMap((passphrase) => unprotectKey(key, passphrase) ?? []),
+    );
+    if (opened.length === 0 && store.protectedKeys.length > 0) throw lockedFileError(file, 'a JKS store', files);
+    return opened.flatMap((key) => tryParse(() => createPrivateKey({ key, format: 'der', type: 'pkcs8' })));
+  };
+  return { certificates, keys };
+}
+
+function jceksError(file: string): ZkdError {
+  const converted = `${file.replace(/\.(jks|jceks)$/i, '')}.p12`;
   const stores = `-srckeystore ${asShellWord(file)} -destkeystore ${asShellWord(converted)}`;
   return fileError(
     file,
-    'is a Java key store (JKS): convert it to PKCS12',
+    'is a JCEKS store: convert it to PKCS12',
     `keytool -importkeystore ${stores} -deststoretype PKCS12`,
   );
 }

@@ -55,7 +55,7 @@ describe.each(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])('with a key o
     ['me.pem me.pem', 'me.pem', 'has no private key'],
     ['me.key', 'me.key', 'has no certificate'],
     ['cut.pem', 'cut.pem', 'damaged'],
-    ['me.jks', 'me.jks', 'JKS'],
+    ['me.jks', 'me.jks', 'damaged JKS'],
     ['me.pem me.pem encrypted.key', 'encrypted.key', 'the passphrase does not open it'],
     ['trust.p12', 'trust.p12', 'the passphrase does not open it'],
   ])('%s is rejected with an error that names %s', async (names, file, words) => {

@@ -3,8 +3,8 @@ import { boolean, string } from '@oclif/core/flags';
 import { FIRST_SIDE, SECOND_SIDE, variableOf, type Side } from '../../target/side.js';
 
 const SUMMARIES = {
-  ca: 'Connect with TLS, and trust the CAs in this file (PEM, DER or PKCS12).',
-  cert: 'Client certificate (PEM, DER or PKCS12).',
+  ca: 'Connect with TLS, and trust the CAs in this file (PEM, DER, PKCS12 or JKS).',
+  cert: 'Client certificate (PEM, DER, PKCS12 or JKS).',
   key: 'Private key of the client certificate. [default: the key in the certificate file]',
   'passphrase-file':
     'File with the passphrase of an encrypted key or store. [default: the value of ZKD_TLS_PASSPHRASE]',
