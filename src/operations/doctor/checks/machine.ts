@@ -16,7 +16,6 @@ import {
   unknownWithoutAccess,
   unknownWithoutWord,
   pass,
-  numericSetting,
   suggestSetting,
   combineFindings,
   warn,
@@ -35,6 +34,10 @@ function suggestFreeingSpace({ runsIn, runtime }: ServerFacts): Suggestion {
   return advice`${general}. To remove old snapshots and logs: ${cmd`zkd cluster purge ${runtime.ensemble}`}`;
 }
 
+/** Since ZooKeeper 3.10, the interval can have a unit, as in `30m`. */
+const isPurging = ({ settings }: ServerFacts): boolean =>
+  Number.parseInt(settings.get('autopurge.purgeInterval') ?? '', 10) > 0;
+
 export const checkDisk = checkEachServer((server) => {
   const freeSpaceFix = suggestFreeingSpace(server);
   if (!server.hasCommitted && reportsFullDisk(server))
@@ -49,9 +52,7 @@ export const checkDisk = checkEachServer((server) => {
   const purge = suggestSetting(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
   return combineFindings([
     ...space,
-    numericSetting(server, 'autopurge.purgeInterval')
-      ? pass('old files are purged')
-      : warn('old snapshots and logs are never purged', purge),
+    isPurging(server) ? pass('old files are purged') : warn('old snapshots and logs are never purged', purge),
   ]);
 });
 
@@ -62,6 +63,10 @@ function parseBytes(text = ''): number | undefined {
   const exponent = ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
   return Number(digits) * 1024 ** exponent;
 }
+
+/** Returns a size of the heap as `envi` reports it. ZooKeeper 3.10 has renamed the keys. */
+const reportedHeapBytes = ({ settings }: ServerFacts, size: 'max' | 'total' | 'free'): number | undefined =>
+  parseBytes(settings.get(`jvm.memory.${size}`) ?? settings.get(`os.memory.${size}`));
 
 /** Twice a tiny heap would still be too small. */
 const MIN_SUGGESTED_HEAP_MIB = 128;
@@ -91,9 +96,10 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
   });
 }
 
-function findHeapBytes({ runtime, settings }: ServerFacts): number | undefined {
+function findHeapBytes(server: ServerFacts): number | undefined {
+  const { runtime, settings } = server;
   const configured = runtime?.pod ? runtime.pod.heap : findConfiguredHeap(runtime?.env ?? {});
-  return parseBytes(settings.get('heap')) ?? parseBytes(settings.get('os.memory.max')) ?? parseBytes(configured);
+  return parseBytes(settings.get('heap')) ?? reportedHeapBytes(server, 'max') ?? parseBytes(configured);
 }
 
 /** Returns the fix for a full disk or heap, which is more exact than the one that follows from the log alone. */
@@ -122,10 +128,10 @@ export function explainMemoryKill(server: ServerFacts, facts: Facts): Explanatio
 
 export const checkMemory = checkEachServer((server, facts) => {
   const { runtime, settings } = server;
-  const maxHeap = parseBytes(settings.get('os.memory.max'));
+  const maxHeap = reportedHeapBytes(server, 'max');
   const heap = findHeapBytes(server);
-  const allocatedHeap = parseBytes(settings.get('os.memory.total')) ?? 0;
-  const usedHeap = allocatedHeap - (parseBytes(settings.get('os.memory.free')) ?? 0);
+  const allocatedHeap = reportedHeapBytes(server, 'total') ?? 0;
+  const usedHeap = allocatedHeap - (reportedHeapBytes(server, 'free') ?? 0);
   const limit = runtime?.memoryLimitBytes ?? 0;
   const largerHeap = suggestLargerHeap(server, heap);
   const largerLimit = suggestLargerLimit(server, limit, heap);

@@ -104,7 +104,7 @@ export class ZabReader {
       }),
     ],
     [
-      /^\*+ GOODBYE (?:[^\s/]*\/)?(\S+)/,
+      /^\*+ GOODBYE (?:sid:\d+ )?(?:[^\s/]*\/)?(\S+)/,
       ([address], thread) => {
         // Some layouts have no thread.
         const id = thread === '' ? undefined : this.#learners.get(thread);
