@@ -6,10 +6,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { selectEndpoint } from '../../bin/lib/engine/endpoint.js';
 import { testEnsembleName } from '../support/ensembles.js';
 import { docker } from '../support/scenario.js';
 
 const BUILD = fileURLToPath(new URL('../../bin/images/build', import.meta.url));
+const IMAGES = new URL('../../bin/lib/setup/images.js', import.meta.url);
 
 it.each([
   {
@@ -18,11 +20,16 @@ it.each([
     guard: 'if grep -qs forky "${APT_CONFIG%/*}/sources.list"; then exit 100; fi',
   },
   {
+    fault: 'the suite has moved on to 3.10',
+    program: 'dpkg-deb',
+    guard: 'if [[ $* == --field*/3.9/*/libzookeeper-java_* ]]; then echo 3.10.0-1; exit 0; fi',
+  },
+  {
     fault: 'its jars do not work together',
     program: 'cp',
     guard: 'if [[ $* == */3.9/*/jackson-databind.jar* ]]; then exit 0; fi',
   },
-])('the image of 3.9 is built with ZooKeeper 3.9.3 if $fault', async ({ program, guard }) => {
+])('the image of 3.9 is built with ZooKeeper 3.9.3, and the setup warns, if $fault', async ({ program, guard }) => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-image-fallback-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, program), `#!/bin/bash\n${guard}\nexec /usr/bin/${program} "$@"\n`, { mode: 0o755 });
@@ -35,4 +42,8 @@ it.each([
   });
   expect(stderr).toContain('using ZooKeeper 3.9.3 instead');
   expect(stdout).toBe(`built ${repository}:3.9 (ZooKeeper 3.9.3)`);
+
+  const script = `import { warnAboutFallback } from '${IMAGES}'; await warnAboutFallback('${selectEndpoint().host}')`;
+  const warning = await execa('node', ['--input-type=module', '--eval', script], { env });
+  expect(warning.stdout).toContain(`warning: ${repository}:3.9 has ZooKeeper 3.9.3`);
 });

@@ -28,6 +28,9 @@ import { pull } from './pull.js';
 
 /** The hash of the recipe that an image was built with. */
 const RECIPE_LABEL = 'zkd.build';
+const VERSION_LABEL = 'zkd.zookeeper.version';
+/** The release that the image of 3.9 has if Debian's newest suite yields no working one. */
+const FALLBACK_RELEASE = '3.9.3';
 const ZOOKEEPER_SCRIPT = join(REPOSITORY, 'bin/images/build');
 
 /**
@@ -50,7 +53,7 @@ const HAPROXY = {
 };
 const DEFAULT_IMAGE = zookeeper('3.9');
 const IMAGES = [DEFAULT_IMAGE, zookeeper('3.8'), HAPROXY];
-const TEST_IMAGES = [...IMAGES, zookeeper('3.9.3')];
+const TEST_IMAGES = [...IMAGES, zookeeper(FALLBACK_RELEASE)];
 
 /**
  * Returns what a build script prints for a flag such as --hash.
@@ -86,6 +89,18 @@ export async function provideImages(runner, { host, wasStarted }, options) {
     if (options.isQuickstart && image === DEFAULT_IMAGE && (name === image.official || !canBuild)) break;
   }
   if (toBuild.length > 0) await buildImages(runner, toBuild);
+  await warnAboutFallback(host);
+}
+
+/**
+ * Warns on every run if the build had to use an older release, because its own output goes only to a log.
+ * @param {string} host
+ */
+export async function warnAboutFallback(host) {
+  const { built, official } = DEFAULT_IMAGE;
+  if ((await findLabels(host, built))?.[VERSION_LABEL] !== FALLBACK_RELEASE) return;
+  report('images', `warning: ${built} has ZooKeeper ${FALLBACK_RELEASE}, because Debian had no newer working 3.9`);
+  report('images', `that release can lose writes (ZOOKEEPER-4925); to get a newer one: docker pull ${official}`);
 }
 
 /**
