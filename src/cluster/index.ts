@@ -79,6 +79,9 @@ export {
   type Settings,
 } from './model/settings.js';
 export type { ActionResult } from './actions/member-actions.js';
+export { formatHostFile, withAbsoluteHostPaths } from './model/host-files.js';
+export { toZooCfgSettings, type ZooCfgSettings } from './model/zoo-cfg-settings.js';
+export { adaptCommand } from './actions/exec-command.js';
 export { readSpecFile } from './model/spec-file.js';
 export { startMembers } from './actions/lifecycle/start.js';
 export {

@@ -43,7 +43,6 @@ describe('a rejected flag or argument', () => {
     ['cluster up -p 2888:2888', '--client-port PORT'],
     ['cluster up -p127.0.0.1:2181:2181', '--client-port PORT'],
     ['cluster up -e TZ=UTC', '--set KEY=VALUE'],
-    ['cluster up -v data:/data', 'named volumes'],
     ['cluster up -it', 'zkd cluster shell'],
     ['cluster up docker-compose.yml', 'docs/compose.md'],
     ['cluster up --rm', '--ephemeral'],
@@ -64,7 +63,7 @@ describe('a rejected flag or argument', () => {
       'cluster down --connect zoo:2181',
       '--connect is not supported, because this command works only on ensembles managed by zkd',
     ],
-    ['cluster up -v old:/data', '--from-volume VOLUME'],
+    ['cluster up --mount src=old,dst=/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
     [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
     ['doctor zoo', '--connect HOST:PORT'],
@@ -106,6 +105,18 @@ Try:   Instead of -p, use --client-port PORT, and --bind ADDRESS for another add
 
   it("points from the -n of consul's lock to --permits", async () => {
     expect(suggestionsOf(await run('lock run -n 2 /a -- true'))[0]).toContain('--permits N');
+  });
+
+  it.each([
+    ['-e ZOO_MY_ID=1', 'variable: ZOO_MY_ID'],
+    ['-e ZOO_INIT_LIMIT=5 --env=TZ=UTC -e HOME', 'variables: TZ, HOME'],
+  ])('is the variable, and not the flag, in "cluster up %s"', async (flags, named) => {
+    const { exitCode, stderr } = await run(`cluster up ${flags}`);
+    expect([exitCode, stderr.split('\n')[0]]).toEqual([2, `Error: Unsupported ${named}`]);
+  });
+
+  it('points from a volume for the data to a restore', async () => {
+    expect(suggestionsOf(await run('cluster up -v old:/data'))).toEqual([expect.stringContaining('--from-volume')]);
   });
 
   it('gets a hint for each of its combined short flags', async () => {

@@ -7,6 +7,7 @@ import {
   listUsers,
   readSpecFile,
   explicitName,
+  type ExplicitSettings,
   type UpContext,
   type UpRequest,
   type UpResult,
@@ -19,7 +20,7 @@ import { rebuildFlag } from '../flags/cluster/member.js';
 import { ClusterCommand } from './cluster-command.js';
 import { clusterArgumentWith } from '../flags/target/cluster.js';
 import { advanced } from '../flags/common/help-group.js';
-import { mergeExplicitSettings, settingFlags } from '../flags/cluster/settings.js';
+import { mergeExplicitSettings, overrideSettings, settingFlags } from '../flags/cluster/settings.js';
 import { pullFlag } from '../flags/common/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/common/wait.js';
 import { dryRunFlag, yesFlag } from '../flags/common/confirm.js';
@@ -87,6 +88,10 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     ...yesFlag,
     ...timeoutFlag({ default: '60s' }),
     ...advanced({
+      'zoo-cfg': string({
+        helpValue: 'FILE',
+        summary: 'Read the settings of an existing zoo.cfg as --set values, except those that zkd manages.',
+      }),
       'allow-plain': boolean({
         summary: 'With --secure, keep accepting clients without TLS, so that you can migrate them one by one.',
       }),
@@ -147,7 +152,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
     this.targets.useEnsemble(name);
     this.output.suggestions.imply('cluster', name);
-    const explicitSettings = mergeExplicitSettings(flags, file.settings);
+    const zooCfg = await this.#readZooCfg(flags['zoo-cfg']);
+    const explicitSettings = mergeExplicitSettings(flags, overrideSettings(file.settings, zooCfg));
     await this.warnIfContainerName(name, flags);
     return {
       name,
@@ -168,6 +174,15 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       fromMember: flags['from-member'],
       replaceHost: flags['replace-host'],
     };
+  }
+
+  async #readZooCfg(path: string | undefined): Promise<ExplicitSettings> {
+    if (path === undefined) return {};
+    const { readZooCfgFile } = await import('../input/zoo-cfg-file.js');
+    const { settings, skipped } = await readZooCfgFile(path);
+    for (const [alternative, keys] of skipped)
+      this.output.printWarning(`Skipped ${keys.join(', ')} in ${path}: ${alternative}`);
+    return settings;
   }
 
   /** Returns the name from the command line, from ZKD_CLUSTER or from the settings file, in this order. */

@@ -20,9 +20,10 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
   if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
   const explained = await explainMissingEnsemble(error, call);
   if (failure.code === 'not-found') return toFailure(explained, name, flags);
-  const { findHints } = await import('./usage-error.js');
+  const { findHints, nameUnsupportedVariables } = await import('./usage-error.js');
   const { withVariableSources } = await import('./variable-source.js');
-  return withVariableSources(toFailure(explained, name, flags, findHints(error, call, argv)), error, call);
+  const named = nameUnsupportedVariables(explained, call, argv);
+  return withVariableSources(toFailure(named, name, flags, findHints(error, call, argv)), error, call);
 }
 
 async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {

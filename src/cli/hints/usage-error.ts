@@ -2,13 +2,16 @@
 import { InvalidClusterNameError } from '../../cluster/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
+import { pluralize } from '../../runtime/text/plural.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
 import { ARGUMENT_HINTS, EXTRA_PATH_HINTS } from './table/arguments.js';
 import { FLAG_ALIASES, FLAG_HINTS, hintForAlias, type FlagHint } from './table/flags.js';
-import type { CommandSummary } from './table/scope.js';
+import { createsEnsemble, type CommandSummary } from './table/scope.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
+
+const ENV_FLAG = /^(-e|--env)$/;
 
 /** Returns the hints, keyed by the rejected flag or argument. Those for flags come first. */
 export function findHints(error: unknown, command: CommandSummary, argv: readonly string[]): Hints {
@@ -24,6 +27,19 @@ export function findHints(error: unknown, command: CommandSummary, argv: readonl
     if (hint) hints.set(argument, hint.suggestion);
   }
   return hints;
+}
+
+/** Replaces the error about an unknown `-e`, which is known for other variables, with one that names the variables. */
+export function nameUnsupportedVariables(error: Error, command: CommandSummary, argv: readonly string[]): Error {
+  const unknown = unknownFlagsOf(error);
+  if (!createsEnsemble(command) || unknown.length === 0 || !unknown.every((flag) => ENV_FLAG.test(flag))) return error;
+  const assignments = argv.flatMap((word, index) =>
+    ENV_FLAG.test(word) ? [argv[index + 1] ?? ''] : (/^(?:-e=?|--env=)(.+)/s.exec(word)?.slice(1) ?? []),
+  );
+  const names = assignments.flatMap((assignment) => /^\w+(?==|$)/.exec(assignment) ?? []);
+  if (names.length === 0) return error;
+  const subject = pluralize(names.length, 'variable');
+  return new ZkdError('usage', `Unsupported ${subject}: ${names.join(', ')}`);
 }
 
 function findFlagHint(flag: string, command: CommandSummary): FlagHint | undefined {

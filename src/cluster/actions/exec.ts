@@ -15,7 +15,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export interface ExecTarget {
   readonly member: number;
   readonly container: string;
-  /** The command that connects `zkCli.sh` to this member, at the only address it listens on (ADR 3). */
+  /** The only address at which the member listens (ADR 3). */
+  readonly address: string;
+  /** The command that connects `zkCli.sh` to this member. */
   readonly shell: readonly string[];
   /** Starts a command in the container. */
   start(options: AttachedExecOptions): Promise<AttachedExec>;
@@ -65,10 +67,12 @@ export async function findServingTarget(engine: Engine, name: string, probe: Ser
 
 function createTarget(engine: Engine, { record }: ObservedEnsemble, { id, container }: ObservedMember): ExecTarget {
   const ownRecord = readRecord(container.labels) ?? record;
+  const address = ownRecord ? internalAddress(ownRecord, id) : '';
   return {
     member: id,
     container: container.name,
-    shell: ['zkCli.sh', ...zkCliArguments(ownRecord ? internalAddress(ownRecord, id) : '', record)],
+    address,
+    shell: ['zkCli.sh', ...zkCliArguments(address, record)],
     start: (options) => engine.attachExec(container.id, options),
   };
 }

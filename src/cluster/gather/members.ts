@@ -10,11 +10,13 @@ import { activePartition } from '../observe/faults.js';
 import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { DEFAULT_SETTINGS, checkSettings, mergeSettings } from '../model/settings.js';
+import { checkSettings } from '../model/check-settings.js';
+import { DEFAULT_SETTINGS, mergeSettings } from '../model/settings.js';
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
+import { checkHostFiles } from './host-files.js';
 import { checkImageChange } from './image-change.js';
 import { planSecurity } from './security.js';
 import type { EarlierChoices, UpContext } from './up-context.js';
@@ -45,7 +47,10 @@ export async function makeMembersPlan(
   await warnAboutSettings(planInput, observed, context);
   const roll = needsHealth(planInput, observed) ? await readHealth(request, observed, context) : undefined;
   const upgrade = await checkImageChange(request, { imageId, view: roll?.view }, observed, context);
-  return planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
+  const plan = planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
+  // A dry run has no image if it would have to pull one.
+  if (plan.operations.length > 0 && imageId !== '') await checkHostFiles(context.engine, plan.record);
+  return plan;
 }
 
 function readHealth(

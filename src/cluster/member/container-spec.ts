@@ -1,9 +1,10 @@
 /** Describes the container of a member (for the reasons see ADR 2 and ADR 3). Pure. */
-import type { ContainerSpec, PortBinding } from '../../engine/index.js';
+import type { ContainerSpec, PortBinding, VolumeMount } from '../../engine/index.js';
 import { ADMIN_JAVA_OPTION, adminPortOf, hasAdminServer, INTERNAL_ADMIN_PORT } from '../model/admin-server.js';
 import { omitsClientParts } from '../model/alias.js';
 import { javaProperties } from '../model/custom-settings.js';
 import { isSwitchedOn, WITHOUT_LAST_ZXID } from '../model/file-settings.js';
+import { toReadOnlyMount } from '../model/host-files.js';
 import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
@@ -64,6 +65,15 @@ function publishedPorts({ id, port, internalPort }: DesiredMember, settings: Set
   return [client, { containerPort: INTERNAL_ADMIN_PORT, hostAddress: settings.bind, hostPort: adminPort }];
 }
 
+function ownVolumes(member: DesiredMember, record: EnsembleRecord): VolumeMount[] {
+  return VOLUME_KINDS.map((kind) => ({
+    target: volumeTarget(kind),
+    labels: volumeLabels(record, member, kind),
+    noCopy: kind === 'conf',
+    ...(record.settings.ephemeral ? {} : { volume: volumeName(record.cluster, member.id, kind) }),
+  }));
+}
+
 /**
  * Describes the container of one member. Its restart policy is `no` until its configuration has been verified: if the
  * engine started it earlier, the image's entrypoint would create a standalone configuration.
@@ -96,12 +106,7 @@ export function memberContainerSpec(
     network,
     networkAliases: networkNames(member, settings),
     ports: publishedPorts(member, settings),
-    mounts: VOLUME_KINDS.map((kind) => ({
-      target: volumeTarget(kind),
-      labels: volumeLabels(record, member, kind),
-      noCopy: kind === 'conf',
-      ...(settings.ephemeral ? {} : { volume: volumeName(record.cluster, member.id, kind) }),
-    })),
+    mounts: [...ownVolumes(member, record), ...settings.volume.map(toReadOnlyMount)],
     // Podman cannot set the owner of a tmpfs, so it is world-writable. Only ZooKeeper runs in the container.
     tmpfs: { '/logs': 'mode=1777,size=64m' },
     restart: 'no',

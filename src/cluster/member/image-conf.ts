@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { FileEntry } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
+import { isMountedAt } from '../model/host-files.js';
 import { TLS_FILE } from '../model/keys.js';
 import { volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -72,7 +73,7 @@ export function planImageConf(
   const files: FileEntry[] = [];
   const warnings = imageConfWarnings(imageFiles, record);
   for (const path of new Set([...desired.keys(), ...Object.keys(copied)])) {
-    if (isManaged(path, record)) continue;
+    if (isManaged(path, record) || record.settings.volume.some((file) => isMountedAt(path, file))) continue;
     const content = desired.get(path);
     const oldContent = present.get(path) ?? EMPTY;
     if (oldContent.length > 0 && digestOf(oldContent) !== copied[path]) {

@@ -15,7 +15,7 @@ const MANAGED_KEYS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Returns what to use instead of a setting that zkd or ZooKeeper manages; undefined for all others. */
-const findAlternative = (key: string): string | undefined =>
+export const findAlternative = (key: string): string | undefined =>
   MANAGED_KEYS.find(([pattern]) => pattern.test(key.replace(/^zookeeper\./, '')))?.[1];
 
 /** Returns `-D` options for the settings from `--set` that take effect only as Java properties. */

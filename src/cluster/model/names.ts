@@ -19,6 +19,8 @@ export const ALIAS_SCHEMA = '5';
  * as complete without restarting the members that still trust the user.
  */
 export const SECURE_V2_SCHEMA = '6';
+/** The format version of an ensemble with `--volume`. An older zkd would replace its members without those files. */
+export const HOST_FILES_SCHEMA = '7';
 
 export const LABEL = {
   schema: 'zkd.schema',

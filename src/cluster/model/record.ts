@@ -11,6 +11,7 @@ import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
 import {
   ALIAS_SCHEMA,
+  HOST_FILES_SCHEMA,
   LABEL,
   RESIZED_SCHEMA,
   SECURE_V2_SCHEMA,
@@ -42,6 +43,7 @@ export interface EnsembleRecord {
 
 /** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
 function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): string {
+  if (settings.volume.length > 0) return HOST_FILES_SCHEMA;
   const isRotated = (security?.keys?.generation ?? 1) > 1;
   // A member may have loaded users that are not in its labels. Only versions of zkd that add users without a restart
   // write `caGenerations`, so that field shows the risk. On a swarm, members always restart.
@@ -52,15 +54,20 @@ function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): st
   return membership ? RESIZED_SCHEMA : SCHEMA;
 }
 
-const mayHaveAlias = (labels: Labels): boolean => [ALIAS_SCHEMA, SECURE_V2_SCHEMA].includes(labels[LABEL.schema] ?? '');
+const mayHaveAlias = (labels: Labels): boolean =>
+  [ALIAS_SCHEMA, SECURE_V2_SCHEMA, HOST_FILES_SCHEMA].includes(labels[LABEL.schema] ?? '');
 
 const hasSecurity = (labels: Labels): boolean =>
   labels[LABEL.schema] === SECURE_SCHEMA || (mayHaveAlias(labels) && LABEL.tls in labels);
 
 function readSettings(labels: Labels): Settings {
   const settings = { ...DEFAULT_SETTINGS, ...(JSON.parse(labels[LABEL.settings] ?? '') as Settings) };
-  // An older zkd copies the aliases of a backup into the settings, where they have no effect.
-  return mayHaveAlias(labels) ? settings : { ...settings, alias: [] };
+  // An older zkd copies the aliases and host paths of a backup into the settings, where they have no effect.
+  return {
+    ...settings,
+    ...(!mayHaveAlias(labels) && { alias: [] }),
+    ...(labels[LABEL.schema] !== HOST_FILES_SCHEMA && { volume: [] }),
+  };
 }
 
 const securityLabels = ({ users, ...tls }: Security): Labels => ({
@@ -126,7 +133,14 @@ export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefi
   return records.toSorted((a, b) => b.revision - a.revision)[0];
 }
 
-const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA, ALIAS_SCHEMA, SECURE_V2_SCHEMA];
+const KNOWN_SCHEMAS: readonly string[] = [
+  SCHEMA,
+  RESIZED_SCHEMA,
+  SECURE_SCHEMA,
+  ALIAS_SCHEMA,
+  SECURE_V2_SCHEMA,
+  HOST_FILES_SCHEMA,
+];
 
 /** Returns whether this version of zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
@@ -138,9 +152,9 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${SECURE_V2_SCHEMA})`;
-  const details = { schema: schema ?? null, known: SECURE_V2_SCHEMA };
-  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: SECURE_V2_SCHEMA }, details);
+  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${HOST_FILES_SCHEMA})`;
+  const details = { schema: schema ?? null, known: HOST_FILES_SCHEMA };
+  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: HOST_FILES_SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })

@@ -3,11 +3,10 @@
  * flags, variables, `zkd.yaml` keys and labels. It also determines how they are compared and restored. Pure.
  */
 import { isIPv4 } from 'node:net';
-import { ZkdError } from '../../errors.js';
 import { DEFAULT_IMAGE } from '../../engine/images/index.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { ADMIN_ZOO_CFG } from './admin-server.js';
-import { parseJavaOptions, assertNoTlsSettings } from './custom-settings.js';
+import { parseJavaOptions } from './custom-settings.js';
+import { HOST_FILES } from './host-files.js';
 import {
   ALIASES,
   HOST_NAMES,
@@ -227,6 +226,21 @@ const ROWS = {
     onChange: 'replace',
     isRestored: true,
   }),
+  /** Files and folders of the engine's host that the members can read. */
+  volume: row({
+    flag: 'volume',
+    ...HOST_FILES,
+    isRepeated: true,
+    hasNoVariable: true,
+    default: [],
+    help: {
+      tier: 'advanced',
+      value: 'HOST:CONTAINER:ro',
+      summary: 'Give the members a read-only file or folder, such as a JAAS file. Can be repeated.',
+    },
+    onChange: 'replace',
+    isRestored: false,
+  }),
   /** With `default`, the servers use the logging configuration of their image. */
   logLevel: row({
     flag: 'log-level',
@@ -355,66 +369,4 @@ export function formatSetting<K extends keyof Settings>(key: K, value: Settings[
 export function mergeSettings(base: Settings, explicit: ExplicitSettings): Settings {
   const set = Object.entries({ ...base.set, ...explicit.set }).filter(([, value]) => value !== '');
   return { ...base, ...explicit, set: Object.fromEntries(set) };
-}
-
-/** Checks that the settings are consistent with each other. Throws `usage`. */
-export function checkSettings(settings: Settings): void {
-  checkMemory(settings);
-  checkFlagCombinations(settings);
-  if (settings.secure) assertNoTlsSettings(settings.set, settings.javaOptions);
-  checkAdminServer(settings);
-  checkPortRange(settings);
-}
-
-function checkMemory({ memoryBytes, heapBytes }: Settings): void {
-  const minBytes = heapBytes + 64 * MIB;
-  if (memoryBytes === null || memoryBytes >= minBytes) return;
-  throw new ZkdError(
-    'usage',
-    `Memory ${formatBytes(memoryBytes)} is too small for a heap of ${formatBytes(heapBytes)}: use at least ${formatBytes(minBytes)}`,
-  );
-}
-
-function checkFlagCombinations({ network, subnet, swarm, ephemeral, alias, spread, secure, tlsName }: Settings): void {
-  if (network !== null && subnet !== null)
-    throw new ZkdError('usage', '--subnet cannot be used with --network: an existing network already has a subnet');
-  if (swarm && ephemeral)
-    throw new ZkdError(
-      'usage',
-      '--ephemeral cannot be used with --swarm: a swarm creates a new container on every start',
-    );
-  if (swarm && alias.length > 0)
-    throw new ZkdError(
-      'usage',
-      '--alias cannot be used with --swarm: on a swarm, clients reach the members by their host names',
-    );
-  if (!swarm && spread !== null) throw new ZkdError('usage', '--spread requires --swarm');
-  if (!secure && tlsName.length > 0) throw new ZkdError('usage', '--tls-name requires --secure');
-}
-
-function checkAdminServer({ adminPort, secure, swarm, set }: Settings): void {
-  if (adminPort === null) return;
-  if (secure)
-    throw new ZkdError('usage', '--admin-port cannot be used with --secure: the AdminServer requires no login', {
-      suggestions: ['Run the same command with --admin-port none'],
-    });
-  if (swarm)
-    throw new ZkdError(
-      'usage',
-      '--admin-port cannot be used with --swarm: a swarm would publish the AdminServer on all addresses of its hosts',
-    );
-  for (const [key, value] of Object.entries(ADMIN_ZOO_CFG)) {
-    if ((set[key] ?? value) === value) continue;
-    throw new ZkdError('usage', `Setting "${key}" cannot be used with --admin-port, which sets it to ${value}`, {
-      suggestions: [`To remove it from an existing ensemble, pass --set ${key}=`],
-    });
-  }
-}
-
-function checkPortRange({ clientPort, swarm, size, observers }: Settings): void {
-  // On a swarm, every member has its own host and uses the same port.
-  if (clientPort === 'auto' || swarm) return;
-  const lastPort = clientPort + size + observers - 1;
-  if (lastPort > 65535)
-    throw new ZkdError('usage', `Client port ${clientPort} is too high: members would need ports up to ${lastPort}`);
 }

@@ -3,6 +3,7 @@
  * defaults are added. Errors list every invalid field with its line and the allowed values. The YAML library is loaded
  * only if there is a file.
  */
+import { dirname } from 'node:path';
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
 import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
@@ -15,6 +16,7 @@ import {
 } from '../../runtime/text/yaml-problems.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseZooSetting } from './custom-settings.js';
+import { withAbsoluteHostPaths } from './host-files.js';
 import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
 import { fileKeyOf, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
@@ -38,7 +40,8 @@ export async function readSpecFile(
   const source = path === '-' ? 'standard input' : path;
   const text = decodeText(bytes);
   if (text === undefined) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
-  return parseSpecFile(text, source);
+  const spec = await parseSpecFile(text, source);
+  return { ...spec, settings: withAbsoluteHostPaths(spec.settings, dirname(path)) };
 }
 
 /** Parses the text of a specification; `source` names it in errors. */

@@ -12,13 +12,8 @@ import { internalPortOf, membershipOf, type DesiredMember } from '../model/membe
 import type { Security } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
-import {
-  checkSettings,
-  SETTINGS,
-  settingsByChangePolicy,
-  mergeSettings,
-  type ExplicitSettings,
-} from '../model/settings.js';
+import { checkSettings } from '../model/check-settings.js';
+import { SETTINGS, settingsByChangePolicy, mergeSettings, type ExplicitSettings } from '../model/settings.js';
 import { digestAlgorithm } from '../model/server-settings.js';
 import { securityChanges, type SecurityPlan } from './plan-security.js';
 

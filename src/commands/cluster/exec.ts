@@ -2,7 +2,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { ExecCommand, type ExecResult } from '../../cli/base/exec-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { memberFlag } from '../../cli/flags/cluster/member.js';
-import { findExecTarget } from '../../cluster/index.js';
+import { adaptCommand, findExecTarget } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -14,7 +14,7 @@ export default class ClusterExec extends ExecCommand {
   static override summary = "Run a command in a member's container.";
   static override usage = 'cluster exec [NAME] [--member ID] -- COMMAND...';
   static override description =
-    'Works like "docker exec", but also forwards signals and piped input to the command. Exits with the exit code of the command.';
+    'Works like "docker exec", but also forwards signals and piped input to the command. Exits with the exit code of the command. A zkCli.sh without -server is connected to the member.';
   static override examples = [
     {
       description: 'List the data files of a member',
@@ -56,9 +56,11 @@ export default class ClusterExec extends ExecCommand {
     }
     const name = await this.clusterName(parsed);
     const target = await findExecTarget(await this.engine(flags), name, flags.member);
+    const adapted = adaptCommand(command, target);
+    if (adapted.warning !== undefined) this.output.printWarning(adapted.warning);
     return this.runInMember(target, {
       cluster: name,
-      command,
+      command: adapted.command,
       user: flags.user,
       tty: flags.tty,
       input: flags.interactive,

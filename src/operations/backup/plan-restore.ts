@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import {
   removeAbandonedContainers,
   DEFAULT_SETTINGS,
+  formatHostFile,
   imageVersion,
   planRestoredMembers,
   SETTING_KEYS,
@@ -108,6 +109,7 @@ async function planWithNewestSnapshot(
   }
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
   const explicit = request.settings({});
+  if (!target.kept && !explicit.volume) warnAboutHostFiles(ensemble, context.observer);
   const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));
   const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit, version }, context.observer);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
@@ -222,6 +224,14 @@ async function verifyInServer(
   }
   if (!request.dryRun) await removeAbandonedContainers(engine);
   return verifyRestoredData(restored, { ...request, image }, context);
+}
+
+/** A backup must not decide which files of this host a container can read, but the restored settings may need them. */
+function warnAboutHostFiles({ settings }: EnsembleFacts, observer: ActionContext['observer']): void {
+  const { volume } = { ...DEFAULT_SETTINGS, ...settings };
+  if (volume.length === 0) return;
+  const flags = volume.map((file) => `--volume ${formatHostFile(file)}`).join(' ');
+  observer.warn(`A restore takes no host paths from a backup. If the servers need their files, add: ${flags}`);
 }
 
 /**

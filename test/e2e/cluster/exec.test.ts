@@ -44,6 +44,15 @@ describe('a command in a member', () => {
     expect(await zkd(argv('sh', '-c', 'kill -KILL $$'))).toMatchObject({ exitCode: 137 });
   });
 
+  it('connects zkCli.sh to the member, and names its address to a command that expects port 2181', async () => {
+    expect(await zkd(argv('zkCli.sh', 'ls', '/zookeeper'))).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('[config, quota]'),
+    });
+    const { stderr } = await zkd(['cluster', 'exec', name, '--member', '2', '--', 'echo', 'localhost:2181']);
+    expect(stderr).toContain(`Member 2 listens on zkd-${name}-2:`);
+  });
+
   it('gets its arguments unchanged, including --json and --', async () => {
     const odd = ['--json', '--', '-x', 'a b', '$HOME', '"', ''];
     const { stdout } = await zkd(argv('sh', '-c', 'printf "<%s>" "$@"', 'sh', ...odd));

@@ -8,6 +8,7 @@ import {
   formatSetting,
   SETTING_KEYS,
   SETTINGS,
+  withAbsoluteHostPaths,
   type ExplicitSettings,
   type HelpTier,
   type Settings,
@@ -64,5 +65,11 @@ export function mergeExplicitSettings(
     return [[key, setting] as const];
   });
   const explicit: ExplicitSettings = Object.fromEntries(entries);
-  return { ...file, ...explicit, ...(explicit.set && { set: { ...file.set, ...explicit.set } }) };
+  return overrideSettings(file, withAbsoluteHostPaths(explicit, process.cwd()));
 }
+
+export const overrideSettings = (base: ExplicitSettings, override: ExplicitSettings): ExplicitSettings => ({
+  ...base,
+  ...override,
+  ...(override.set && { set: { ...base.set, ...override.set } }),
+});

@@ -97,6 +97,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   ignored('-a --all', isClusterCommand('ps ls')),
   alias('--name', takesEnsembleName, '--cluster', anyValue),
   alias('-p --publish --port', createsEnsemble, '--client-port', clientPort),
+  alias('-v', createsEnsemble, '--volume', anyValue),
   alias('-e --env', createsEnsemble, '', translateImageVariable),
   alias('--expose', isCommand('containers run'), '--port', wholeNumber),
   alias('-p --port', isCommand('lb up'), '--publish', anyValue),
@@ -168,10 +169,10 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     suggest: (flag) => `${flag} does not accept this variable: ${USE_SETTINGS}`,
   },
   instead('--env-file', createsEnsemble, USE_SETTINGS),
-  unsupported(
-    '-v --volume --mount',
+  instead(
+    '--mount',
     createsEnsemble,
-    'zkd creates named volumes, and writes zoo.cfg from --set KEY=VALUE. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
+    'use --volume ./jaas.conf:/conf/jaas.conf:ro for a file. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
   ),
   instead('--hostname', hasFlag('alias'), 'use --alias NAME'),
   instead('--version --tag', createsEnsemble, 'use --image REFERENCE, such as zookeeper:3.9'),

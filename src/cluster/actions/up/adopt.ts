@@ -11,7 +11,8 @@ import type { UpContext } from '../../gather/up-context.js';
 import { adoptionVolumeName } from '../../model/adoption.js';
 import { findDifferences } from '../../model/differences.js';
 import type { EnsembleRecord } from '../../model/record.js';
-import { checkSettings, mergeSettings } from '../../model/settings.js';
+import { checkSettings } from '../../model/check-settings.js';
+import { mergeSettings } from '../../model/settings.js';
 import {
   listAdoptionVolumes,
   readCopiedFiles,

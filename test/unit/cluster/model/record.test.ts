@@ -42,6 +42,16 @@ describe('the record of an ensemble', () => {
     expect(networkLabels(RECORD)).toEqual({ 'zkd.schema': '1', 'zkd.cluster': 'zk', 'zkd.ensemble': 'c0ffee' });
   });
 
+  it('has its own format with --volume, and takes no host paths from another format', () => {
+    const record = sampleRecord({ alias: ['zookeeper'], volume: [{ hostPath: '/etc/jaas', target: '/conf/jaas' }] });
+    const labels = settingsVolumeLabels(record);
+    expect(labels['zkd.schema']).toBe('7');
+    expect(labels['zkd.settings']).toContain('"volume":[{"hostPath":"/etc/jaas","target":"/conf/jaas"}]');
+    expect(readRecord(labels)).toEqual(record);
+    // An older zkd writes such labels when it restores a backup of that ensemble.
+    expect(readRecord({ ...labels, 'zkd.schema': '5' })?.settings.volume).toEqual([]);
+  });
+
   it('reads back for any settings', () => {
     const settings = fc.record({
       size: fc.integer({ min: 1, max: 9 }),
@@ -85,7 +95,7 @@ describe('the format version of labels', () => {
     const failure = await failureOf(() =>
       checkSchema({ 'zkd.cluster': 'zk', ...(schema === undefined ? {} : { 'zkd.schema': schema }) }),
     );
-    expect(failure).toMatchObject({ code: 'refused', details: { schema: reported, known: '6' } });
+    expect(failure).toMatchObject({ code: 'refused', details: { schema: reported, known: '7' } });
     expect(failure.message).toContain('"zk"');
   });
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
+import { checkSettings } from '../../../../src/cluster/model/check-settings.js';
 import {
-  checkSettings,
   DEFAULT_SETTINGS,
   fileKeyOf,
   formatSetting,
@@ -40,6 +40,7 @@ describe('the default settings', () => {
       spread: null,
       secure: false,
       tlsName: [],
+      volume: [],
     });
     expect(() => checkSettings(DEFAULT_SETTINGS)).not.toThrow();
   });

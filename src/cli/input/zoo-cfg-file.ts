@@ -1,0 +1,23 @@
+/** Reads the zoo.cfg of another installation, for `--zoo-cfg`. */
+import { toZooCfgSettings, type ZooCfgSettings } from '../../cluster/index.js';
+import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
+import { decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { invalidFileError } from '../../runtime/text/yaml-problems.js';
+import { parseProperties } from '../../services/configuration/index.js';
+
+/** Rejects an unreadable or invalid file with `usage`, and reports all invalid lines at once. */
+export async function readZooCfgFile(path: string): Promise<ZooCfgSettings> {
+  const bytes = await readFileAtMost(path, { label: `File ${JSON.stringify(path)}`, maxKilobytes: 64 });
+  // ZooKeeper itself reads the file as Latin-1.
+  return parseZooCfgFile(decodeText(bytes) ?? bytes.toString('latin1'), path);
+}
+
+export function parseZooCfgFile(text: string, source: string): ZooCfgSettings {
+  const problems: string[] = [];
+  const report = (line: number, problem: string): void => void problems.push(`line ${line}: ${problem}`);
+  const entries = parseProperties(splitLines(text), report).flat();
+  if (problems.length === 0 && entries.every(({ value }) => value === '')) report(1, 'the file has no settings');
+  const settings = toZooCfgSettings(entries, report);
+  if (problems.length > 0) throw invalidFileError(source, problems);
+  return settings;
+}

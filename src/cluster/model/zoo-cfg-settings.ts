@@ -1,0 +1,39 @@
+/** Converts the entries of another installation's zoo.cfg into the settings of an ensemble. Pure. */
+import { InvalidValueError } from '../../errors.js';
+import { findAlternative, parseZooSetting } from './custom-settings.js';
+import { SETTINGS, type ExplicitSettings } from './settings.js';
+
+interface ZooCfgEntry {
+  readonly line: number;
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface ZooCfgSettings {
+  readonly settings: ExplicitSettings;
+  /** The keys that zkd manages itself, grouped by what to use instead. */
+  readonly skipped: ReadonlyMap<string, readonly string[]>;
+}
+
+/** Reports each invalid entry without its value, which may be a secret. Of two entries for a key, the last one wins. */
+export function toZooCfgSettings(
+  entries: readonly ZooCfgEntry[],
+  report: (line: number, problem: string) => void,
+): ZooCfgSettings {
+  const set = new Map<string, string>();
+  const skipped = new Map<string, readonly string[]>();
+  let tickTimeMs: number | undefined;
+  for (const { line, name, value } of new Map(entries.map((entry) => [entry.name, entry])).values()) {
+    const alternative = findAlternative(name);
+    try {
+      // Other settings count in ticks, so they would change their meaning without this one.
+      if (name === 'tickTime') tickTimeMs = SETTINGS.tickTimeMs.parse(value.trim());
+      else if (alternative === undefined) set.set(...parseZooSetting(`${name}=${value}`));
+      else skipped.set(alternative, [...(skipped.get(alternative) ?? []), name]);
+    } catch (error) {
+      if (!(error instanceof InvalidValueError)) throw error;
+      report(line, error.message);
+    }
+  }
+  return { settings: { set: Object.fromEntries(set), ...(tickTimeMs !== undefined && { tickTimeMs }) }, skipped };
+}

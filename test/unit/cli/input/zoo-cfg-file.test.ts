@@ -1,0 +1,59 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { parseZooCfgFile } from '../../../../src/cli/input/zoo-cfg-file.js';
+import { ZkdError } from '../../../../src/errors.js';
+import { failureOf } from '../../../support/failure-of.js';
+
+describe('a file for --zoo-cfg', () => {
+  it('is read by the rules of Java, without the keys that zkd manages', () => {
+    const lines = [
+      '# the old ensemble',
+      'tickTime = 500 ',
+      'dataDir=/var/lib/zookeeper',
+      'snapCount=1',
+      'snapCount: 5000  ',
+      'initLimit 20',
+      '4lw.commands.whitelist=isro, \\',
+      '  wchs',
+      'server.1=zoo1:2888:3888',
+      'server.2=zoo2:2888:3888',
+    ];
+    const { settings, skipped } = parseZooCfgFile(lines.join('\r\n'), 'zoo.cfg');
+    expect(settings).toEqual({
+      tickTimeMs: 500,
+      set: { snapCount: '5000', initLimit: '20', '4lw.commands.whitelist': 'isro, wchs' },
+    });
+    expect([...skipped.values()]).toEqual([['dataDir'], ['server.1', 'server.2']]);
+  });
+
+  it.each([
+    ['a=1\nssl.keyStore.password=hunter2', 'line 2: Setting "ssl.keyStore.password"'],
+    ['Server {\n  user_shop="hunter2";\n};', 'line 3'],
+    ['tickTime=5', 'line 1: Tick time'],
+    ['# nothing', 'no settings'],
+  ])('%j is rejected without its secrets', async (text, problem) => {
+    const { code, message } = await failureOf(() => parseZooCfgFile(text, 'zoo.cfg'));
+    expect([code, message]).toEqual(['usage', expect.stringContaining(problem)]);
+    expect(message).not.toContain('hunter2');
+  });
+
+  it('never adds a line to the zoo.cfg of a member', () => {
+    const part = fc.constantFrom('a', 'tickTime', 'dataDir', '=', ':', ' ', '\\', '\\n', '\\u000d', '\n', '#', '1');
+    const readSet = (text: string) => {
+      try {
+        return parseZooCfgFile(text, 'zoo.cfg').settings.set;
+      } catch (error) {
+        if (error instanceof ZkdError && error.code === 'usage') return {};
+        throw error;
+      }
+    };
+    fc.assert(
+      fc.property(fc.array(part), (parts) => {
+        const set = readSet(parts.join('')) ?? {};
+        expect(Object.entries(set).join()).not.toMatch(/[\r\n]/);
+        expect(Object.keys(set)).not.toContain('dataDir');
+      }),
+      { numRuns: 2000 },
+    );
+  });
+});
