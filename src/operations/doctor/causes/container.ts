@@ -2,13 +2,15 @@
 import { pluralize } from '../../../runtime/text/plural.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
-import { explainOutage, type Explanation } from '../checks/log.js';
+import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 
 const KILL_CODE = 137;
+/** The engine resolves no container names on these networks. */
+const BUILT_IN_NETWORKS = ['bridge', 'host', 'none'];
 
 /** Suggests how to make a server pick up a repair. Kubernetes restarts a crashed server by itself. */
 export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
@@ -57,19 +59,46 @@ export function explainSuspension({ cpu, settings, runtime, name }: ServerFacts)
   return { cause: 'its process is suspended, as after SIGSTOP', fixes: [fix] };
 }
 
-/** Explains the outage of a container that is missing from the network on which the other members reach each other. */
-export function explainDisconnection(server: ServerFacts, { servers }: Facts): Explanation | undefined {
-  const own = server.runtime?.container?.networks;
-  if (!own || server.runtime.state !== 'running') return undefined;
-  const others = servers.filter((other) => other !== server && isResponding(other));
-  const isShared = (name: string): boolean =>
-    others.every(({ runtime }) => runtime?.container?.networks?.includes(name));
-  const network = others[0]?.runtime?.container?.networks?.find(isShared);
-  const usesContainerNames = readMemberLines(server).some(({ host }) =>
+const networksOf = ({ runtime }: ServerFacts): readonly string[] => runtime?.container?.networks ?? [];
+const resolvingNetworksOf = (server: ServerFacts): string[] =>
+  networksOf(server).filter((network) => !BUILT_IN_NETWORKS.includes(network));
+
+const usesContainerNames = (server: ServerFacts, others: readonly ServerFacts[]): boolean =>
+  readMemberLines(server).some(({ host }) =>
     others.some(({ runtime }) => runtime?.name === host || runtime?.container?.hostNames?.includes(host)),
   );
-  const isIsolated = own.length === 0 || (others.length > 1 && usesContainerNames && !own.some(isShared));
-  if (network === undefined || !isIsolated) return undefined;
+
+/** Returns the network on which the most members that respond could resolve each other's names. */
+function findMainNetwork(servers: readonly ServerFacts[]): string | undefined {
+  const networks = servers.filter(isResponding).flatMap(resolvingNetworksOf);
+  const count = (network: string): number => networks.filter((other) => other === network).length;
+  return networks.toSorted((a, b) => count(b) - count(a))[0];
+}
+
+/** Returns the network that a container must join to reach the other members, if there is one. */
+function findMissingNetwork(server: ServerFacts, servers: readonly ServerFacts[]): string | undefined {
+  const own = server.runtime?.container?.networks;
+  if (!own) return undefined;
+  const main = findMainNetwork(servers);
+  const hasUnresolvedName = servers.some((member) => findOutageFault(member)?.kind === 'unresolved-name');
+  // This also covers a server that has exited, as it does if its own name does not resolve.
+  if (main !== undefined && hasUnresolvedName && own.length > 0 && !own.includes('host')) {
+    const members = servers.filter((member) => networksOf(member).includes(main));
+    const isConnected = members.flatMap(resolvingNetworksOf).some((network) => own.includes(network));
+    return !isConnected && usesContainerNames(server, members) ? main : undefined;
+  }
+  if (server.runtime.state !== 'running') return undefined;
+  const others = servers.filter((other) => other !== server && isResponding(other));
+  const isShared = (network: string): boolean => others.every((other) => networksOf(other).includes(network));
+  const isElsewhere = others.length > 1 && usesContainerNames(server, others) && !own.some(isShared);
+  return own.length === 0 || isElsewhere ? others.flatMap(networksOf).find(isShared) : undefined;
+}
+
+/** Explains the outage of a container that is missing from the network on which the other members reach each other. */
+export function explainDisconnection(server: ServerFacts, { servers }: Facts): Explanation | undefined {
+  const network = findMissingNetwork(server, servers);
+  if (network === undefined) return undefined;
+  const others = servers.filter((other) => networksOf(other).includes(network));
   const id = findActualId(server);
   const name = labelOf(server);
   const host = others.flatMap(readMemberLines).find((line) => line.id === id)?.host ?? name;

@@ -225,6 +225,33 @@ describe('the conclusion', () => {
   });
 });
 
+describe('with members that do not resolve each other, the conclusion', () => {
+  const on = (network: string, server: Server): Server => ({
+    ...server,
+    runtime: { ...RUNTIME, ...server.runtime, container: { ...container, networks: [network] } },
+  });
+  const unresolved = (serverId: number, peer: number): Server =>
+    looking([peer], `UnknownHostException: zoo${peer}`, { serverId });
+
+  it('connects both a running and an exited container to the network of the first', () => {
+    const exited = { ...down({ exitCode: 14 }), ...settings({ ...LINES, serverId: 3 }) };
+    const servers = [on('zk', unresolved(1, 2)), on('other', unresolved(2, 1)), on('bridge', exited)];
+    expect(reportOn(servers).conclusion.nextSteps).toEqual([
+      'docker network connect zk zoo2',
+      'docker network connect zk zoo3',
+      'docker start zoo3',
+      'docker restart zoo2',
+    ]);
+  });
+
+  it('does not suggest the default network, even if most members are on it', () => {
+    const servers = [on('zk', unresolved(1, 2)), on('bridge', unresolved(2, 1)), on('bridge', unresolved(3, 1))];
+    const conclusion = concludeFrom(servers);
+    expect(conclusion).toContain('docker network connect zk zoo2');
+    expect(conclusion).not.toContain('connect bridge');
+  });
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
