@@ -117,7 +117,8 @@ export function explainMemoryKill(server: ServerFacts, facts: Facts): Explanatio
     const { message, cures } = reportKilledPod(server, limit, heap);
     return { cause: message, fixes: cures };
   }
-  if (!runtime?.isOutOfMemory || runtime.state !== 'stopped') return undefined;
+  // In a crash loop, the container is running most of the time.
+  if (!runtime?.isOutOfMemory || (runtime.state !== 'stopped' && runtime.restarts === 0)) return undefined;
   if (limit === 0)
     return { cause: 'it was killed because its host ran out of memory', fixes: ['Free up memory on the host'] };
   return {
@@ -137,7 +138,9 @@ export const checkMemory = checkEachServer((server, facts) => {
   const largerLimit = suggestLargerLimit(server, limit, heap);
   if (findRecentExit(server, facts)?.isOutOfMemory)
     return ranked(reportKilledPod(server, limit, heap), { rank: 'fact', explains: OUTAGE_SYMPTOMS });
-  if (runtime?.isOutOfMemory)
+  // Some engines keep the flag after a restart, so the kill may have happened under a limit that was raised since.
+  const hasRecovered = server.hasCommitted && heap !== undefined && !isTight(limit, heap) && runtime?.restarts === 0;
+  if (runtime?.isOutOfMemory && !hasRecovered)
     return fail(`the engine killed it at its memory limit of ${formatSize(limit)}`, largerLimit);
   if (reportsFullHeap(server)) {
     const report = server.hasCommitted ? warn : fail;

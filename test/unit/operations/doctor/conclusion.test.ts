@@ -252,6 +252,20 @@ describe('with members that do not resolve each other, the conclusion', () => {
   });
 });
 
+describe('a kill at the memory limit', () => {
+  const killed = { ...RUNTIME, isOutOfMemory: true };
+
+  it('is the cause of a crash loop while the container is running again', () => {
+    const server = { ...DOWN, runtime: { ...killed, restarts: 3, memoryLimitBytes: 128 * MB } };
+    expect(concludeFrom([server, {}, {}])).toMatch(/Cause: zoo1: .*limit of 128 MB.\nNext: docker update --memory/);
+  });
+
+  it('is not reported once the server was restarted with enough memory', () => {
+    const server = { runtime: { ...killed, memoryLimitBytes: 4096 * MB } };
+    expect(concludeFrom([server, {}, {}])).toMatch(/^Healthy/);
+  });
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
