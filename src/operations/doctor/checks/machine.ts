@@ -73,8 +73,16 @@ const MIN_SUGGESTED_HEAP_MIB = 128;
 /** The heap that ZooKeeper's start script sets. */
 const DEFAULT_HEAP_BYTES = 1000 * MIB;
 
+/** A full heap does not show how much the data needs, and each attempt that is too small prolongs the outage. */
+function chooseHeapMib(server: ServerFacts, heapBytes: number): number {
+  const hostMemory = server.runsIn === 'host' ? parseBytes(server.settings.get('host memory')) : undefined;
+  const memoryBytes = server.runtime?.memoryLimitBytes ?? hostMemory ?? Infinity;
+  const generousBytes = reportsFullHeap(server) ? Math.min(DEFAULT_HEAP_BYTES, memoryBytes / 2) : 0;
+  return Math.max(Math.ceil(Math.max(2 * heapBytes, generousBytes) / MIB), MIN_SUGGESTED_HEAP_MIB);
+}
+
 function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {
-  const mib = Math.max(Math.ceil((2 * heapBytes) / MIB), MIN_SUGGESTED_HEAP_MIB);
+  const mib = chooseHeapMib(server, heapBytes);
   const optionVariable = findHeapOptionVariable(server.runtime?.env ?? {});
   const recreation = server.runtime?.container ? ', which requires recreating the container' : '';
   return suggestChange(server, {

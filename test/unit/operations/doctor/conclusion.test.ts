@@ -266,6 +266,18 @@ describe('a kill at the memory limit', () => {
   });
 });
 
+describe('a small heap that is full', () => {
+  it.each([
+    [undefined, 1000],
+    [512 * MB, 256],
+  ])('is raised in one step, within a memory limit of %s', (memoryLimitBytes, expected) => {
+    const env = { ...RUNTIME.env, ZK_SERVER_HEAP: '64' };
+    const server = down({ exitCode: 1, env, memoryLimitBytes });
+    const { log } = crashed('heap-full');
+    expect(concludeFrom([{ ...server, log }, {}, {}])).toContain(`ZK_SERVER_HEAP=${expected}`);
+  });
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
@@ -278,7 +290,7 @@ describe('a fix that needs a new container', () => {
     const server = crashedOn('heap-full', '/data');
     expect(stepsFor(server, server, {})).toEqual([
       expect.stringMatching(/docker create --name zoo1-volumes --volumes-from zoo1 zookeeper && .* zoo2 zookeeper$/),
-      'Start Java with -Xmx128m in JVMFLAGS, which requires recreating the container',
+      'Start Java with -Xmx1000m in JVMFLAGS, which requires recreating the container',
       'docker start zoo1 zoo2',
     ]);
   });

@@ -126,7 +126,7 @@ it('a heap that JVMFLAGS sets is raised there', () => {
     runtime,
     log: analyzeLog(readSample('heap-full'), { state: 'stopped' }),
   };
-  expect(summarize(diagnose(factsWith(server)), 'memory')).toContain('Start Java with -Xmx128m in JVMFLAGS');
+  expect(summarize(diagnose(factsWith(server)), 'memory')).toContain('Start Java with -Xmx1000m in JVMFLAGS');
 });
 
 describe('expired sessions', () => {
