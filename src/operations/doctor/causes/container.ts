@@ -1,8 +1,9 @@
 /** Explains an outage with what the engine knows about a server's container. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
-import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
+import { findDataFolders } from '../checks/set-aside.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
@@ -18,6 +19,20 @@ export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
   if (!runtime?.container) return [`Restart the server ${name}`];
   const isStopped = runtime.state === 'stopped' && !runtime.container.isRestarting;
   return [cmd`docker ${isStopped ? 'start' : 'restart'} ${runtime.name}`];
+}
+
+/** Suggests giving the data to the user of a container. Returns undefined if its data folders are unknown. */
+export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
+  const { runtime } = server;
+  const folders = findDataFolders(server);
+  if (!runtime?.container || !folders) return undefined;
+  const { name, container } = runtime;
+  const inspect = cmd`docker inspect --format ${'{{.Config.User}}'} ${name}`;
+  const chown = cmd`docker run --rm --user 0 --volumes-from ${name} --entrypoint chown ${container.image} -R USER ${folders}`;
+  return [
+    advice`Find the USER of the container (1000 in the official image if this prints nothing): ${inspect}`,
+    advice`Unless a volume is mounted read-only, give the data to that USER: ${chown}`,
+  ];
 }
 
 /** Returns what was done to a container from outside. A server that has failed by itself would only fail again. */

@@ -16,6 +16,7 @@ import {
   explainIntervention,
   explainMissingProcess,
   explainSuspension,
+  suggestOwnership,
   suggestStart,
 } from './container.js';
 
@@ -63,6 +64,10 @@ function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | und
   if (fault?.scope !== 'fatal' || fault.kind === 'exception') return undefined;
   // A server with damaged data would only crash again.
   if (fault.remedy?.action === 'rebuild') return explainOutage(server, facts);
+  // A start script, which logs no exception, may be denied access to any path.
+  const isDataDenied = fault.kind === 'permissions' && fault.entry.exceptions.length > 0;
+  const ownership = isDataDenied ? suggestOwnership(server) : undefined;
+  if (ownership) return withStart({ cause: fault.cause, fixes: ownership }, server);
   const fix = suggestMoreResources(server, fault.kind);
   return withStart(fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] }, server);
 }

@@ -17,7 +17,7 @@ export function suggestResync(server: ServerFacts, facts: Facts): Suggestion[] {
   return suggestSetAside(server, [...new Set(Object.values(versionFoldersOf({ dataFolders })))], facts);
 }
 
-const findDataFolders = ({ files, disks }: ServerFacts): readonly string[] | undefined =>
+export const findDataFolders = ({ files, disks }: ServerFacts): readonly string[] | undefined =>
   ifAvailable(files?.copy)?.dataFolders ?? disks?.map(({ folder }) => folder);
 
 export function suggestSetAside(

@@ -278,6 +278,16 @@ describe('a small heap that is full', () => {
   });
 });
 
+describe('a container that may not write its data', () => {
+  it('gets the commands that give the data to its own user', () => {
+    expect(reportOn([{ ...crashed('permissions'), disks: HEALTHY.disks }, {}, {}]).conclusion.nextSteps).toEqual([
+      expect.stringMatching(/docker inspect .*Config.User.* zoo1$/),
+      expect.stringMatching(/--volumes-from zoo1 --entrypoint chown zookeeper -R USER \/data$/),
+      'docker start zoo1',
+    ]);
+  });
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
