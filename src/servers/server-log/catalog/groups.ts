@@ -45,6 +45,8 @@ interface Bucket {
 }
 
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable'];
+/** Members that start one after another log these faults, because Java remembers that a name did not resolve. */
+const STARTUP_FAMILIES = ['unresolved-name', 'no-followers'];
 const PROBLEM_LEVELS = ['WARN', 'ERROR', 'FATAL'];
 /** Matches the errors of scripts and of Java's launcher, whose lines have no level. */
 const ERROR_WORDS =
@@ -67,7 +69,19 @@ export function groupServerMessages(analysis: LogAnalysis): LogGroup[] {
     return sinceServing.every(({ lineIndex }) => lineIndex < outageIndex) && !isLasting(sinceServing, nowMs);
   };
   const recentFrom = findRecentStart(analysis, servingIndex);
-  return groupMessages(entries, { classify: classifyServerEntry, recentFrom, hasRecovered, findings });
+  const joinIndex = findJoinIndex(analysis);
+  const classify = (entry: LogEntry): Classification | undefined => {
+    const known = classifyServerEntry(entry);
+    const isOver = known !== undefined && entry.lineIndex < joinIndex && STARTUP_FAMILIES.includes(known.family);
+    return isOver ? { ...known, nature: 'transient', fix: undefined } : known;
+  };
+  return groupMessages(entries, { classify, recentFrom, hasRecovered, findings });
+}
+
+/** Returns the line index at which a serving server first served after its last start, or else -1. */
+function findJoinIndex({ entries, state }: LogAnalysis): number {
+  const [, ...runs] = splitRuns(entries);
+  return state === 'serving' ? (runs.at(-1)?.find(showsServing)?.lineIndex ?? -1) : -1;
 }
 
 /** Returns the line index from which a server may have been in trouble. It is infinite if it served to the end. */

@@ -288,6 +288,20 @@ describe('a container that may not write its data', () => {
   });
 });
 
+describe('a name that did not resolve for a member that is serving', () => {
+  const start = ['Using config: /conf/zoo.cfg'];
+  const failure = ['ERROR - Failed connect to zoo2/<unresolved>:2888', 'java.net.UnknownHostException: zoo2'];
+  const serving = ['INFO - Peer state changed: following - broadcast'];
+
+  it.each([
+    ['is harmless during its startup', [start, failure, serving], /^Healthy/],
+    ['is reported if it has served before', [start, serving, failure, serving], /does not resolve/],
+  ])('%s', (_, parts, expected) => {
+    const lines = parts.flat().map((line) => ({ line }));
+    expect(concludeFrom([{ log: analyzeLog(lines, { state: 'serving' }) }, {}, {}])).toMatch(expected);
+  });
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
