@@ -1,6 +1,8 @@
 /** `config sync --service` for replicas behind a balancer, when it meets restores, crashes and a missing agent. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { createBackupEntry, readWithBackup } from '../../../src/services/configuration/delivery/backup.js';
+import { versionOf } from '../../../src/services/configuration/delivery/delivery-source.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import type { CommandResult } from '../../support/scenarios/drill-recovery.js';
@@ -72,6 +74,17 @@ it('a replica that has missed a delivery gets its file from a stopped one, also 
   await world.engine.stopContainer('shop-2');
   await succeed('cluster restore empty', 'containers rollout shop --env VERSION=v1');
   expect(await servedColors()).toEqual(['red', 'red']);
+});
+
+it('a rollout does not copy a file that an interrupted delivery has not verified', async () => {
+  const path = '/tmp/shop/shop.env';
+  await succeed(`${SYNC} --restart`);
+  const found = await readWithBackup(world.engine, 'shop-1', path);
+  const content = Buffer.from('COLOR=broken\n');
+  const unverified = { path, content, mode: 0o644, uid: 0, gid: 0 };
+  await world.engine.writeFiles('shop-1', [createBackupEntry(found, versionOf(content)), unverified]);
+  await succeed('containers rollout shop --env VERSION=v1');
+  expect(await servedColors()).toEqual(['blue', 'blue']);
 });
 
 describe('replicas that crash because of a delivered file', () => {

@@ -4,7 +4,7 @@ import type { ContainerSummary, Engine, EngineIdentity, FileEntry } from '../../
 import { ZkdError } from '../../../errors.js';
 import { OWNER_LABEL, SERVICE_LABEL } from '../../registry/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { isSameFile } from './backup.js';
+import { isSameFile, readWithBackup } from './backup.js';
 import { addDeliveredPaths, readDeliveredPaths, type ServiceDelivery } from './delivered-paths.js';
 import {
   deleteRecord,
@@ -127,12 +127,16 @@ function isNewer({ delivery }: FileSource, source: FileSource | undefined): bool
   return current !== null && delivery.version !== current.version && delivery.at > current.at;
 }
 
-/** Copies a file with its mode, owner and missing parent folders. Returns false if the file does not exist. */
+/**
+ * Copies a file with its mode, owner and missing parent folders. Returns false if the file does not exist. If the old
+ * container is still trying a new version, the new container gets the version before it, which the records describe.
+ */
 async function copyFile(engine: Engine, fromId: string, toId: string, path: string): Promise<boolean> {
-  const [file, existing] = await Promise.all([engine.readEntry(fromId, path), engine.readEntry(toId, path)]);
+  const [source, existing] = await Promise.all([readWithBackup(engine, fromId, path), engine.readEntry(toId, path)]);
+  const file = source.backup ?? source.current;
   if (!file) return false;
   // The file may be in a volume that both containers share.
-  if (isSameFile(existing, file)) return true;
+  if (isSameFile(existing, source.current)) return true;
   const folders = await findMissingFolders(engine, fromId, toId, posix.dirname(path));
   await engine.writeFiles(toId, [...folders, file]);
   return true;
