@@ -256,6 +256,27 @@ describe('config sync --watch', () => {
     expect(Number(attempts[4]) - Number(attempts[3])).toBeGreaterThan(7000);
   });
 
+  it('delivers to a new replica before it restarts the remaining ones', async () => {
+    setColor('red');
+    await whileWatching('--restart', async () => {
+      await eventually(() => colorOf('web-1') === 'red');
+      await addReplica('web-4');
+      await eventually(() => colorOf('web-4') !== undefined);
+      expect(['web-3', 'web-4'].map(colorOf)).toEqual(['blue', 'red']);
+      await eventually(() => colorOf('web-3') === 'red');
+    });
+  });
+
+  it('keeps a bad value from a replica that starts while another one tries it', async () => {
+    setColor('hanging');
+    await whileWatching('--restart --health-timeout 10s', async () => {
+      await eventually(() => poisoned.has('web-1'));
+      await addReplica('web-4');
+      await eventually(() => colorOf('web-4') === 'blue');
+    });
+    expect([...poisoned]).toEqual(['web-1']);
+  });
+
   it('writes a file again that has disappeared', async () => {
     await whileWatching('--restart', async () => {
       await sleep(LONG_MS);

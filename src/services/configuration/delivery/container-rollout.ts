@@ -41,6 +41,11 @@ export interface DeliveryRequest extends DeliveryRules {
   readonly lastRejection?: Rejection;
   /** Called after the rollback if a container has failed because of the content. */
   readonly onRejected?: (rejection: Rejection) => Promise<void>;
+  /**
+   * Whether a container that is not among the targets is waiting for its file. The delivery then ends early, with the
+   * remaining containers as `waiting`, so that the caller can repeat it with the new targets.
+   */
+  readonly hasNewTarget?: () => boolean;
   readonly signal: AbortSignal;
   /** Called for each container when it is done. */
   readonly onContainer?: (outcome: DeliveryOutcome) => void;

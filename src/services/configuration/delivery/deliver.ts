@@ -63,6 +63,8 @@ class Rollout {
   /** Whether a container has been healthy with the content, or the delivery checks no health at all. */
   #isVerified: boolean;
   #isRejected = false;
+  /** Whether this run has given the content to a container in service. */
+  #hasProgressed = false;
 
   constructor(session: ZooKeeperSession, engine: Engine, request: DeliveryRequest, replicas: readonly Replica[]) {
     this.#session = session;
@@ -78,7 +80,7 @@ class Rollout {
   async run(): Promise<void> {
     if (!(await this.#tryCanaries(this.#selectFirstCanaries()))) return;
     await this.#updateRunning();
-    if (this.#inService.some(({ progress }) => progress === 'failed')) return;
+    if (this.#inService.some(({ progress }) => progress !== 'done')) return;
     if (!(await this.#tryCanaries(this.#selectLastCanaries()))) return;
     await this.#updateRunning();
     // A stopped container cannot show that the file is bad, so it gets only a file that no running one has rejected.
@@ -133,7 +135,10 @@ class Rollout {
     const needsNoCheck = ({ progress, isStopped, isOutOfService, hasContent }: Replica): boolean =>
       progress === 'waiting' && isOutOfService && !isStopped && (hasContent || (this.#isVerified && !this.#isRejected));
     for (;;) {
-      const next = [...this.#replicas.filter(needsNoCheck), ...nextTargets(this.#inService, this.#limit)];
+      // Each run updates at least one container, so that a stream of new ones cannot keep the others out of date.
+      const shouldYield = this.#hasProgressed && this.#request.hasNewTarget?.() === true;
+      const checked = shouldYield ? [] : nextTargets(this.#inService, this.#limit);
+      const next = [...this.#replicas.filter(needsNoCheck), ...checked];
       for (const replica of signal.aborted ? [] : next) {
         const work: Promise<unknown> = this.#update(replica, false).then(() => inFlight.delete(work));
         inFlight.add(work);
@@ -166,6 +171,7 @@ class Rollout {
     const hasFailed = replica.outcome.outcome === 'failed' && !hasDeparted(replica);
     replica.progress = hasFailed ? 'failed' : 'done';
     if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
+    if (!replica.isOutOfService && replica.outcome.outcome === 'delivered') this.#hasProgressed = true;
     if (hasFailed && rejection) {
       this.#isRejected = true;
       await onRejected?.(rejection);

@@ -154,7 +154,8 @@ class Reconciler {
       this.#reportOutcome(outcome);
     };
     const pass = { targets, content, isSecret, engine: view.engine, signal, onContainer };
-    const delivering = this.#deliver(session, { ...this.#request, ...pass, appliedVersions: this.#appliedVersions });
+    const request = { ...this.#request, ...pass, appliedVersions: this.#appliedVersions };
+    const delivering = this.#deliver(session, request, view);
     this.delivering = delivering;
     const problem = await delivering;
     await Promise.all(admissions);
@@ -173,13 +174,18 @@ class Reconciler {
   }
 
   /** Delivers the newest content if it may be tried, and otherwise the last good one. Returns the rejection, if any. */
-  async #deliver(session: ZooKeeperSession, request: DeliveryRequest): Promise<ZkdError | undefined> {
+  async #deliver(session: ZooKeeperSession, request: DeliveryRequest, view: EngineView): Promise<ZkdError | undefined> {
     const rejection = await this.#findFinalRejection(session, request);
     if (!rejection && Date.now() >= this.#pausedUntilMs) {
-      const outcomes = await this.#guard.deliver(session, this.#context.engine, request);
+      const hasNewTarget = (): boolean => this.#tracker.hasNewInstance(view);
+      const outcomes = await this.#guard.deliver(session, this.#context.engine, { ...request, hasNewTarget });
       this.#fallback.record(request, outcomes);
       if (outcomes.every(hasFile)) {
         this.#containerFailures.clear();
+        return undefined;
+      }
+      if (hasNewTarget() && outcomes.every(({ outcome }) => outcome !== 'failed')) {
+        this.#loop.wake();
         return undefined;
       }
       this.#pausedUntilMs = Date.now() + this.#backoff.nextDelayMs();

@@ -46,6 +46,8 @@ export class TargetTracker {
   readonly #observer: ContainerObserver;
   /** The id and start time with which each target container was last seen running, by container name. */
   readonly #lastStarts = new Map<string, string>();
+  /** The ids of the instances that have started since the engine's containers were last listed. */
+  readonly #startedInstances = new Set<string>();
   #registry: RegistryView | undefined;
   #identity: EngineIdentity | undefined;
 
@@ -82,6 +84,7 @@ export class TargetTracker {
   /** Lists the engine's containers. The engine's identity is cached, because it is slow to read and does not change. */
   async viewEngine(): Promise<EngineView> {
     const { engine } = this.#context;
+    this.#startedInstances.clear();
     const [identity, containers] = await Promise.all([this.#identity ?? engine.identify(), engine.listContainers({})]);
     this.#identity = identity;
     return { engine: identity, containers };
@@ -96,6 +99,12 @@ export class TargetTracker {
         : await this.#findInstances(selector, view);
     this.#track(found.targets);
     return found;
+  }
+
+  /** Returns whether the gate holds an instance that was not running yet in this view. */
+  hasNewInstance({ containers }: EngineView): boolean {
+    const wasRunning = (id: string): boolean => containers.some((one) => one.id === id && one.state === 'running');
+    return [...this.#startedInstances].some((id) => this.gate?.holds(id) === true && !wasRunning(id));
   }
 
   #track(targets: readonly { readonly container: string }[]): void {
@@ -149,6 +158,8 @@ export class TargetTracker {
     if (lastStart === undefined && !isInstance) return;
     const start = container.state === 'running' ? `${id} ${container.startedAt ?? ''}` : NOT_STARTED;
     this.#lastStarts.set(container.name, start);
-    if (start !== NOT_STARTED && start !== lastStart) this.#context.onChange();
+    if (start === NOT_STARTED || start === lastStart) return;
+    if (isInstance) this.#startedInstances.add(id);
+    this.#context.onChange();
   }
 }
