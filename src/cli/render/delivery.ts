@@ -14,7 +14,8 @@ const OUTCOME_LABELS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
 /** Formats one line, such as `web-1: delivered /etc/app.conf`. */
 export function renderDelivery({ container, paths, outcome, error }: DeliveryOutcome, style: Style): string {
   const label = outcome === 'failed' ? style.bad(OUTCOME_LABELS.failed) : OUTCOME_LABELS[outcome];
-  return `${style.strong(container)}: ${label} ${paths.join(', ')}${error ? `: ${error.message}` : ''}`;
+  const cause = error ? `: ${error.message.replaceAll(/\n\s*/g, '; ')}` : '';
+  return `${style.strong(container)}: ${label} ${paths.join(', ')}${cause}`;
 }
 
 /** Formats one line of a dry run, e.g. `web-1: would deliver /etc/app.conf and send HUP`. */

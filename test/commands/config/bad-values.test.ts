@@ -277,6 +277,13 @@ describe('config sync --watch', () => {
     expect([...poisoned]).toEqual(['web-1']);
   });
 
+  it('prints a failure of several lines on one line', async () => {
+    world.engine.restartContainer = () => Promise.reject(new Error('first\n  second'));
+    setColor('red');
+    const { stdout } = await whileWatching('--restart', () => sleep(5000));
+    expect(stdout).toContain('first; second');
+  });
+
   it('writes a file again that has disappeared', async () => {
     await whileWatching('--restart', async () => {
       await sleep(LONG_MS);
