@@ -11,6 +11,7 @@ import { renderDelivery, renderPlannedDelivery } from '../../cli/render/delivery
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import {
   describeLoneProfile,
+  DeliveryLease,
   GuardedDelivery,
   keysSource,
   parseKey,
@@ -21,6 +22,7 @@ import {
   TEMPLATE_SIZE_LIMIT,
   templateSource,
   type DeliveryOutcome,
+  type DeliveryRequest,
   type DeliverySource,
   type FailedDeliveryRollback,
   type DeliverySpec,
@@ -128,20 +130,27 @@ Containers are updated one at a time, and each must be healthy again before the 
       return { version: '', containers: [], dryRun: false };
     }
     const { version, outcomes } = await this.inSession(flags, async (session, signal) => {
-      const plan = await planDelivery(session, engine, request, {
-        signal,
-        allowsMissing: flags.watch,
-        onContainer: (outcome) => this.#printOutcome(outcome),
-        onMissing: (error) => this.output.printWarning(messageOf(error)),
-      });
-      const apply = (): Promise<DeliveryOutcome[]> => {
+      const makePlan = (): Promise<DeliveryRequest> =>
+        planDelivery(session, engine, request, {
+          signal,
+          allowsMissing: flags.watch,
+          onContainer: (outcome) => this.#printOutcome(outcome),
+          onMissing: (error) => this.output.printWarning(messageOf(error)),
+        });
+      let plan = await makePlan();
+      const deliver = async (hasWaited: boolean): Promise<DeliveryOutcome[]> => {
+        if (hasWaited) plan = await makePlan();
         signal.throwIfAborted();
         const delivering = new GuardedDelivery().deliver(session, engine, plan);
         this.#delivering = delivering;
         return delivering;
       };
+      const onWait = (holder: string): void => this.#printWait(holder);
+      const apply = (): Promise<DeliveryOutcome[]> =>
+        new DeliveryLease(request).run({ session, engine: plan.engine, signal, onWait }, deliver);
       const preview = (): Promise<DeliveryOutcome[]> => previewDelivery(session, engine, plan);
-      return { version: plan.content.version, outcomes: await this.execute({ preview, apply }) };
+      const results = await this.execute({ preview, apply });
+      return { version: plan.content.version, outcomes: results };
     });
     const { isDryRun: dryRun } = this;
     if (outcomes.some(({ outcome }) => outcome === 'failed')) throw deliveryFailedError(version, outcomes, dryRun);
@@ -165,6 +174,7 @@ Containers are updated one at a time, and each must be healthy again before the 
         onContainer: (outcome) =>
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
         onError: (error) => this.output.printWarning(messageOf(error)),
+        onWait: (holder) => this.#printWait(holder),
         onConnection: (isConnected) =>
           this.output.printInfo(
             isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the containers keep their files',
@@ -182,6 +192,10 @@ Containers are updated one at a time, and each must be healthy again before the 
     if (prefixes.length > 0) return keysSource(prefixes, format);
     if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: pass PREFIX or --template FILE');
     return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
+  }
+
+  #printWait(holder: string): void {
+    this.output.printInfo(`Waiting for another delivery of this file: ${holder}`);
   }
 
   #printOutcome(outcome: DeliveryOutcome): void {

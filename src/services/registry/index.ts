@@ -63,7 +63,7 @@ export {
   type RunRequest,
   type DesiredApp,
 } from './run/run-plan.js';
-export { acquireLease, findLeaseHolder, agentLeasePath } from './agent/leader-lease.js';
+export { acquireLease, releaseLease, findLeaseHolder, agentLeasePath } from './agent/leader-lease.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
 export { fullNetworkName } from './records/compose.js';
 export { describeSuccessor } from './run/successor.js';

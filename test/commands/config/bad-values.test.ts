@@ -284,6 +284,18 @@ describe('config sync --watch', () => {
     expect(stdout).toContain('first; second');
   });
 
+  it('takes turns with a second process, so that a bad value reaches one replica', async () => {
+    setColor('hanging');
+    const watcher = await whileWatching('--restart --health-timeout 10s', async () => {
+      await eventually(() => poisoned.has('web-1'));
+      const { exitCode, stderr } = await config(`${SYNC} --restart --health-timeout 10s`);
+      expect([exitCode, stderr]).toEqual([9, expect.stringContaining('Waiting for another delivery')]);
+      await sleep(LONG_MS);
+    });
+    expect([watcher.exitCode, [...poisoned], NAMES.map(colorOf)]).toEqual([143, ['web-1'], ['blue', 'blue', 'blue']]);
+    expect(pathsBelow('deliveries').filter((path) => path.includes('turn-'))).toEqual([]);
+  });
+
   it('writes a file again that has disappeared', async () => {
     await whileWatching('--restart', async () => {
       await sleep(LONG_MS);

@@ -23,6 +23,7 @@ import { FailureReporter } from '../../../runtime/async/failure-reporter.js';
 import { systemClock } from '../../../runtime/async/retry-until.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { conditionOf } from './canary.js';
+import { DeliveryLease } from './delivery-lease.js';
 import { Fallback } from './fallback.js';
 import { GuardedDelivery } from './guarded-delivery.js';
 import { describeRejection, type Rejection } from './rejections.js';
@@ -40,6 +41,8 @@ export interface ReconcileContext extends SessionSource {
   readonly engine: Engine;
   /** Called for each container that has received a file or could not receive it. */
   readonly onContainer: (outcome: DeliveryOutcome) => void;
+  /** Called with a description of another process that is delivering the same file. */
+  readonly onWait: (holder: string) => void;
   /** Called when nothing can be delivered, once for each reason until the problem is solved. */
   readonly onError: (error: unknown) => void;
 }
@@ -73,6 +76,7 @@ class Reconciler {
   #session: ZooKeeperSession | undefined;
   readonly #appliedVersions = new Map<string, string>();
   readonly #guard = new GuardedDelivery();
+  readonly #lease: DeliveryLease;
   readonly #fallback: Fallback;
   readonly #failures: FailureReporter;
   /** The last reported failure of each container, by name. */
@@ -89,6 +93,7 @@ class Reconciler {
   constructor(request: ReconcileRequest, context: ReconcileContext) {
     this.#request = request;
     this.#context = context;
+    this.#lease = new DeliveryLease(request);
     this.#fallback = new Fallback(context.engine);
     this.#failures = new FailureReporter(context.onError);
     this.#tracker = new TargetTracker(request, {
@@ -124,7 +129,12 @@ class Reconciler {
 
   async #runPass(sources: Sources): Promise<void> {
     try {
-      const problem = await this.#deliverLatest(sources);
+      const { engine, signal, onWait } = this.#context;
+      const session = await this.#openSession();
+      const context = { session, engine: await engine.identify(), signal, onWait };
+      // The sources may change during the wait for the lease.
+      const problem = await this.#lease.run(context, () => this.#deliverLatest(session, this.#sources ?? sources));
+      if (this.#lease.isUnreleased) this.#scheduleRetry();
       if (problem) this.#failures.report(problem);
       else this.#failures.reset();
     } catch (error) {
@@ -135,9 +145,8 @@ class Reconciler {
   }
 
   /** Renders and delivers the latest content. Returns a problem that a retry would not solve, if there is one. */
-  async #deliverLatest(sources: Sources): Promise<ZkdError | undefined> {
+  async #deliverLatest(session: ZooKeeperSession, sources: Sources): Promise<ZkdError | undefined> {
     const { signal } = this.#context;
-    const session = await this.#openSession();
     const [view, content, isSecret] = await Promise.all([
       this.#tracker.viewEngine(),
       renderContent(this.#request.source, sources, signal),

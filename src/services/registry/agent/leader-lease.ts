@@ -58,6 +58,16 @@ export async function acquireLease(
   }
 }
 
+/** Removes this session from the queue below `base`, whether it holds the lease or waits for it. */
+export async function releaseLease(session: ZooKeeperSession, base: string): Promise<void> {
+  const ignoreMissing = ignoreError('The node is gone', { only: (error) => hasReason(error, 'no-node') });
+  const removeIfOwn = async (path: string): Promise<void> => {
+    if ((await session.get(path)).stat.ephemeralOwner === session.id) await session.delete(path);
+  };
+  const { children = [] } = (await session.children(base).catch(ignoreMissing)) ?? {};
+  await Promise.all(children.map((name) => removeIfOwn(joinPath(base, name)).catch(ignoreMissing)));
+}
+
 /** Takes the lease if it is free; otherwise returns a description of the process that has it. */
 export async function tryLease(session: ZooKeeperSession, base: string): Promise<LeaderLease | string> {
   const path = await enqueue(session, base);
