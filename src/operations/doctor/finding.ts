@@ -191,8 +191,8 @@ export function suggestChange(
   if (!appliesVariables(server, variants.variable)) return variants.general;
   // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && runtime.env[name])
-    return `Add ${value} to the container's ${name}, and recreate the container`;
-  return `Create the container with ${variants.variable}`;
+    return `Add ${value} to the container's ${name}, and recreate the container with the same volumes`;
+  return `Recreate the container with the same volumes and options, and with -e ${variants.variable}`;
 }
 
 /** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */

@@ -21,6 +21,10 @@ export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
   return [cmd`docker ${isStopped ? 'start' : 'restart'} ${runtime.name}`];
 }
 
+/** Like {@link suggestStart}, unless a fix creates a new container, which a restart of the old one would not do. */
+export const suggestStartAfter = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
+  fixes.some((fix) => /\brecreat(e|ing) the container\b/i.test(String(fix))) ? [] : suggestStart(server);
+
 /** Suggests giving the data to the user of a container. Returns undefined if its data folders are unknown. */
 export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
   const { runtime } = server;

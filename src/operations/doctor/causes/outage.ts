@@ -17,7 +17,7 @@ import {
   explainMissingProcess,
   explainSuspension,
   suggestOwnership,
-  suggestStart,
+  suggestStartAfter,
 } from './container.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
@@ -57,7 +57,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
 }
 
 const withStart = (explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined =>
-  explanation && { ...explanation, fixes: [...explanation.fixes, ...suggestStart(server)] };
+  explanation && { ...explanation, fixes: [...explanation.fixes, ...suggestStartAfter(explanation.fixes, server)] };
 
 function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | undefined {
   const fault = findOutageFault(server);

@@ -171,7 +171,7 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
   return [
     dataFailure(
       [...causes, ...outlook].join('; '),
-      hasNoSnapshots ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
+      hasNoSnapshots && !hasData ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
     ),
   ];
 }

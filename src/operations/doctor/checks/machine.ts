@@ -23,14 +23,24 @@ import {
 } from '../finding.js';
 import { reportsFullDisk, reportsFullHeap, type Explanation } from './log.js';
 import { findRecentExit } from './pods.js';
+import { findDataFolders } from './set-aside.js';
+import { asShellWord } from '../../../runtime/text/encode-text.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 export const NO_DISKS = 'the disks of its data folders are unknown';
 
-function suggestFreeingSpace({ runsIn, runtime }: ServerFacts): Suggestion {
+function suggestFreeingSpace(server: ServerFacts): Suggestion {
+  const { runsIn, runtime } = server;
   if (runsIn === 'pod') return 'Free up space on the volume that holds the data, or expand its PersistentVolumeClaim';
   const general = 'Free up space on the disk that holds the data';
-  if (runtime?.ensemble === undefined) return `${general}, or enlarge it. Do not delete files in version-2 by hand`;
+  const manual = `${general}, or enlarge it. Do not prune volumes, or delete files in version-2`;
+  if (runtime?.container && runtime.ensemble === undefined) {
+    const paths = (findDataFolders(server) ?? ['/data', '/datalog']).map(asShellWord).join(' ');
+    const script = `df -h ${paths}; du -ah ${paths} | sort -h | tail`;
+    const options = ['--volumes-from', `${runtime.name}:ro`, '--entrypoint', 'sh', runtime.container.image];
+    return advice`${manual}. To see what fills it: ${cmd`docker run --rm --user 0 ${options} -c ${script}`}`;
+  }
+  if (runtime?.ensemble === undefined) return manual;
   return advice`${general}. To remove old snapshots and logs: ${cmd`zkd cluster purge ${runtime.ensemble}`}`;
 }
 

@@ -23,7 +23,7 @@ export const checkPersistence = checkEachServer((server, facts) => {
   const storage = checkStorage(server);
   if (storage.status !== 'pass' || !(files?.copy instanceof Unavailable)) return storage;
   const { reason, fix } = files.copy;
-  return pass(`${storage.message}, but its files were not verified: ${reason}`, ...(fix === undefined ? [] : [fix]));
+  return unknown(`${storage.message}, but its files were not verified: ${reason}`, ...(fix === undefined ? [] : [fix]));
 });
 
 /** Suggests how to keep data that a server has only in memory. */

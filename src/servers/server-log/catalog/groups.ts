@@ -125,7 +125,8 @@ export function groupMessages(entries: readonly LogEntry[], options: GroupOption
       continue;
     const classification = options.classify(entry);
     if (!findings.has(entry) && !reportsProblem(entry, classification)) continue;
-    const key = keyOf(entry, classification);
+    // A server often logs one fault in several messages.
+    const key = isReportedCause(classification, options) ? classification.family : keyOf(entry, classification);
     const isRecent = entry.lineIndex >= options.recentFrom || findings.has(entry);
     const bucket = buckets.get(key);
     if (bucket && (bucket.isRecent || !isRecent)) bucket.entries.push(entry);
@@ -134,12 +135,14 @@ export function groupMessages(entries: readonly LogEntry[], options: GroupOption
   const groups = [...buckets.values()].map((bucket) => {
     const finding = bucket.entries.map((entry) => findings.get(entry)).find(Boolean);
     const group = toGroup(bucket, finding, options);
-    // A server often logs one fault in several messages.
     const isReported = options.findings?.some(({ kind }) => kind === bucket.classification?.family);
     return isReported ? { ...group, fix: undefined } : group;
   });
   return groups.filter(({ isRecent, nature }) => isRecent || nature !== 'harmless');
 }
+
+const isReportedCause = (known: Classification | undefined, { findings = [] }: GroupOptions): known is Classification =>
+  known?.nature === 'cause' && findings.some(({ kind }) => kind === known.family);
 
 /** Returns whether an entry is a warning or an error. Below the level WARN, only a known problem is one. */
 function reportsProblem({ level, message, exceptions }: LogEntry, classification: Classification | undefined): boolean {

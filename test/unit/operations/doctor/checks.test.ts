@@ -193,7 +193,7 @@ it.each<[string, string, string, Partial<ServerFacts>, Partial<Facts>?]>([
 
 it.each([
   [{ ...RUNTIME, ensemble: 'zk' }, 'zkd cluster up zk --set autopurge.purgeInterval=1'],
-  [RUNTIME, 'Create the container with ZOO_AUTOPURGE_PURGEINTERVAL=1'],
+  [RUNTIME, 'Recreate the container with the same volumes and options, and with -e ZOO_AUTOPURGE_PURGEINTERVAL=1'],
   [{ ...RUNTIME, env: {} }, 'In zoo.cfg, set autopurge.purgeInterval=1'],
 ])('suggests a fix in the form that fits the server: $1', (runtime, fix) => {
   const checks = diagnose(factsWith({ runtime, ...settings({ 'autopurge.purgeInterval': 0 }) }));
@@ -218,7 +218,7 @@ it('a suggested setting extends a variable that has others, without repeating th
   const runtime = { ...RUNTIME, env: { ...RUNTIME.env, ZOO_CFG_EXTRA: 'ssl.keyStore.password=secret' } };
   const checks = diagnose(factsWith({ runtime, ...clients(1, 40_000) }));
   expect(checks.find(({ id }) => id === 'session-timeouts')?.cures).toEqual([
-    "Add maxSessionTimeout=120000 to the container's ZOO_CFG_EXTRA, and recreate the container",
+    "Add maxSessionTimeout=120000 to the container's ZOO_CFG_EXTRA, and recreate the container with the same volumes",
   ]);
 });
 

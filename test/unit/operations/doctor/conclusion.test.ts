@@ -302,6 +302,10 @@ describe('a name that did not resolve for a member that is serving', () => {
   });
 });
 
+it('a full disk of a stopped container gets a command that shows what fills it', () => {
+  expect(concludeFrom([crashed('disk-full'), {}, {}])).toMatch(/Do not prune volumes.*--volumes-from zoo1:ro .*du -ah/);
+});
+
 describe('a fix that needs a new container', () => {
   const env = { ...RUNTIME.env, ZOO_LOG_DIR: '/logs', JVMFLAGS: '-Xmx48m' };
   const crashedOn = (sample: string, ...anonymousVolumes: string[]): Server => ({
@@ -315,7 +319,6 @@ describe('a fix that needs a new container', () => {
     expect(stepsFor(server, server, {})).toEqual([
       expect.stringMatching(/docker create --name zoo1-volumes --volumes-from zoo1 zookeeper && .* zoo2 zookeeper$/),
       'Start Java with -Xmx1000m in JVMFLAGS, which requires recreating the container',
-      'docker start zoo1 zoo2',
     ]);
   });
 

@@ -5,9 +5,11 @@ import { createReport } from '../../../../src/operations/doctor/index.js';
 import type { ServerFacts } from '../../../../src/operations/doctor/server-facts.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { findRestartLoss } from '../../../../src/servers/copies/index.js';
+import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { readInventory } from '../../../../src/zookeeper/files/index.js';
 import { flipped, logOf, snapshotOf, type Files } from '../../../support/data-files.js';
 import { DOWN, factsWith, HEALTHY, status } from '../../../support/doctor-facts.js';
+import { readSample } from '../../../support/logs/samples.js';
 
 const FIRST = 0x1_0000_0001n;
 const EMPTY = { 'snapshot.0': snapshotOf('') };
@@ -112,6 +114,18 @@ it('an outage lists what each server has, and names the most complete copy', asy
       /zk1:2181 has data up to 0x100000003.*zk3:2181 are unknown: no shell.*is on zk2:2181$/,
     ) as string,
   });
+});
+
+it('a server without snapshots is rescued if its logs are complete, without a condition to check', async () => {
+  const server = await toFacts(['down', { 'log.100000001': logOf(FIRST, 5) }], 0);
+  const log = analyzeLog(readSample('snapshots-missing'), { state: 'stopped' });
+  const { conclusion } = createReport(factsWith({}, { servers: [{ ...server, log }], voters: 1 }));
+  expect(conclusion.nextSteps.map(String)).toEqual(['zkd cluster rescue --runbook recover.sh']);
+});
+
+it('persistence does not pass for files that could not be read', () => {
+  const { checks } = createReport(factsWith({ files: { copy: new Unavailable('too slow') } }));
+  expect(checks.find(({ id }) => id === 'persistence')).toMatchObject({ status: 'unknown' });
 });
 
 it('a stopped member with changes that the quorum has dropped gets a warning', async () => {

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { classify, type Classification } from '../../../../src/servers/server-log/catalog/classify.js';
+import { groupServerMessages } from '../../../../src/servers/server-log/catalog/groups.js';
+import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { EXCEPTION_ROWS, MESSAGE_ROWS } from '../../../../src/servers/server-log/catalog/tables.js';
 import { splitEntries } from '../../../../src/servers/server-log/entries.js';
-import { expectedKind, listAlarms, listSamples, readSample } from '../../../support/logs/samples.js';
+import { expectedKind, listAlarms, listSamples, readSample, withTimes } from '../../../support/logs/samples.js';
 
 const classifyMessage = (message: string, ...exceptions: string[]): Classification | undefined =>
   classify({ message, logger: '', exceptions });
@@ -37,6 +39,17 @@ describe('the log that a real server wrote', () => {
     const found = splitEntries(readSample(name)).map(classify);
     expect(found).toContainEqual(expect.objectContaining({ family, nature: 'cause' }));
   });
+});
+
+it('a fault that a server logs in several messages is one group', () => {
+  const lines = [
+    '2026-01-01 00:00:00,000 [myid:] - ERROR [main:o.a.z.s.NIOServerCnxnFactory$1@92] - Thread Thread[main,5,main] died',
+    'java.lang.OutOfMemoryError: Java heap space',
+    '# -XX:OnOutOfMemoryError="kill -9 %p"',
+    'Terminating due to java.lang.OutOfMemoryError: Java heap space',
+  ];
+  const groups = groupServerMessages(analyzeLog(withTimes(lines.join('\n')), { state: 'stopped' }));
+  expect(groups.filter(({ nature }) => nature === 'cause')).toHaveLength(1);
 });
 
 describe('a message', () => {
