@@ -16,8 +16,19 @@ const MISSING_PROGRAM = /^zkd needs (\w+)\n/;
 const noResponse = (limitMs: number): Unavailable =>
   new Unavailable(`its shell did not respond within ${limitMs / 1000}s`, { fix: RAISE_TIMEOUT });
 
-/** Ends a script and its children once zkd closes the shell. Neither ssh nor an engine passes a signal on. */
-const endWithInput = (script: string): string => `{ read -r <&9 || kill 0; } >/dev/null 2>&1 &
+/**
+ * How long a script may continue after zkd has closed its shell. zkd often uses only the first of several responses,
+ * and a killed script leaves zombies in a container whose first process is Java.
+ */
+const FINISH_SECONDS = 5;
+
+/**
+ * Ends a script and its children once zkd closes the shell. Neither ssh nor an engine passes a signal on. The second
+ * `read` only waits; unlike `sleep`, it is not a process that could be left behind.
+ */
+const endWithInput = (
+  script: string,
+): string => `{ read -r <&9 || { read -rt ${FINISH_SECONDS} <> <(:); kill 0; }; } >/dev/null 2>&1 &
 (
 ${script}
 ) 9<&-

@@ -35,7 +35,18 @@ it.each(['/bin/sh', '/bin/bash'])('an interruption ends a script long before its
   await expect.poll(readPid, { timeout: 10_000 }).toBeGreaterThan(0);
   interruption.abort(new Error('Interrupted'));
   await expect(running).rejects.toThrow('Interrupted');
-  await expect.poll(() => isRunning(readPid()), { timeout: 10_000 }).toBe(false);
+  await expect.poll(() => isRunning(readPid()), { timeout: 20_000 }).toBe(false);
+});
+
+it('a short script may finish after zkd has stopped waiting for it', async () => {
+  const file = join(createFolder(), 'state');
+  const interruption = new AbortController();
+  const server = new HostAccess('env', SERVER, process.env, { interruption: () => interruption.signal });
+  const running = runScript(server, 'echo started >"$0"; sleep 1; echo finished >"$0"', [file]);
+  await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 10_000 }).not.toBe('');
+  interruption.abort(new Error('Interrupted'));
+  await expect(running).rejects.toThrow('Interrupted');
+  await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 10_000 }).toBe('finished\n');
 });
 
 it('a server without bash is told apart from one whose script prints nothing', async () => {
