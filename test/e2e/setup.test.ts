@@ -50,6 +50,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'npm-client',
         'curator',
         'kazoo',
+        'kerberos',
         'compose',
         'actionlint',
         'kubernetes',
@@ -90,7 +91,9 @@ describe('bin/setup', { tags: ['root'] }, () => {
       await writeFile(join(sandbox.folder, 'shims/npm'), working);
       const result = await sandbox.setup([], machineEngine);
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
-      expect(result.stdout, 'what only tests need').not.toMatch(/^(client|curator|kazoo|docker|compose|node) /m);
+      expect(result.stdout, 'what only tests need').not.toMatch(
+        /^(client|curator|kazoo|kerberos|docker|compose|node) /m,
+      );
       expect(await sandbox.calls()).toEqual([install, 'npm run build']);
     });
 
@@ -109,6 +112,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^client +the npm package zookeeper is in /m,
         /^curator +its jars are in /m,
         /^kazoo +it is in /m,
+        /^kerberos +its KDC is in /m,
         /^docker +the docker CLI is there$/m,
         /^compose +docker compose is in \S+$/m,
         /^actionlint +it is in /m,

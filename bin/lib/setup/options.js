@@ -26,9 +26,9 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
   --with-tests  also install what tests and benchmarks need: an image of
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
-                docker CLI, docker compose, sshd (its service is not started),
-                zsh, ShellCheck, actionlint, the programs of a Kubernetes node,
-                and the supported releases of Node
+                docker CLI, docker compose, sshd and a Kerberos KDC (neither
+                is started), zsh, ShellCheck, actionlint, the programs of a
+                Kubernetes node, and the supported releases of Node
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints

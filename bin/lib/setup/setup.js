@@ -15,7 +15,14 @@ import { printError, report, SetupError, UNAVAILABLE } from './output.js';
 import { installPackages } from './packages.js';
 import { provideActionlint, provideTraefik } from './released-programs.js';
 import { removeOldFolders, runSteps, stopProgramsOnSignal } from './steps.js';
-import { provideCompose, provideCurator, provideDockerCli, provideGo, provideKazoo } from './test-tools.js';
+import {
+  provideCompose,
+  provideCurator,
+  provideDockerCli,
+  provideGo,
+  provideKazoo,
+  provideKerberos,
+} from './test-tools.js';
 
 /** @typedef {import('./options.js').Options} Options */
 /** @typedef {import('./steps.js').Step} Step */
@@ -83,6 +90,7 @@ function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
     { name: 'client', isOptional, run: compileNpmClient },
     { name: 'curator', isOptional, run: provideCurator },
     { name: 'kazoo', isOptional, run: provideKazoo },
+    { name: 'kerberos', isOptional, run: provideKerberos },
     { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },

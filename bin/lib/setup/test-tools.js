@@ -1,8 +1,18 @@
 // The clients and tools that tests use. Their Debian packages are unpacked, not installed, because of their many
 // dependencies.
 import { createHash } from 'node:crypto';
-import { chmodSync, copyFileSync, cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
 import { requireDebianArchive, runDebianTask, unpackPackages } from './debian.js';
 import { CACHE, hasProgram, isDebian, isRoot, outputOf } from './machine.js';
 import { report, SetupError, UNAVAILABLE } from './output.js';
@@ -46,6 +56,26 @@ const CURATOR_JARS = [
   'jackson-databind',
 ];
 const KAZOO_PACKAGES = ['python3-kazoo', 'python3-six'];
+/** The KDC, its tools, and the libraries that these need besides those of a basic system. */
+const KERBEROS_PACKAGES = [
+  'krb5-kdc',
+  'krb5-admin-server',
+  'krb5-user',
+  'libkrb5-3',
+  'libk5crypto3',
+  'libkrb5support0',
+  'libgssapi-krb5-2',
+  'libgssrpc4',
+  'libkadm5clnt-mit12',
+  'libkadm5srv-mit12',
+  'libkdb5-10',
+  'libverto1',
+  'libverto-libev1',
+  'libev4',
+  'libss2',
+  'libkeyutils1',
+];
+const KERBEROS_PROGRAMS = ['sbin/krb5kdc', 'sbin/kdb5_util', 'sbin/kadmin.local', 'bin/kinit', 'bin/klist'];
 const GO_PACKAGES = ['golang-1.24-go', 'golang-1.24-src', 'golang-github-go-zookeeper-zk-dev'];
 
 /** @param {string[]} names */
@@ -91,6 +121,30 @@ export async function provideKazoo(runner) {
   const modules = join(await unpackPackages(runner, 'trixie', KAZOO_PACKAGES), 'usr/lib/python3/dist-packages');
   emptyFolder(folder);
   for (const name of ['kazoo', 'six.py']) cpSync(join(modules, name), join(folder, name), { recursive: true });
+  writeStamp(folder, stamp);
+}
+
+/**
+ * Unpacks MIT Kerberos. An installed KDC would be a service that listens on all addresses.
+ * @param {Runner} runner
+ */
+export async function provideKerberos(runner) {
+  const folder = join(CACHE, 'kerberos');
+  const stamp = stampOf([...KERBEROS_PACKAGES, ...KERBEROS_PROGRAMS]);
+  if (readStamp(folder) === stamp) {
+    report('kerberos', `its KDC is in ${folder}`);
+    return;
+  }
+  await requireDebianArchive(runner, 'download Kerberos');
+  report('kerberos', `unpacking its KDC into ${folder}`);
+  const root = await unpackPackages(runner, 'bookworm', KERBEROS_PACKAGES);
+  emptyFolder(folder);
+  for (const program of KERBEROS_PROGRAMS) cpSync(join(root, 'usr', program), join(folder, 'bin', basename(program)));
+  // The libraries are in folders that are named after the architecture.
+  for (const parent of [join(root, 'lib'), join(root, 'usr/lib')].filter((path) => existsSync(path))) {
+    for (const name of readdirSync(parent).filter((entry) => entry.includes('-linux-')))
+      cpSync(join(parent, name), join(folder, 'lib'), { recursive: true, verbatimSymlinks: true });
+  }
   writeStamp(folder, stamp);
 }
 

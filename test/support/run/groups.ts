@@ -39,6 +39,11 @@ const GROUPS = {
   ],
   curator: ['clients in Java', 'a JDK, and Curator from apt', `${isInstalled('curator')} && command -v javac`],
   kazoo: ['clients in Python', 'python3, and kazoo from apt', `${isInstalled('kazoo')} && command -v python3`],
+  kerberos: [
+    'logins with Kerberos and the files of Java clients',
+    "MIT Kerberos from apt, the system's GSSAPI library, and keytool",
+    `${isInstalled('kerberos')} && command -v keytool && /sbin/ldconfig -p | grep -q libgssapi_krb5`,
+  ],
   compose: ['compose files of the manual, .env files', 'docker compose', '"$COMPOSE" version'],
   'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', isInstalled('npm-client')],
   'node-releases': [
