@@ -3,7 +3,7 @@ import { toZooCfgSettings, type ZooCfgSettings } from '../../cluster/index.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { decodeText, splitLines } from '../../runtime/text/decode-text.js';
 import { invalidFileError } from '../../runtime/text/yaml-problems.js';
-import { parseProperties } from '../../services/configuration/index.js';
+import { parseProperties } from '../../runtime/text/parse-properties.js';
 
 /** Rejects an unreadable or invalid file with `usage`, and reports all invalid lines at once. */
 export async function readZooCfgFile(path: string): Promise<ZooCfgSettings> {

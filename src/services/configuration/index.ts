@@ -41,7 +41,6 @@ export { KEY_FORMATS } from './formats/key-formats.js';
 export { parseKey } from './store/keys.js';
 export { appsOfInterpretations, chooseInterpretation } from './formats/choose-interpretation.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
-export { parseProperties } from './formats/parse-properties.js';
 export { parseFile, type FileOptions, type Interpretations } from './formats/parse-file.js';
 export { copyDeliveredFiles, listInheritedPaths, moveDeliveryRecords } from './delivery/hand-over.js';
 export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/update-file.js';

@@ -38,13 +38,7 @@ export interface ConfigurationFile {
 
 export type FileKeys = Omit<ConfigurationFile, 'ambiguities'>;
 
-export interface Assignment {
-  readonly line: number;
-  readonly name: string;
-  readonly value: string;
-}
-
-export type ReportProblem = (line: number, problem: string) => void;
+export type { Assignment, ReportProblem } from '../../../runtime/text/parse-properties.js';
 
 export const MAX_KEYS = 100_000;
 /** The size limit of all values. It applies after aliases and variables are expanded, which can multiply the size. */

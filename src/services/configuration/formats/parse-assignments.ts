@@ -14,7 +14,7 @@ import {
 } from './configuration-file.js';
 import { collectKeys } from './key-collector.js';
 import { parseDotenv } from './parse-dotenv.js';
-import { parseProperties } from './parse-properties.js';
+import { parseProperties } from '../../../runtime/text/parse-properties.js';
 import { joinDocuments, problemOfName, type FileDocument } from './spring-documents.js';
 
 interface AssignmentOptions {

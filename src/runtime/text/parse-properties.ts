@@ -1,5 +1,12 @@
 /** Reads a `.properties` file by the rules of `java.util.Properties`, with Spring's `#---` between documents. Pure. */
-import type { Assignment, ReportProblem } from './configuration-file.js';
+
+export interface Assignment {
+  readonly line: number;
+  readonly name: string;
+  readonly value: string;
+}
+
+export type ReportProblem = (line: number, problem: string) => void;
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const MAX_NAME_LENGTH = 4096;
