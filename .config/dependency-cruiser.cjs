@@ -55,7 +55,7 @@ const LAYERS = {
   'src/servers/health': ['external', 'checks', 'problems', 'probes'],
   'src/znodes': ['transfer', 'watch', 'spool', 'tree'],
   'src/engine': ['images', 'swarm', 'docker'],
-  'src/zookeeper': ['npm-client', 'session', 'protocol'],
+  'src/zookeeper': ['npm-client', 'session', 'kerberos|protocol'],
   'src/runtime': ['watchdog', 'process', 'streams', 'async', 'text'],
 };
 /** The folders that only hold modules. */
@@ -128,6 +128,7 @@ module.exports = {
     only('zookeeper', '^src/zookeeper/npm-client/'),
     only('@peculiar/x509', '^src/cluster/member/certificates\\.ts$'),
     only('node-forge', '^src/servers/connection/pkcs12\\.ts$'),
+    only('koffi', '^src/zookeeper/kerberos/gssapi\\.ts$'),
     only('chalk', '^src/cli/terminal/style\\.ts$'),
     only('cli-table3', '^src/cli/terminal/table\\.ts$'),
     only('inquirer', '^src/cli/terminal/prompt\\.ts$'),

@@ -14,9 +14,11 @@ const sourcesIn = (folder) =>
     .map((file) => `${folder}/${file.slice(0, -3).replaceAll(sep, '/')}`);
 
 const loadedByName = [
-  ...['main', 'watchdog', 'template-worker', 'cli/help', ...sourcesIn('commands'), ...sourcesIn('hooks')],
+  ...['main', 'watchdog', 'template-worker', 'kerberos-helper', 'cli/help'],
+  ...[...sourcesIn('commands'), ...sourcesIn('hooks')],
   // These modules find the programs that they start relative to their own folder.
   ...['runtime/watchdog/watchdog-client', 'services/configuration/templates/template-limits'],
+  'zookeeper/kerberos/helper-client',
   // The generators and the benchmarks import these.
   ...['cli/help/index', 'cli/command-table/create'],
   ...['zookeeper/files/adler32', 'zookeeper/files/transaction-log'],

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleInto } from './bundle.js';
 import { licenceNotices } from './licences.js';
+import { copyNativeBinaries } from './native.js';
 import { buildPage } from './page.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -18,6 +19,7 @@ const isSame = (file) =>
 
 try {
   const modules = (await Promise.all([bundleInto(part, { logLevel: 'warn' }), buildPage(join(part, 'page'))])).flat();
+  copyNativeBinaries(root, part);
   writeFileSync(join(part, 'THIRD-PARTY-NOTICES.txt'), licenceNotices(modules));
   const built = filesIn(part);
   for (const file of built) {

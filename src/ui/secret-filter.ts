@@ -32,6 +32,7 @@ type HarmlessMember =
   | 'hasCredentials'
   | 'isSuperUser'
   | 'authenticate'
+  | 'listIdentities'
   | 'exists'
   | 'children'
   | 'create'

@@ -3,7 +3,7 @@
  * implementations: `protocol-client.ts`, and one for the npm package `zookeeper`.
  */
 import type { Timestamp } from '../runtime/timestamp.js';
-import type { AclEntry, NodeChange, SessionOptions, TransactionStep, Tunnel } from './port.js';
+import type { AclEntry, Identity, NodeChange, SessionOptions, TransactionStep, Tunnel } from './port.js';
 import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';
 
@@ -71,6 +71,17 @@ export interface ClientRequests {
   watchTree(path: string, done: Callback<bigint>): void;
   /** Counts all descendants of a node. A client that cannot send this request omits the method. */
   countBelow?(path: string, done: Callback<number>): void;
+  /** Lists the identities of the session. A client that cannot send this request omits the method. */
+  whoAmI?(done: Callback<readonly Identity[]>): void;
+}
+
+/** Carries the tokens of a SASL login to one server. */
+export interface SaslChannel {
+  readonly address: ResolvedAddress;
+  /** Aborts when the connection ends. */
+  readonly closed: AbortSignal;
+  /** Returns the server's token, which may be empty. `lost` is returned only after `closed` has aborted. */
+  send(token: Buffer): Promise<Buffer | 'rejected' | 'lost'>;
 }
 
 /** Why a SASL handshake ended before the password was used: the server rejected it, or sent no DIGEST-MD5 challenge. */
@@ -116,6 +127,11 @@ export interface Client {
   readonly requests: ClientRequests;
   /** Runs a function as soon as requests may be sent and sockets opened. Functions run in the order of the calls. */
   defer(task: () => void): void;
+  /**
+   * Runs a login on a connection that no session uses yet. Heartbeats are suspended meanwhile, because a server that
+   * requires SASL would reject them. A client that cannot do this omits the method.
+   */
+  withSaslChannel?<T>(logIn: (channel: SaslChannel) => Promise<T>): Promise<T>;
   listen(events: ClientEvents): void;
   /** Sets these watches again, and fires those whose node has changed since they were first set. */
   restore(watches: Watches): void;

@@ -26,6 +26,23 @@ export class RequestError extends ZkdError {
   }
 }
 
+/** Why a server has not accepted a SASL login, and what to do about it. */
+export interface LoginFailure {
+  /** Completes "Cannot ...: ". */
+  readonly explanation: string;
+  readonly suggestions: readonly Suggestion[];
+}
+
+/** The error of a Kerberos login. */
+export class LoginError extends ZkdError implements LoginFailure {
+  readonly explanation: string;
+
+  constructor(code: ExitCodeName, cause: string, options: ZkdErrorOptions) {
+    super(code, `Cannot log in with Kerberos: ${cause}`, options);
+    this.explanation = `cannot log in with Kerberos again: ${cause}`;
+  }
+}
+
 /** Whether a failed write was applied; `unknown` if it may have been. */
 export type Outcome = 'not-applied' | 'unknown';
 
@@ -120,6 +137,8 @@ export function sessionError(
     readonly outcome?: Outcome;
     readonly explanation?: string;
     readonly suggestion?: Suggestion;
+    /** Replaces `suggestion` if there are several. */
+    readonly suggestions?: readonly Suggestion[];
   } = {},
 ): ZkdError {
   const { verb, path } = operation;
@@ -128,7 +147,7 @@ export function sessionError(
   const message = nodeMessage ?? `Cannot ${verb} znode "${path}": ${explanation}`;
   const isUnknown = options.outcome === 'unknown';
   const suggestion = options.suggestion ?? SUGGESTIONS[reason]?.(path);
-  const suggestions = suggestion === undefined ? [] : [suggestion];
+  const suggestions = options.suggestions ?? (suggestion === undefined ? [] : [suggestion]);
   const text = isUnknown ? `${message}; the change may or may not have been applied` : message;
   return new RequestError(verb, EXIT_CODES[reason], text, {
     details: { reason, path, ...(options.outcome !== undefined && { outcome: options.outcome }) },
@@ -159,7 +178,10 @@ const CODE_EXPLANATIONS = new Map<number, readonly [explanation: string, suggest
   [-123, ['reconfiguration is disabled on the servers', 'Set reconfigEnabled=true on the servers']],
   [
     -124,
-    ['the servers require SASL', aboutCredentials('Pass credentials with ZKD_AUTH=sasl:user:password or --auth-file')],
+    [
+      'the servers require SASL',
+      aboutCredentials('Log in with ZKD_AUTH=kerberos, ZKD_AUTH=sasl:user:password, or a JAAS file in --auth-file'),
+    ],
   ],
   [-125, ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota with "zkd znode quota set"']],
   [-127, ['the server is overloaded and throttled this request', 'Run the command again later']],

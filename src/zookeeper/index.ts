@@ -28,6 +28,7 @@ import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 export type * from './port.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
 export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
+export { kerberosCredential } from './kerberos-credential.js';
 export { copyData, NULL_DATA } from './null-data.js';
 export {
   digestId,

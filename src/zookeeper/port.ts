@@ -139,6 +139,8 @@ export interface ZooKeeperSession {
   readonly isSuperUser: boolean;
   /** Adds an identity for the rest of the session. The session ends if the servers reject it. */
   authenticate(scheme: string, credential: string): Promise<void>;
+  /** Returns the identities that the server has for this session, or null if it cannot report them. */
+  listIdentities(): Promise<readonly Identity[] | null>;
   get(path: string): Promise<NodeData>;
   /** Returns null if the node does not exist. */
   exists(path: string): Promise<Stat | null>;
@@ -207,6 +209,36 @@ export interface TlsOptions {
   readonly key?: Buffer;
   /** The name in the servers' certificates, if it differs from their host name. */
   readonly serverName?: string;
+  /** Whether to accept a certificate for any name, as long as a trusted CA has signed it. */
+  readonly acceptsAnyName?: boolean;
+}
+
+/** How to log in with Kerberos. By default, with the user's ticket, to the principal `zookeeper/HOST`. */
+export interface KerberosLogin {
+  /** The client's principal. Default: that of the ticket cache. */
+  readonly principal?: string;
+  /** The path of a keytab, with which each login gets a new ticket. */
+  readonly keytab?: string;
+  readonly ticketCache?: string;
+  /** The principal of the servers, in which `%h` stands for a server's host. */
+  readonly serverPrincipal?: string;
+  /** The first part of the servers' principals, if `serverPrincipal` is not set. */
+  readonly service?: string;
+  /** Whether to try the name of a server's IP address if the KDC does not know its host. Default: true. */
+  readonly usesReverseDns?: boolean;
+}
+
+export interface Credential {
+  readonly scheme: string;
+  readonly credential: string;
+  /** If this is set, the session logs in with Kerberos, and does not send the other two fields. */
+  readonly kerberos?: KerberosLogin;
+}
+
+/** An identity of a session, in the form that ACLs use. A digest identity has only the user's name. */
+export interface Identity {
+  readonly scheme: string;
+  readonly id: string;
 }
 
 /** Opens connections from another machine, which also resolves the servers' names. */
@@ -258,7 +290,7 @@ export interface SessionOptions {
   /** Timeout for connecting, and for each operation. Default 10 000. */
   readonly timeoutMs?: number;
   /** The credentials to authenticate with. They never appear in a message. */
-  readonly auth?: readonly { readonly scheme: string; readonly credential: string }[];
+  readonly auth?: readonly Credential[];
   /** Whether `auth` has the super user's credential. The session then rejects the ACL scheme `auth`. */
   readonly isSuperUser?: boolean;
   /**

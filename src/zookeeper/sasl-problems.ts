@@ -3,8 +3,9 @@
  * each explanation lists all causes that lead to the same reply.
  */
 import { ZkdError } from '../errors.js';
-import { advice, cmd, type Advice, type Suggestion } from '../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import type { SaslProblem } from './client.js';
+import type { LoginFailure } from './errors.js';
 
 const FIPS_MODE = 'Since ZooKeeper 3.9.6, FIPS mode (the default) rejects SASL passwords';
 const USE_JAAS = 'Start the servers with a JAAS file that has a DigestLoginModule. ';
@@ -12,18 +13,22 @@ const EDIT_ZOO_CFG = `${FIPS_MODE}. To accept them, set fips-mode=false in zoo.c
 const DISABLE_FIPS_MODE = advice`${EDIT_ZOO_CFG}. If zkd manages the ensemble: ${cmd`zkd cluster up --set fips-mode=false`}`;
 const CONFIGURE_SASL = advice`${USE_JAAS}${DISABLE_FIPS_MODE}`;
 
-export const SASL_PROBLEMS: Readonly<
-  Record<SaslProblem, { readonly explanation: string; readonly suggestion: Advice }>
-> = {
+const USE_KERBEROS =
+  'If the JAAS file of the servers has a Krb5LoginModule, they accept no password. ' +
+  'Run kinit and set ZKD_AUTH=kerberos, or pass a keytab with --auth-file';
+const IF_DIGEST = 'Only if it has a DigestLoginModule, the cause is FIPS mode. ';
+const DISABLE_IF_DIGEST = advice`${IF_DIGEST}${DISABLE_FIPS_MODE}`;
+
+export const SASL_PROBLEMS: Readonly<Record<SaslProblem, LoginFailure>> = {
   rejected: {
     explanation:
-      'the server rejected SASL without checking the password, because it runs in FIPS mode or accepts only Kerberos',
-    suggestion: DISABLE_FIPS_MODE,
+      'the server rejected SASL without checking the password, because it accepts only Kerberos or runs in FIPS mode',
+    suggestions: [USE_KERBEROS, DISABLE_IF_DIGEST],
   },
   'no-challenge': {
     explanation:
       'the server did not ask for the SASL password, because it has no SASL configuration or runs in FIPS mode',
-    suggestion: CONFIGURE_SASL,
+    suggestions: [CONFIGURE_SASL],
   },
 };
 
@@ -34,7 +39,7 @@ export function withManagedFipsAdvice(error: unknown, cluster: string): unknown 
   const loadJaas = '--java-options=-Djava.security.auth.login.config=/conf/jaas.conf';
   const configure = cmd`zkd cluster up ${cluster} --image IMAGE ${loadJaas} --set fips-mode=false`;
   const managed = new Map<Suggestion, Suggestion>([
-    [DISABLE_FIPS_MODE, disable],
+    [DISABLE_IF_DIGEST, advice`${IF_DIGEST}${disable}`],
     [CONFIGURE_SASL, advice`Build an image with a DigestLoginModule in /conf/jaas.conf, and run: ${configure}`],
   ]);
   if (!error.suggestions.some((suggestion) => managed.has(suggestion))) return error;

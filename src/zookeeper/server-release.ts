@@ -15,6 +15,7 @@ const INTRODUCED_IN_MINOR = {
   readGroup: 6,
   watchTree: 6,
   countBelow: 6,
+  whoAmI: 7,
 } as const;
 /** Keeper is treated as 3.4, because its support for newer requests depends on its version and settings. */
 const KEEPER_MINOR = 4;

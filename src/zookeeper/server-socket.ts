@@ -95,7 +95,8 @@ export function openSocket(
     secureContext: secureContextOf(tls),
     // An IP address is not sent as the server name, but the certificate is checked against it.
     ...(isIP(serverName) === 0 && { servername: serverName }),
-    checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
+    checkServerIdentity: (_, certificate) =>
+      tls.acceptsAnyName ? undefined : checkServerIdentity(serverName, certificate),
   });
   socket.setNoDelay(true);
   if (onData) socket.on('data', onData);

@@ -58,7 +58,7 @@ afterAll(() => Promise.all([rm(folder, { recursive: true, force: true }), ...hom
 describe('the archive', () => {
   it('contains only the program and its documentation', async () => {
     const built = (await readdir(join(root, 'dist'), { recursive: true })).filter((file) =>
-      /\.(m?js|css|html|svg)$/.test(file),
+      /\.(m?js|css|html|svg)$|^node_modules\/@koromix\/.+\.(node|json|md)$/.test(file),
     );
     const docs = (await readdir(join(root, 'docs'), { recursive: true })).filter((file) => /\.\w+$/.test(file));
     const expected = [
@@ -73,7 +73,13 @@ describe('the archive', () => {
 
   it('has the licence notices of the libraries in it, and of their libraries', async () => {
     const { stdout: notices } = await execa('tar', ['-xOzf', packed.archive, 'package/dist/THIRD-PARTY-NOTICES.txt']);
-    for (const file of ['@oclif/core/LICENSE', 'chalk/license', 'docker-modem/LICENSE', 'yaml/LICENSE'])
+    for (const file of [
+      '@oclif/core/LICENSE',
+      'chalk/license',
+      'docker-modem/LICENSE',
+      'koffi/LICENSE.txt',
+      'yaml/LICENSE',
+    ])
       expect(notices).toContain((await readFile(join(root, 'node_modules', file), 'utf8')).trim());
     expect(notices).not.toMatch(/^vitest /m);
   });

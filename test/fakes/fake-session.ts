@@ -39,6 +39,7 @@ export type FakeMethod = Exclude<
   | 'hasCredentials'
   | 'isSuperUser'
   | 'authenticate'
+  | 'listIdentities'
 >;
 
 export interface FakeRequest {
@@ -352,6 +353,10 @@ class FakeSession implements port.ZooKeeperSession {
       toVersionNumber(version);
       tree.delete(full, version, this.#caller);
     });
+  }
+
+  async listIdentities(): Promise<null> {
+    return null;
   }
 
   countBelow(path: string): Promise<number | null> {

@@ -15,6 +15,7 @@ const BUILD_FILES = [
   'bin/lib/compiled.cjs',
   'bin/lib/first-use.js',
   'bin/lib/licences.js',
+  'bin/lib/native.js',
   'bin/lib/page.js',
   '.config/programs-as-text.js',
   '.config/rolldown.config.js',
@@ -30,7 +31,7 @@ export async function installDependencies(runner) {
     report('dependencies', 'up to date');
   } else {
     report('dependencies', 'npm ci');
-    // The install scripts only compile parts of an ssh client that the build leaves out.
+    // The install scripts only compile parts of an ssh client that the build leaves out, and koffi if it has no binary.
     await runner.run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund']);
     writeStamp(MODULES, stamp);
   }

@@ -1,5 +1,5 @@
 /** Sends credentials on one connection. Other requests wait during a SASL handshake. */
-import type { Callback, SaslProblem } from '../client.js';
+import type { Callback, SaslChannel, SaslProblem } from '../client.js';
 import { authPacket, saslPacket } from './jute.js';
 import { CONNECTION_LOST, type RequestQueue } from './request-queue.js';
 import { respondToChallenge } from './sasl.js';
@@ -24,6 +24,20 @@ export class Authentication {
       this.#waiting.push(done);
       this.#queue.write(authPacket(scheme, credential));
     }
+  }
+
+  /** Sends a token of a login whose steps the caller performs. */
+  sendToken(token: Buffer): ReturnType<SaslChannel['send']> {
+    return new Promise((resolve) => {
+      this.#queue.send(
+        (xid) => saslPacket(xid, token),
+        (code, reader) => {
+          // The token is copied, because the buffer of the packet is reused.
+          if (code === 0) resolve(Buffer.from(reader.buffer()));
+          else resolve(code === CONNECTION_LOST ? 'lost' : 'rejected');
+        },
+      );
+    });
   }
 
   /** Handles the reply to a credential of any scheme but `sasl`. */

@@ -112,7 +112,7 @@ class Handshake {
       socket: this.#socket,
       grant,
       requestedAt: this.#requestedAt,
-      server: `${this.#address.host}:${this.#address.port}`,
+      address: this.#address,
       zxid: resumeToken?.zxid ?? 0n,
       supportCheckFor,
       awaitsEnd: isProbe === true,

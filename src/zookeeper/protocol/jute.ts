@@ -112,6 +112,10 @@ export function saslPacket(xid: number, token: Uint8Array): Buffer {
   return new PacketWriter().int(xid).int(OP.sasl).buffer(token).packet();
 }
 
+export function whoAmIPacket(xid: number): Buffer {
+  return new PacketWriter().int(xid).int(OP.whoAmI).packet();
+}
+
 /** Encodes a request that contains only a path. */
 export function pathPacket(xid: number, op: 'getAcl' | 'sync' | 'countBelow', path: string): Buffer {
   return new PacketWriter().int(xid).int(OP[op]).string(path).packet();

@@ -24,6 +24,7 @@ export const OP = {
   countBelow: 104,
   setWatches2: 105,
   addWatch: 106,
+  whoAmI: 107,
   error: -1,
   open: -10,
   close: -11,

@@ -1,6 +1,7 @@
 /** Reads replies in ZooKeeper's wire format, which `jute.ts` writes. Pure. */
 import type { RawAclEntry, RawNode } from '../client.js';
 import { copyData, NULL_DATA } from '../null-data.js';
+import type { Identity } from '../port.js';
 import { OP } from './operations.js';
 import type { RawStat } from '../stat.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -83,6 +84,14 @@ export class PacketReader {
     for (let index = 0; index < count; index++)
       acl.push({ permissions: this.int(), scheme: this.string(), id: this.string() });
     return acl;
+  }
+
+  /** Reads a `WhoAmIResponse`. */
+  identities(): readonly Identity[] {
+    const count = Math.max(this.int(), 0);
+    const identities: Identity[] = [];
+    for (let index = 0; index < count; index++) identities.push({ scheme: this.string(), id: this.string() });
+    return identities;
   }
 
   /** Reads a `GetChildren2Response`. */

@@ -6,7 +6,7 @@
 import type { ServerSocket } from '../server-socket.js';
 import type { Timestamp } from '../../runtime/timestamp.js';
 import { Authentication } from './authentication.js';
-import type { Client, ClientEvents, ResumeToken } from '../client.js';
+import type { Client, ClientEvents, ResolvedAddress, ResumeToken, SaslChannel } from '../client.js';
 import { closePacket, setWatchesPacket, PING, type ConnectResponse, type WatchedPaths } from './jute.js';
 import { XID } from './operations.js';
 import { PacketReader } from './packet-reader.js';
@@ -41,8 +41,7 @@ export interface EstablishedConnection {
   readonly socket: ServerSocket;
   readonly grant: ConnectResponse;
   readonly requestedAt: Timestamp;
-  /** The server's resolved address. */
-  readonly server: string;
+  readonly address: ResolvedAddress;
   /** The latest zxid that the session has seen. */
   readonly zxid: bigint;
   /** Creates the check for the requests that this server supports. `closed` aborts when the connection ends. */
@@ -69,6 +68,7 @@ export class ProtocolClient implements Client {
   /** The number of pending `SetWatches` requests, whose events have not arrived yet. */
   #pendingRestores = 0;
   #lastReceivedAt = performance.now();
+  #isLoggingIn = false;
 
   constructor(connection: EstablishedConnection, chroot: string | undefined) {
     this.#connection = connection;
@@ -91,11 +91,11 @@ export class ProtocolClient implements Client {
   }
 
   get resumeToken(): ResumeToken {
-    const { grant, server } = this.#connection;
+    const { grant, address } = this.#connection;
     return {
       id: BigInt.asUintN(64, grant.id).toString(16),
       password: grant.password,
-      server,
+      server: `${address.host}:${address.port}`,
       zxid: this.#zxid,
     };
   }
@@ -106,6 +106,16 @@ export class ProtocolClient implements Client {
 
   defer(task: () => void): void {
     task();
+  }
+
+  async withSaslChannel<T>(logIn: (channel: SaslChannel) => Promise<T>): Promise<T> {
+    const send = (token: Buffer): ReturnType<SaslChannel['send']> => this.#authentication.sendToken(token);
+    this.#isLoggingIn = true;
+    try {
+      return await logIn({ address: this.#connection.address, closed: this.#closed.signal, send });
+    } finally {
+      this.#isLoggingIn = false;
+    }
   }
 
   listen(events: ClientEvents): void {
@@ -232,7 +242,7 @@ export class ProtocolClient implements Client {
       setImmediate(() => {
         if (idleMs() > maxIdleMs) this.handleLoss();
       });
-    } else if (performance.now() - this.#queue.sentAt >= pingIntervalMs) {
+    } else if (!this.#isLoggingIn && performance.now() - this.#queue.sentAt >= pingIntervalMs) {
       this.#queue.write(PING);
     }
   }

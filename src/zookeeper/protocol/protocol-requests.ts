@@ -21,10 +21,11 @@ import {
   setPacket,
   transactionPacket,
   watchTreePacket,
+  whoAmIPacket,
 } from './jute.js';
 import type { PacketReader } from './packet-reader.js';
 import { stripChroot, addChroot } from '../paths.js';
-import type { AclEntry, TransactionStep } from '../port.js';
+import type { AclEntry, Identity, TransactionStep } from '../port.js';
 import { UNIMPLEMENTED, type RequestQueue } from './request-queue.js';
 import type { SupportCheck, NewerRequest } from '../server-release.js';
 
@@ -181,6 +182,14 @@ export class ProtocolRequests implements ClientRequests {
         done,
         (reader) => reader.int(),
       );
+    });
+  }
+
+  whoAmI(done: Callback<readonly Identity[]>): void {
+    void this.#connection.supports('whoAmI').then((isSupported) => {
+      // Like the count, the identities are optional.
+      if (isSupported !== true) return done(UNIMPLEMENTED);
+      this.#send(whoAmIPacket, done, (reader) => reader.identities());
     });
   }
 

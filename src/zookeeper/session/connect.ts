@@ -16,6 +16,7 @@ import {
   unreachableError,
 } from './attempts.js';
 import type { Client, OpenClient, SaslProblem } from '../client.js';
+import { logInWithKerberos } from './kerberos-login.js';
 import { probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
 import { checkPath } from '../paths.js';
 import type { SessionOptions, ZooKeeperSession } from '../port.js';
@@ -115,7 +116,7 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
     const timeMs = Math.ceil(Math.min(attemptMs, remainingMs));
     const current = isFirst ? options : await refreshOptions(options);
     const attempt = await attemptConnection(open, current, { timeMs, hardLimitMs: remainingMs, waitedMs, isFirst });
-    if (typeof attempt.client === 'object') return attempt.client;
+    if (typeof attempt.client === 'object' && (await logInOrEnd(attempt.client, current))) return attempt.client;
     signal?.throwIfAborted();
     // A short attempt may time out only because it was short, so its "silent" does not replace an earlier diagnosis.
     const updates = [...attempt.diagnoses].filter(
@@ -126,6 +127,17 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
       throw unreachableError(options, diagnoses);
     if (attempt.mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await sleep(Math.max(0, Math.min(RETRY_DELAY_MS, deadline - performance.now())));
+  }
+}
+
+/** Returns whether a new client is ready for use. If it is not, its session is ended. */
+async function logInOrEnd(client: Client, options: SessionOptions): Promise<boolean> {
+  let isReady = false;
+  try {
+    isReady = await logInWithKerberos(client, options);
+    return isReady;
+  } finally {
+    if (!isReady) await client.end();
   }
 }
 
@@ -163,7 +175,8 @@ async function authenticate(
   auth: NonNullable<SessionOptions['auth']>,
   deadline: number,
 ): Promise<void> {
-  for (const { scheme, credential } of auth) {
+  for (const { scheme, credential, kerberos } of auth) {
+    if (kerberos) continue;
     connection.addCredential(scheme, credential);
     const reply = await connection.requestReply<SaslProblem>(
       (client, done) => client.authenticate(scheme, credential, done),
@@ -180,10 +193,10 @@ async function authenticate(
     }
     const details = { reason: 'auth-failed', path: null, scheme } as const;
     if (reply?.response !== undefined) {
-      const { explanation, suggestion } = SASL_PROBLEMS[reply.response];
+      const { explanation, suggestions } = SASL_PROBLEMS[reply.response];
       throw new ZkdError('denied', `Cannot authenticate to ZooKeeper: ${explanation}`, {
         details,
-        suggestions: [suggestion],
+        suggestions,
       });
     }
     throw new ZkdError('denied', `ZooKeeper rejected the credentials for the scheme "${scheme}"`, {

@@ -2,7 +2,7 @@
 import { toAcl } from '../acl.js';
 import type { RawAcl, RawChildren, RawNode, WithStat } from '../client.js';
 import { codeError, type ZnodeOperation } from '../errors.js';
-import type { NodeAcl, NodeChange, NodeChildren, NodeData, Stat, TreeWatch, Watch } from '../port.js';
+import type { Identity, NodeAcl, NodeChange, NodeChildren, NodeData, Stat, TreeWatch, Watch } from '../port.js';
 import type { SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
 import { toStat } from '../stat.js';
@@ -65,6 +65,15 @@ export class Reads {
       ...operation,
       deadline,
       send: (client, done) => (client.countBelow ? client.countBelow(operation.path, done) : done(0)),
+    });
+    return response ?? null;
+  }
+
+  async listIdentities(operation: ZnodeOperation, deadline: number): Promise<readonly Identity[] | null> {
+    const { response } = await this.#requests.send<readonly Identity[]>({
+      ...operation,
+      deadline,
+      send: (client, done) => (client.whoAmI ? client.whoAmI(done) : done(0)),
     });
     return response ?? null;
   }

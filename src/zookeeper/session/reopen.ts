@@ -1,4 +1,5 @@
 /** Resumes a session whose connection was lost. */
+import { isUnavailable } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
 import {
   RETRY_DELAY_MS,
@@ -8,10 +9,15 @@ import {
   unreachableError,
 } from './attempts.js';
 import type { Client, EndReason, OpenClient } from '../client.js';
+import { LoginError } from '../errors.js';
 import type { SessionOptions } from '../port.js';
+import { logInWithKerberos } from './kerberos-login.js';
 import type { ServerDiagnosis } from './probe-server.js';
 import { refreshOptions } from './refresh.js';
 import type { ReopenRequest } from './session-connection.js';
+
+/** The delay before the next login while no KDC is available. */
+const LOGIN_RETRY_DELAY_MS = 1000;
 
 /** Returns the delay before the next attempt. It grows with the outage, but stays well below the session timeout. */
 const retryDelayMs = (waitedMs: number, timeoutMs: number): number =>
@@ -31,7 +37,7 @@ const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 
 export async function reopen(
   open: OpenClient,
   options: SessionOptions,
-  { resumeToken, timeoutMs, signal, addCredential }: ReopenRequest,
+  { resumeToken, timeoutMs, signal, addCredential, onLoginFailure }: ReopenRequest,
 ): Promise<Client | EndReason> {
   const maxAttemptMs = maxAttemptTimeoutMs({ sessionTimeoutMs: timeoutMs });
   const startedAt = performance.now();
@@ -39,9 +45,14 @@ export async function reopen(
   let servingSince: number | undefined;
   let reportedMessage: string | undefined;
   const isAborted = (): boolean => signal.aborted;
+  const reportOutage = (message: string): void => {
+    if (message === reportedMessage || isAborted()) return;
+    reportedMessage = message;
+    options.onOutage?.(message);
+  };
   while (!isAborted()) {
     const current = await refreshOptions(options);
-    for (const { scheme, credential } of current.auth ?? []) addCredential(scheme, credential);
+    for (const { scheme, credential, kerberos } of current.auth ?? []) if (!kerberos) addCredential(scheme, credential);
     const { client, mayNeedMoreTime, diagnoses } = await attemptConnection(
       open,
       { ...current, sessionTimeoutMs: timeoutMs, signal },
@@ -53,17 +64,38 @@ export async function reopen(
       void client.end();
       return 'session-expired';
     }
-    if (client !== undefined) return client;
+    if (typeof client === 'string') return client;
+    if (client !== undefined) {
+      const login = await logInAgain(client, { ...current, signal });
+      if (login === true) return client;
+      // The next attempt resumes the session again, which keeps it alive while the KDC is unavailable.
+      client.drop();
+      servingSince = undefined;
+      if (login !== false && !isUnavailable(login)) {
+        onLoginFailure(login);
+        return 'auth-failed';
+      }
+      if (login !== false) reportOutage(login.message);
+      await pause(Math.min(LOGIN_RETRY_DELAY_MS, timeoutMs / 10), signal);
+      continue;
+    }
     const now = performance.now();
     servingSince = [...diagnoses.values()].some(isServing) ? (servingSince ?? now) : undefined;
     if (now - (servingSince ?? now) > timeoutMs) return 'session-expired';
     const { message } = unreachableError(options, diagnoses);
-    if (now - startedAt > timeoutMs / 2 && message !== reportedMessage && !isAborted()) {
-      reportedMessage = message;
-      options.onOutage?.(message);
-    }
+    if (now - startedAt > timeoutMs / 2) reportOutage(message);
     if (mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await pause(retryDelayMs(now - startedAt, timeoutMs), signal);
   }
   return 'closed';
+}
+
+/** Returns whether the client is ready for use, or why its login has failed. */
+async function logInAgain(client: Client, options: SessionOptions): Promise<boolean | LoginError> {
+  try {
+    return await logInWithKerberos(client, options);
+  } catch (error) {
+    if (error instanceof LoginError) return error;
+    throw error;
+  }
 }

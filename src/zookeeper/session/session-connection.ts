@@ -5,10 +5,11 @@
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { pause } from '../../runtime/async/pause.js';
-import type { Client, ClientRequests, Callback, EndReason, SaslProblem, ResumeToken } from '../client.js';
-import { sessionError } from '../errors.js';
+import type { Client, ClientRequests, Callback, EndReason, ResumeToken } from '../client.js';
+import { sessionError, type LoginFailure } from '../errors.js';
 import { PendingRequests } from './pending-requests.js';
 import type { SessionState } from '../port.js';
+import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { Watches } from '../watches.js';
 
 export interface ReopenRequest {
@@ -18,6 +19,8 @@ export interface ReopenRequest {
   readonly signal: AbortSignal;
   /** Adds a credential to those that are sent on the new connection. */
   readonly addCredential: (scheme: string, credential: string) => void;
+  /** Called with the cause before `auth-failed` is returned. */
+  readonly onLoginFailure: (failure: LoginFailure) => void;
 }
 
 /**
@@ -56,7 +59,7 @@ export class SessionConnection {
   #timeoutMs = Infinity;
   #state: SessionState = 'connected';
   #endReason: EndReason | undefined;
-  #saslProblem: SaslProblem | undefined;
+  #loginFailure: LoginFailure | undefined;
 
   /** Takes over a client that is currently connected. */
   constructor(client: Client, reopen: Reopen) {
@@ -92,9 +95,9 @@ export class SessionConnection {
     return this.#endReason;
   }
 
-  /** The problem that ended the session, if a server did not check the SASL password after a reconnect. */
-  get saslProblem(): SaslProblem | undefined {
-    return this.#saslProblem;
+  /** The problem that ended the session, if a SASL login has failed after a reconnect. */
+  get loginFailure(): LoginFailure | undefined {
+    return this.#loginFailure;
   }
 
   /**
@@ -191,6 +194,9 @@ export class SessionConnection {
       timeoutMs: this.#timeoutMs,
       signal,
       addCredential: this.addCredential.bind(this),
+      onLoginFailure: ({ explanation, suggestions }) => {
+        this.#loginFailure = { explanation, suggestions };
+      },
     });
   }
 
@@ -199,7 +205,7 @@ export class SessionConnection {
     this.#adopt(client);
     for (const { scheme, credential } of this.#credentials)
       client.requests.authenticate(scheme, credential, (_code, problem) => {
-        this.#saslProblem ??= problem;
+        if (problem !== undefined) this.#loginFailure ??= SASL_PROBLEMS[problem];
       });
     client.restore(this.watches);
     this.#setState('connected');
@@ -233,7 +239,7 @@ export class SessionConnection {
     this.#endReason = reason;
     this.#ended.abort();
     this.#state = reason === 'session-expired' ? 'expired' : 'closed';
-    this.watches.endAll((path) => sessionError(reason, { verb: 'watch', path }));
+    this.watches.endAll((path) => sessionError(reason, { verb: 'watch', path }, this.#loginFailure));
     this.#defer(() => {
       this.#pending.abandonAll();
       this.wakeAll();

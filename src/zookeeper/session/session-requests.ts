@@ -8,9 +8,7 @@ import type { SessionReason } from '../../reasons.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { debugLog } from '../../runtime/debug.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { codeError, sessionError, timeoutError, type ZnodeOperation, type Outcome } from '../errors.js';
-import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './session-connection.js';
 import type { RawStat } from '../stat.js';
 
@@ -192,7 +190,10 @@ export class SessionRequests {
 
   #notConnectedError(request: Request<unknown>, mayBeApplied: boolean): ZkdError {
     const outcome = outcomeOf(request, !mayBeApplied);
-    return sessionError(this.#connection.endReason ?? 'connection-lost', request, { ...outcome, ...this.#endCause() });
+    return sessionError(this.#connection.endReason ?? 'connection-lost', request, {
+      ...outcome,
+      ...this.#connection.loginFailure,
+    });
   }
 
   #noReplyError(request: Request<unknown>, isNotSent: boolean): ZkdError {
@@ -200,13 +201,7 @@ export class SessionRequests {
     const { endReason } = this.#connection;
     return endReason === undefined
       ? timeoutError(request, this.#timeoutMs, outcome.outcome)
-      : sessionError(endReason, request, { ...outcome, ...this.#endCause() });
-  }
-
-  /** Returns an explanation and a suggestion if a SASL problem has ended the session. */
-  #endCause(): { readonly explanation?: string; readonly suggestion?: Suggestion } {
-    const { saslProblem } = this.#connection;
-    return saslProblem === undefined ? {} : SASL_PROBLEMS[saslProblem];
+      : sessionError(endReason, request, { ...outcome, ...this.#connection.loginFailure });
   }
 
   #recordZxids(response: unknown): void {

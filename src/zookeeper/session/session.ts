@@ -7,6 +7,7 @@ import { checkPath } from '../paths.js';
 import type {
   AclEntry,
   CreateOptions,
+  Identity,
   NodeAcl,
   NodeChange,
   NodeChildren,
@@ -87,6 +88,10 @@ export class Session implements ZooKeeperSession {
       await this.#writes.authenticate(operation, deadline, scheme, credential);
       this.#writes.hasCredentials = true;
     });
+  }
+
+  listIdentities(): Promise<readonly Identity[] | null> {
+    return this.#operate('read', '/', (operation, deadline) => this.#reads.listIdentities(operation, deadline));
   }
 
   get(path: string): Promise<NodeData> {

@@ -123,8 +123,8 @@ describe('the ensemble', () => {
 
   it('that rejects SASL in FIPS mode gets the advice to edit zoo.cfg only if zkd does not manage it', async () => {
     await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
-    const { explanation, suggestion } = SASL_PROBLEMS.rejected;
-    const openError = new ZkdError('denied', explanation, { suggestions: [suggestion] });
+    const { explanation, suggestions } = SASL_PROBLEMS.rejected;
+    const openError = new ZkdError('denied', explanation, { suggestions });
     const managed = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
     expect(managed.stderr).toContain('zkd cluster up dev --set fips-mode=false');
     expect(managed.stderr).not.toContain('zoo.cfg');
@@ -134,8 +134,8 @@ describe('the ensemble', () => {
 
   it('that has no SASL configuration gets the advice to use an image with a JAAS file if zkd manages it', async () => {
     await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
-    const { explanation, suggestion } = SASL_PROBLEMS['no-challenge'];
-    const openError = new ZkdError('denied', explanation, { suggestions: [suggestion] });
+    const { explanation, suggestions } = SASL_PROBLEMS['no-challenge'];
+    const openError = new ZkdError('denied', explanation, { suggestions });
     const { stderr } = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
     expect(stderr).toMatch(/zkd cluster up dev --image IMAGE --java-options=\S+jaas\.conf'? --set fips-mode=false/);
   });

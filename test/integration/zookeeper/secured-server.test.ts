@@ -154,8 +154,11 @@ describe('a server that authenticates with SASL', () => {
     }
     const error = await failureOf(opening);
     expect(error).toMatchObject({ code: 'denied', details: { reason: 'auth-failed', scheme: 'sasl' } });
-    expect(error.message).toContain('without checking the password, because it runs in FIPS mode');
-    expect(error.suggestions).toEqual([expect.stringContaining('set fips-mode=false')]);
+    expect(error.message).toContain('without checking the password, because it accepts only Kerberos or runs in FIPS');
+    expect(error.suggestions).toEqual([
+      expect.stringContaining('ZKD_AUTH=kerberos'),
+      expect.stringContaining('set fips-mode=false'),
+    ]);
   });
 
   it('is distinguished from a server without a SASL configuration', async () => {

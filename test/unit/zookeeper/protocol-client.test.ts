@@ -1,8 +1,9 @@
 import { Duplex } from 'node:stream';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { PING } from '../../../src/zookeeper/protocol/jute.js';
 import { PacketSplitter } from '../../../src/zookeeper/protocol/packet-reader.js';
 import { ProtocolClient } from '../../../src/zookeeper/protocol/protocol-client.js';
 import { RequestLimit } from '../../../src/zookeeper/session/request-limit.js';
@@ -24,7 +25,14 @@ function connected({ timeoutMs = 6000, takesReadGroups = false } = {}) {
   const grant = { id: 1n, password: Buffer.alloc(16), timeoutMs, isReadOnly: false };
   const requestedAt = { monotonicMs: 0, wallMs: 0 };
   const client = new ProtocolClient(
-    { socket, grant, requestedAt, server: 'a:1', zxid: 0n, supportCheckFor: () => async () => takesReadGroups },
+    {
+      socket,
+      grant,
+      requestedAt,
+      address: { host: 'a', port: 1, name: 'a' },
+      zxid: 0n,
+      supportCheckFor: () => async () => takesReadGroups,
+    },
     undefined,
   );
   const lost: string[] = [];
@@ -122,7 +130,22 @@ describe('a client', () => {
       isSuperUser: false,
       limit,
     });
-    await expect(session.get('/a')).rejects.toThrow('without checking the password, because it runs in FIPS mode');
+    await expect(session.get('/a')).rejects.toThrow('without checking the password, because it accepts only Kerberos');
+  });
+
+  it('sends no heartbeat during a login, because a server that requires SASL would reject it', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { client, written } = connected({ timeoutMs: 6000 });
+    await client.withSaslChannel(async () => {
+      vi.advanceTimersByTime(2000);
+      await nextTurn();
+    });
+    expect(written).toEqual([]);
+    vi.advanceTimersByTime(1000);
+    await nextTurn();
+    expect(written).toEqual([PING]);
+    client.drop();
   });
 
   it('completes each request exactly once, whatever the server sends', () => {
