@@ -10,11 +10,12 @@ interface HelpTopic extends TopicHelp {
 }
 
 const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command', 'exec-via', 'server-config', ...KUBE_SETTINGS];
+const LOGIN_FLAGS = ['auth-file', 'client-config', 'server-principal', 'super-user'];
 
 function sectionOf({ name, group }: FlagHelp): string {
   if (group === 'ENGINE') return 'CONTAINER ENGINE';
   if (name.startsWith('to-')) return 'SECOND ZOOKEEPER';
-  if (name.startsWith('tls-') || name === 'auth-file' || name === 'super-user') return 'CREDENTIALS';
+  if (name.startsWith('tls-') || LOGIN_FLAGS.includes(name)) return 'CREDENTIALS';
   return TARGET_FLAGS.includes(name) ? 'TARGET' : 'SESSION';
 }
 
@@ -45,7 +46,7 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
     section('TARGET'),
     section('CREDENTIALS'),
     {
-      text: 'Credentials are never arguments, which other users can see. Put them in a file or in ZKD_AUTH, such as digest:USER:PASSWORD or sasl:USER:PASSWORD.',
+      text: 'Credentials are never arguments, which other users can see. Put them in a file or in ZKD_AUTH, such as digest:USER:PASSWORD or sasl:USER:PASSWORD. ZKD_AUTH=kerberos uses the ticket of kinit.',
     },
     section('SESSION'),
     section('SECOND ZOOKEEPER'),
@@ -63,7 +64,7 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
     {
       title: 'ZKD',
       rows: [
-        ['ZKD_AUTH', 'Credentials, one scheme:credential per line. A remote ignores them.'],
+        ['ZKD_AUTH', 'Credentials, one scheme:credential per line, or "kerberos". A remote ignores them.'],
         ['ZKD_TLS_PASSPHRASE', 'Passphrase of an encrypted key or store.'],
         ['ZKD_DRY_RUN', 'If true, commands that remove or overwrite something only show what they would do.'],
         ['ZKD_DEBUG', 'If set, zkd prints stack traces and the errors that it ignores.'],
@@ -77,6 +78,7 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
         ['DOCKER_HOST', 'Selects the engine, as for docker. So does DOCKER_CONTEXT.'],
         ['DOCKER_CONFIG', 'Folder with the contexts and registry logins of docker.'],
         ['DOCKER_CERT_PATH', 'Folder with the TLS files for the engine. DOCKER_TLS_VERIFY turns verification on.'],
+        ['KRB5_CONFIG', 'Configuration of Kerberos. KRB5CCNAME selects the ticket cache.'],
         ['NO_COLOR', 'Turns colours and animation off. FORCE_COLOR turns colours on.'],
         ['CI', 'Turns animation off.'],
         ['VISUAL, EDITOR', 'The editor of "znode edit".'],

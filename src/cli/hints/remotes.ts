@@ -45,9 +45,10 @@ export function explainRemoteCredentials(error: ZkdError, { first, second, hasSe
   return error.suggesting([...fixes, ...error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion))]);
 }
 
-function describeCredentials({ name, access }: Remote, side: Side): Suggestion {
+function describeCredentials({ name, access, usesTicket }: Remote, side: Side): Suggestion {
   const file = access['auth-file'];
   const flag = `--${side}auth-file FILE`;
+  if (usesTicket) return `Remote "${name}" uses your Kerberos ticket: check it with klist, or pass ${flag}`;
   return file === undefined
     ? `Remote "${name}" has no credentials: pass ${flag}, or save them with "zkd remote add --replace"`
     : `Check the credentials of remote "${name}" in "${file}", or pass others with ${flag}`;

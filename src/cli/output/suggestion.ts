@@ -162,8 +162,10 @@ export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
   if (!(flags['to-connect'] ?? flags['to-cluster'] ?? flags['to-kube'])) return [first];
-  const sharesTls = (flags['to-connect'] ?? flags['to-kube']) && !(flags['to-tls-ca'] ?? flags['to-plain']);
-  const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !name.startsWith('tls')) : ACCESS_FLAGS;
+  const hasOwnTls = flags['to-tls-ca'] ?? flags['to-client-config'] ?? flags['to-plain'];
+  const sharesTls = (flags['to-connect'] ?? flags['to-kube']) && !hasOwnTls;
+  const isTlsFlag = (name: string): boolean => name.startsWith('tls') || name === 'client-config';
+  const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !isTlsFlag(name)) : ACCESS_FLAGS;
   const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...accessFlags];
   const overrides = Object.fromEntries(separateFlags.map((name) => [name, flags[`to-${name}`]]));
   return [first, { ...first, ...overrides }];

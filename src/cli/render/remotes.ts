@@ -17,6 +17,9 @@ export interface RemoteDocument {
   readonly kubePort: string | null;
   readonly chroot: string | null;
   readonly authFile: string | null;
+  readonly kerberos: boolean;
+  readonly serverPrincipal: string | null;
+  readonly clientConfig: string | null;
   readonly tlsCa: string | null;
   readonly tlsCert: string | null;
   readonly tlsKey: string | null;
@@ -24,7 +27,7 @@ export interface RemoteDocument {
   readonly tlsServerName: string | null;
 }
 
-export const remoteDocument = ({ name, connect, isProtected, access }: Remote): RemoteDocument => ({
+export const remoteDocument = ({ name, connect, isProtected, usesTicket, access }: Remote): RemoteDocument => ({
   name,
   connect: connect ?? '',
   protected: isProtected,
@@ -38,6 +41,9 @@ export const remoteDocument = ({ name, connect, isProtected, access }: Remote): 
   kubePort: access['kube-port'] ?? null,
   chroot: access.chroot ?? null,
   authFile: access['auth-file'] ?? null,
+  kerberos: usesTicket ?? false,
+  serverPrincipal: access['server-principal'] ?? null,
+  clientConfig: access['client-config'] ?? null,
   tlsCa: access['tls-ca'] ?? null,
   tlsCert: access['tls-cert'] ?? null,
   tlsKey: access['tls-key'] ?? null,
@@ -57,18 +63,24 @@ const describeTunnel = ({ via, viaCommand, kube }: RemoteDocument): string =>
 
 const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
 
+/** The list reads no files, so it cannot tell whether a client configuration turns TLS on. */
+function describeTls({ tlsCa, clientConfig }: RemoteDocument): string {
+  return tlsCa === null && clientConfig !== null ? 'see config' : yesOrNo(tlsCa !== null);
+}
+
 export const REMOTE_LIST: ListView<RemoteDocument> = {
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
     { title: 'CONNECT', cell: describeServers },
     { title: 'PROTECTED', cell: (remote) => yesOrNo(remote.protected) },
-    { title: 'AUTH', dropOrder: 1, cell: ({ authFile }) => yesOrNo(authFile !== null) },
-    { title: 'TLS', dropOrder: 2, cell: ({ tlsCa }) => yesOrNo(tlsCa !== null) },
+    { title: 'AUTH', dropOrder: 1, cell: ({ authFile, kerberos }) => yesOrNo(authFile !== null || kerberos) },
+    { title: 'TLS', dropOrder: 2, cell: describeTls },
     { title: 'VIA', dropOrder: 3, cell: describeTunnel },
     { title: 'AUTH FILE', wide: true, cell: ({ authFile }) => authFile ?? '-' },
     { title: 'TLS CA', wide: true, cell: ({ tlsCa }) => tlsCa ?? '-' },
     { title: 'TLS CERT', wide: true, cell: ({ tlsCert }) => tlsCert ?? '-' },
     { title: 'EXEC VIA', wide: true, cell: ({ execVia }) => execVia ?? '-' },
+    { title: 'CLIENT CONFIG', wide: true, cell: ({ clientConfig }) => clientConfig ?? '-' },
   ],
 };

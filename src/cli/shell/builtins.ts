@@ -86,7 +86,8 @@ async function addCredential(
 }
 
 function listIdentities(_: readonly string[], { session }: BuiltinContext): BuiltinResult {
-  const identities = session.credentials.map(({ scheme, credential }) => {
+  const identities = session.credentials.map(({ scheme, credential, kerberos }) => {
+    if (kerberos) return { scheme, user: kerberos.principal ?? null };
     // The credential of another scheme may be a secret as a whole.
     const hasUser = (scheme === 'digest' || scheme === 'sasl') && credential.includes(':');
     return { scheme, user: hasUser ? credential.slice(0, credential.indexOf(':')) : null };

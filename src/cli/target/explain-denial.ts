@@ -7,8 +7,9 @@ import {
   type Denial,
 } from '../../servers/connection/index.js';
 import { ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
-import { parentPath, RequestError, type Permission } from '../../zookeeper/index.js';
+import { parentPath, RequestError, type Permission, type ZooKeeperSession } from '../../zookeeper/index.js';
 
 export interface DeniedCommand extends ConnectedSession {
   /** Whether the servers belong to an ensemble that zkd manages on the engine, so that `--super-user` can work. */
@@ -60,12 +61,37 @@ export async function explainDenial(error: ZkdError, denied: ZkdError, command: 
     return error.suggesting([...others, reason]);
   }
   const denial = locateDenial(denied);
-  const explained = command.hasTwoSides ? error : await explainPassword(error, denial, command);
+  const explained = command.hasTwoSides ? error : await explainCredentials(error, denial, command);
   if (command.shellCredentials && !command.hasTwoSides) {
     const others = explained.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
     return explained.suggesting([USE_ADDAUTH, ...others, ...(command.isOwn ? [SHELL_AS_SUPER_USER] : [])]);
   }
   return explained.suggesting([...explained.suggestions, ...suggestSuperUser(denial, command)]);
+}
+
+async function explainCredentials(
+  error: ZkdError,
+  denial: Denial | undefined,
+  command: DeniedCommand,
+): Promise<ZkdError> {
+  const explained = await explainPassword(error, denial, command);
+  const credentials = command.shellCredentials ?? command.connection.credentials;
+  const usesSasl = credentials.some(({ scheme, kerberos }) => scheme === 'sasl' || kerberos);
+  return usesSasl ? withIdentity(explained, command.session) : explained;
+}
+
+/** Adds the identity that the server saw, which may differ from the principal: servers can remove host and realm. */
+async function withIdentity(error: ZkdError, session: ZooKeeperSession): Promise<ZkdError> {
+  const identities = await session.listIdentities().catch(ignoreError('The denial is reported without the identity'));
+  const id = identities?.find(({ scheme }) => scheme === 'sasl')?.id;
+  if (id === undefined) return error;
+  const identity = `sasl:${id}`;
+  const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
+  return new ZkdError(error.code, `${error.message}. The server knows you as ${identity}`, {
+    cause: error.cause,
+    details: { ...error.details, identity },
+    suggestions: [`Log in as a user that the ACL names, or have ${identity} added to the ACL`, ...others],
+  });
 }
 
 async function explainPassword(error: ZkdError, denial: Denial | undefined, command: DeniedCommand): Promise<ZkdError> {

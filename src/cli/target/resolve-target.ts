@@ -7,6 +7,7 @@ import { findRemote } from '../../servers/remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
 import { listRemoteNames } from '../hints/remotes.js';
+import { resolveTls } from './credentials.js';
 import { variableConflictError } from './ensemble-variables.js';
 import { parseKubeRequest, type KubeServers } from './kube.js';
 import { checkExecVia, parseRoute, rejectWithoutConnect } from './route.js';
@@ -29,7 +30,8 @@ export interface TargetContext {
 /** Returns the target of one side. Rejects with `usage` if the selection contradicts itself or is ambiguous. */
 export async function resolveTarget(selection: Selection, context: TargetContext): Promise<Target> {
   rejectConflictingFlags(selection);
-  const { side, remote, connect, access, credentials, tls } = selection;
+  const { side, remote, connect, access, credentials } = selection;
+  const tls = selection.tls && (await resolveTls(selection.tls, (text) => context.warn(text)));
   const kubeRequest = parseKubeRequest(access, side, tls !== undefined);
   const route = parseRoute(access, side);
   const execVia = access['exec-via'];

@@ -5,7 +5,8 @@
 import { ZkdError } from '../../errors.js';
 import { ACCESS_SETTINGS, findRemote, type AccessSettings, type Remote } from '../../servers/remotes/index.js';
 import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
-import { hasTls, type CredentialSource, type TlsSource } from './credentials.js';
+import { clientConfigSource } from './client-config.js';
+import { mayUseTls, type CredentialSource, type TlsSelection } from './credentials.js';
 import { FIRST_SIDE, variableOf, type Side } from './side.js';
 
 /** The parsed command line, and what the command can do with a target. */
@@ -35,7 +36,7 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
   readonly remote: Remote | undefined;
   readonly access: AccessSettings;
   readonly credentials: CredentialSource;
-  readonly tls: TlsSource | undefined;
+  readonly tls: TlsSelection | undefined;
 }
 
 /** The parsed flags of one side, without their prefix. */
@@ -52,8 +53,9 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
   const remote = acceptsAddresses ? findSelectedRemote(flags, input) : undefined;
   if (remote) {
     const access = overrideSettings(remote, flags);
-    const credentials = logsIn ? { file: access['auth-file'] } : {};
-    const tls = hasTls(access) ? { side, files: access } : undefined;
+    const readConfig = clientConfigSource(access['client-config']);
+    const credentials = logsIn ? { ...loginOf(access), usesTicket: remote.usesTicket, readConfig } : {};
+    const tls = mayUseTls(access) ? { side, files: access, readConfig } : undefined;
     const connect = remote.connect === undefined ? undefined : parseConnectString(remote.connect);
     return { ...common, remote, connect, chroot: chrootOf(connect, access), access, credentials, tls };
   }
@@ -62,14 +64,20 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
   const isNameExplicit = argument !== undefined || isExplicit('cluster') || isExplicit('kube');
   const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
   const { access } = flags;
-  const credentials = { file: access['auth-file'], variable: logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined };
-  const ownTls = hasTls(access)
-    ? { side, files: access, passphraseVariable: variableOf(side, 'tls-passphrase') }
+  const readConfig = clientConfigSource(access['client-config']);
+  const variable = logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined;
+  const credentials = { ...loginOf(access), variable, readConfig };
+  const ownTls = mayUseTls(access)
+    ? { side, files: access, readConfig, passphraseVariable: variableOf(side, 'tls-passphrase') }
     : undefined;
   // Addresses on the second side share the TLS files of the first. The keys of a remote go to no other servers.
   const sharesTls = (connect ?? access.kube) !== undefined && !flags.isPlain && !first?.remote;
   const tls = ownTls ?? (sharesTls ? first?.tls : undefined);
   return { ...common, remote: undefined, connect, chroot: chrootOf(connect, access), access, credentials, tls };
+}
+
+function loginOf(access: AccessSettings): CredentialSource {
+  return { file: access['auth-file'], serverPrincipal: access['server-principal'] };
 }
 
 function chrootOf(connect: ConnectTarget | undefined, { chroot = '/' }: AccessSettings): string | null {

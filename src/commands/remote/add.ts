@@ -8,8 +8,9 @@ import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { kubeFlags } from '../../cli/flags/target/kube.js';
+import { clientConfigFlag, serverPrincipalFlag } from '../../cli/flags/target/login.js';
 import { tlsFlags } from '../../cli/flags/target/tls.js';
-import { hasTls, loadCredentials, loadTls } from '../../cli/target/credentials.js';
+import { checkRemoteFiles } from '../../cli/target/check-remote-files.js';
 import { parseKubeRequest } from '../../cli/target/kube.js';
 import { checkExecVia, parseRoute } from '../../cli/target/route.js';
 import { FIRST_SIDE } from '../../cli/target/side.js';
@@ -71,7 +72,7 @@ function checkServers(flags: AccessSettings & { readonly connect?: ConnectTarget
 }
 
 /** Returns the settings to store. Rejects with `usage` if a later command could not use them. */
-async function readAccessSettings(flags: AccessSettings, warn: (text: string) => void): Promise<AccessSettings> {
+async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings> {
   const access: Record<string, string> = {};
   for (const setting of ACCESS_SETTINGS) {
     const value = flags[setting];
@@ -85,19 +86,18 @@ async function readAccessSettings(flags: AccessSettings, warn: (text: string) =>
     if (!/^\s*["']?\.\.?\//.test(flags[flag] ?? '')) continue;
     throw new ZkdError('usage', `The program of --${flag} depends on the working directory: use its absolute path`);
   }
-  await loadCredentials({ file: flags['auth-file'] }, { env: {}, warn });
-  if (hasTls(flags)) await loadTls({ side: FIRST_SIDE, files: flags }, {});
   return access;
 }
 
 /** Returns the flags that the stored remote has, and its replacement lacks. */
-function findDroppedFlags({ name, access, isProtected }: Remote, env: NodeJS.ProcessEnv): string[] {
+function findDroppedFlags({ name, access, usesTicket, isProtected }: Remote, env: NodeJS.ProcessEnv): string[] {
   try {
     const stored = findRemote(name, env);
     if (!stored) return [];
     const settings = ACCESS_SETTINGS.filter((setting) => stored.access[setting] && !access[setting]);
     const protection = stored.isProtected && !isProtected ? ['protect'] : [];
-    return [...protection, ...settings].map((setting) => `--${setting}`);
+    const ticket = stored.usesTicket && !usesTicket ? ['kerberos'] : [];
+    return [...protection, ...ticket, ...settings].map((setting) => `--${setting}`);
   } catch (error) {
     logIgnoredError('A damaged entry can be replaced', error);
     return [];
@@ -133,12 +133,15 @@ A remote stores the paths of credential files, never their contents. It ignores 
     protect: boolean({ summary: 'Require a confirmation for every change.' }),
     via: { ...asOwnFlag(externalServerFlags.via), summary: 'Connect through this SSH jump host.' },
     'exec-via': asOwnFlag(externalServerFlags['exec-via']),
-    'auth-file': string({ helpValue: 'FILE', summary: 'File with one scheme:credential per line.' }),
+    'auth-file': string({ helpValue: 'FILE', summary: 'JAAS file, keytab, or other file with credentials.' }),
+    kerberos: boolean({ summary: 'Log in with the ticket of kinit.', exclusive: ['auth-file'] }),
     replace: boolean({ summary: 'Replace all settings of an existing remote.' }),
     ...advanced({
       'via-command': externalServerFlags['via-command'],
       'server-config': externalServerFlags['server-config'],
       ...kubeDetailFlags,
+      ...clientConfigFlag,
+      ...serverPrincipalFlag,
       ...remoteTlsFlags,
       ...dryRunFlag,
       ...ignoredYesFlag,
@@ -150,11 +153,13 @@ A remote stores the paths of credential files, never their contents. It ignores 
     const { args, flags } = await this.parse(RemoteAdd);
     const name = parseClusterName(args.name, 'Remote name');
     checkServers(flags);
-    const settings = await readAccessSettings(flags, (text) => this.output.printWarning(text));
+    const settings = await readAccessSettings(flags);
+    await checkRemoteFiles(settings, flags.kerberos, (text) => this.output.printWarning(text));
     const access = await this.#withContext(settings);
     // oclif leaves an absent boolean flag undefined, although its type says otherwise.
     const isProtected = (flags.protect as boolean | undefined) === true;
-    const remote = { name, connect: flags.connect && formatConnectString(flags.connect), access, isProtected };
+    const connect = flags.connect && formatConnectString(flags.connect);
+    const remote: Remote = { name, connect, access, ...(flags.kerberos && { usesTicket: true }), isProtected };
     await this.#rejectEnsembleName(name, flags);
     const { planAddition } = await loadRemoteChanges();
     const files = remoteFiles(this.context.env);
@@ -166,7 +171,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
       `Remote "${name}" ${outcome}: ${describeServers(remoteDocument(remote))}${remote.isProtected ? ', protected' : ''}`,
     );
     this.#warnAboutDroppedFlags(droppedFlags);
-    this.#warnAboutIgnoredCredentials(access);
+    this.#warnAboutIgnoredCredentials(remote);
     // The name stands for the flags of this command, so the suggested command must not repeat them.
     this.output.suggestions.target = { topic: 'remote', explicit: {}, implied: {} };
     if (!this.isDryRun) this.output.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
@@ -203,9 +208,9 @@ A remote stores the paths of credential files, never their contents. It ignores 
     this.output.printWarning(`The remote ${verb} ${flags.join(', ')}, because --replace keeps no earlier setting`);
   }
 
-  #warnAboutIgnoredCredentials(access: AccessSettings): void {
+  #warnAboutIgnoredCredentials({ access, usesTicket }: Remote): void {
     const { ZKD_AUTH: credentials, ZKD_AUTH_FILE: file } = this.context.env;
-    if (access['auth-file'] !== undefined || !(credentials || file)) return;
+    if (access['auth-file'] !== undefined || usesTicket || !(credentials || file)) return;
     this.output.printWarning(`The remote has no credentials, and ignores ${file ? 'ZKD_AUTH_FILE' : 'ZKD_AUTH'}`);
   }
 }

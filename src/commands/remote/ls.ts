@@ -10,6 +10,7 @@ interface LsResult {
   readonly remotes: readonly RemoteDocument[];
   readonly file: string;
   readonly platformFile: string;
+  readonly loginFile: string;
 }
 
 export default class RemoteLs extends ZkdCommand<LsResult> {

@@ -1,33 +1,77 @@
 /** Reads the credentials of sessions. */
 import { ZkdError } from '../../errors.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { decodeLines, splitLines } from '../../runtime/text/decode-text.js';
-import type { SessionOptions } from '../../zookeeper/index.js';
+import { decodeLines, decodeText, splitLines } from '../../runtime/text/decode-text.js';
+import { kerberosCredential, type Credential } from '../../zookeeper/index.js';
+import type { LoginFileOptions } from './java-files/read-login.js';
 
-export type Credentials = NonNullable<SessionOptions['auth']>;
+export type Credentials = readonly Credential[];
 
-/**
- * Parses credentials, one `scheme:credential` per line. Ignores empty lines, lines that start with `#`, and spaces
- * around a line. Errors never contain the credentials.
- */
-export function parseCredentials(text: string, source: string): Credentials {
-  const lines = splitLines(text).map((line, index) => ({ line: line.trim(), number: index + 1 }));
-  return lines
-    .filter(({ line }) => line !== '' && !line.startsWith('#'))
-    .map(({ line, number: lineNumber }) => {
-      const match = /^([a-z][\w-]*):(.+)$/i.exec(line);
-      if (!match)
-        throw new ZkdError(
-          'usage',
-          `${source}, line ${lineNumber}: the credential is not valid: use scheme:credential, such as digest:user:password`,
-        );
-      return { scheme: match[1] ?? '', credential: match[2] ?? '' };
-    });
+interface Line {
+  readonly text: string;
+  readonly number: number;
 }
 
-/** Reads credentials from a file; rejects with `usage` if it is unreadable. */
-export async function readCredentials(path: string): Promise<Credentials> {
+const CREDENTIAL = /^([a-z][\w-]*):(.+)$/i;
+const KERBEROS = /^kerberos(?::(.*))?$/i;
+/** The keys of Solr's file, which a colon may follow as well. */
+const SOLR_KEY = /^zkDigest/;
+
+/** Returns the lines without the spaces around them, except for empty lines and those that start with `#`. */
+function listLines(text: string): Line[] {
+  const lines = splitLines(text).map((line, index) => ({ text: line.trim(), number: index + 1 }));
+  return lines.filter((line) => line.text !== '' && !line.text.startsWith('#'));
+}
+
+function parseLine({ text, number: lineNumber }: Line, source: string): Credential {
+  const invalid = (advice: string): ZkdError =>
+    new ZkdError('usage', `${source}, line ${lineNumber}: the credential is not valid: ${advice}`);
+  const kerberos = KERBEROS.exec(text);
+  if (kerberos) {
+    const principal = kerberos[1]?.trim() || undefined;
+    if (principal?.includes(':')) throw invalid('Kerberos takes no password here. Run kinit, and use only "kerberos"');
+    return kerberosCredential({ principal });
+  }
+  const match = CREDENTIAL.exec(text);
+  if (!match) throw invalid('use scheme:credential, such as digest:user:password');
+  return { scheme: match[1] ?? '', credential: match[2] ?? '' };
+}
+
+/**
+ * Parses credentials, one `scheme:credential` or `kerberos` per line. Ignores empty lines, lines that start with `#`,
+ * and spaces around a line. Errors never contain the credentials.
+ */
+export function parseCredentials(text: string, source: string): Credentials {
+  const credentials = listLines(text).map((line) => parseLine(line, source));
+  const logins = credentials.filter(({ scheme, kerberos }) => scheme === 'sasl' || kerberos);
+  if (logins.length > 1 && logins.some(({ kerberos }) => kerberos))
+    throw new ZkdError('usage', `${source} has Kerberos and another SASL login, but a session can have only one`);
+  return credentials;
+}
+
+const isOwnFormat = (text: string): boolean =>
+  listLines(text).every(
+    (line) => (CREDENTIAL.test(line.text) || KERBEROS.test(line.text)) && !SOLR_KEY.test(line.text),
+  );
+
+/**
+ * Reads credentials from a file in zkd's own format, a JAAS file, a keytab or Solr's file. Rejects with `usage` if it
+ * is unreadable.
+ */
+export async function readCredentials(path: string, options: LoginFileOptions): Promise<Credentials> {
   const bytes = await readFileAtMost(path, { label: 'The credentials', maxKilobytes: 64 });
+  const text = decodeText(bytes);
+  if (text === undefined || !isOwnFormat(text)) {
+    const { readJavaLogin } = await import('./java-files/read-login.js');
+    const credentials = await readJavaLogin(bytes, path, options);
+    if (credentials) return credentials;
+  }
   const source = `File ${JSON.stringify(path)}`;
-  return parseCredentials(decodeLines(bytes, source).join('\n'), source);
+  const credentials = parseCredentials(decodeLines(bytes, source).join('\n'), source);
+  // /dev/null is the way to turn off the credentials of a remote or a variable.
+  if (credentials.length === 0 && path !== '/dev/null')
+    options.warn(
+      `The credentials file ${JSON.stringify(path)} is empty or has only comments, so zkd does not authenticate`,
+    );
+  return credentials;
 }

@@ -20,6 +20,10 @@ export {
 /** Loads the reader of TLS files, which only commands with TLS flags need. */
 export const loadTlsFiles = () => import('./tls-files.js');
 
+/** Loads the reader of the properties of Java clients, which only commands with --client-config need. */
+export const loadClientConfig = () => import('./java-files/client-config.js');
+export type { ClientConfig, StoreSettings } from './java-files/client-config.js';
+
 /** Loads the tunnel, which only commands with --via or --via-command need. */
 export const loadTunnel = () => import('./tunnel/program-tunnel.js');
 export type { ProgramTunnel } from './tunnel/program-tunnel.js';

@@ -55,10 +55,16 @@ export function planAddition(request: AddRequest): ChangePlan<AddAction> {
   };
 }
 
-/** The new entry is written before an old one in the other file is removed, so that a kill loses no remote. */
+/** Returns the file for a remote. Releases that would misread the remote do not read that file. */
+function fileFor({ access, usesTicket }: Remote, files: RemoteFiles): string {
+  if (usesTicket || (access['client-config'] ?? access['server-principal']) !== undefined) return files.loginFile;
+  return (access.kube ?? access['exec-via']) === undefined ? files.file : files.platformFile;
+}
+
+/** The new entry is written before an old one in another file is removed, so that a kill loses no remote. */
 function withRemote(current: readonly StoredRemotes[], { files, remote }: AddRequest): StoredRemotes[] {
-  const { name, access } = remote;
-  const path = (access.kube ?? access['exec-via']) === undefined ? files.file : files.platformFile;
+  const { name } = remote;
+  const path = fileFor(remote, files);
   const added = current
     .filter(({ file }) => file === path)
     .map((stored) => ({ ...stored, entries: new Map(stored.entries).set(name, toEntry(remote)) }));

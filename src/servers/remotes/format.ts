@@ -1,5 +1,5 @@
 /**
- * The format of both remotes files. Each is a JSON object with `version` and `remotes`, which maps each name to the
+ * The format of all remotes files. Each is a JSON object with `version` and `remotes`, which maps each name to the
  * values of the flags of `remote add`. Pure.
  */
 import { isAbsolute } from 'node:path';
@@ -54,8 +54,13 @@ export function formatRemotes({ entries, otherFields }: StoredRemotes): string {
   return `${JSON.stringify({ version: FORMAT_VERSION, ...otherFields, remotes }, null, 2)}\n`;
 }
 
-export function toEntry({ connect, access, isProtected }: Remote): Fields {
-  return { ...(connect !== undefined && { connect }), ...access, protect: isProtected };
+export function toEntry({ connect, access, usesTicket, isProtected }: Remote): Fields {
+  return {
+    ...(connect !== undefined && { connect }),
+    ...access,
+    ...(usesTicket && { kerberos: true }),
+    protect: isProtected,
+  };
 }
 
 /** Returns the remote with this name, or undefined if there is none. Throws `usage` if its entry is damaged. */
@@ -65,12 +70,13 @@ export function remoteIn({ file, entries }: StoredRemotes, name: string): Remote
   const invalidField = (field: string, expected: string): ZkdError =>
     damagedFileError(file, `"${field}" of remote "${name}" is not ${expected}`);
   if (!isObject(entry)) throw damagedFileError(file, `remote "${name}" is not an object`);
-  const { connect, protect = false } = entry;
+  const { connect, protect = false, kerberos = false } = entry;
   const isOnKubernetes = connect === undefined && 'kube' in entry;
   if (!isOnKubernetes && typeof connect !== 'string') throw invalidField('connect', 'a string');
   // Without its context, a remote would follow the current one.
   if ('kube' in entry && !entry['kube-context']) throw invalidField('kube-context', 'the name of a context');
   if (typeof protect !== 'boolean') throw invalidField('protect', 'true or false');
+  if (typeof kerberos !== 'boolean') throw invalidField('kerberos', 'true or false');
   const access: Record<string, string> = {};
   for (const setting of ACCESS_SETTINGS) {
     const value = entry[setting];
@@ -81,5 +87,11 @@ export function remoteIn({ file, entries }: StoredRemotes, name: string): Remote
   // A relative path would select another file in each working directory.
   const relative = FILE_SETTINGS.find((setting) => setting in access && !isAbsolute(access[setting] ?? ''));
   if (relative) throw invalidField(relative, 'an absolute path');
-  return { name, connect: typeof connect === 'string' ? connect : undefined, access, isProtected: protect };
+  return {
+    name,
+    connect: typeof connect === 'string' ? connect : undefined,
+    access,
+    ...(kerberos && { usesTicket: true }),
+    isProtected: protect,
+  };
 }

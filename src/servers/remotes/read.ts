@@ -13,18 +13,21 @@ export interface RemoteFiles {
   readonly file: string;
   /** Has the remotes with `--kube` or `--exec-via`. Release 0.3.0 would misread them, or reject the whole file. */
   readonly platformFile: string;
+  /** Has the remotes with Kerberos settings or `--client-config`. Release 0.4.0 would connect without these. */
+  readonly loginFile: string;
 }
 
 export function remoteFiles(env: NodeJS.ProcessEnv): RemoteFiles {
   return {
     file: userFile('config', env, 'remotes.json'),
     platformFile: userFile('config', env, 'platform-remotes.json'),
+    loginFile: userFile('config', env, 'login-remotes.json'),
   };
 }
 
-/** Reads both files. A missing file has no remotes. */
-export function readRemotes({ file, platformFile }: RemoteFiles): StoredRemotes[] {
-  return [file, platformFile].map((path) => parseRemotes(readText(path), path));
+/** Reads all files. A missing file has no remotes. */
+export function readRemotes({ file, platformFile, loginFile }: RemoteFiles): StoredRemotes[] {
+  return [file, platformFile, loginFile].map((path) => parseRemotes(readText(path), path));
 }
 
 function readText(file: string): string {
@@ -36,7 +39,7 @@ function readText(file: string): string {
   }
 }
 
-/** Returns all remotes, sorted by name. A name that is in both files is listed twice. */
+/** Returns all remotes, sorted by name. A name that is in two files is listed twice. */
 export function listRemotes(env: NodeJS.ProcessEnv): Remote[] {
   const remotes = readRemotes(remoteFiles(env)).flatMap((stored) =>
     [...stored.entries.keys()].flatMap((name) => remoteIn(stored, name) ?? []),
@@ -55,11 +58,12 @@ export function findRemote(name: string, env: NodeJS.ProcessEnv): Remote | undef
   }
 }
 
-/** Both files have a name if release 0.3.0 has added it again, or if zkd was killed while it replaced the remote. */
+/** Two files have a name if an older release has added it again, or if zkd was killed while it replaced the remote. */
 export function selectRemote(files: readonly StoredRemotes[], name: string): Remote | undefined {
   const [remote, other] = files.flatMap((stored) => remoteIn(stored, name) ?? []);
   if (!other) return remote;
-  const paths = files.map(({ file }) => `"${file}"`).join(' and ');
+  const holders = files.filter(({ entries }) => entries.has(name));
+  const paths = holders.map(({ file }) => `"${file}"`).join(' and ');
   throw new ZkdError('usage', `There are two remotes named "${name}", in ${paths}`, {
     suggestions: [
       advice`To compare them: ${cmd`zkd remote ls --output wide`}`,

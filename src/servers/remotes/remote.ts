@@ -1,7 +1,14 @@
 /** The settings of a remote. Each has the name of the flag that it stands for. */
 
 /** The settings that are absolute paths of files. A remote stores these paths, and never what the files contain. */
-export const FILE_SETTINGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls-passphrase-file'] as const;
+export const FILE_SETTINGS = [
+  'auth-file',
+  'client-config',
+  'tls-ca',
+  'tls-cert',
+  'tls-key',
+  'tls-passphrase-file',
+] as const;
 
 /** The settings that select a ZooKeeper on Kubernetes, instead of a connection string. */
 export const KUBE_SETTINGS = ['kube', 'kube-context', 'kube-container', 'kube-port', 'chroot'] as const;
@@ -10,6 +17,7 @@ export const KUBE_SETTINGS = ['kube', 'kube-context', 'kube-container', 'kube-po
 export const ACCESS_SETTINGS = [
   ...FILE_SETTINGS,
   'tls-server-name',
+  'server-principal',
   'via',
   'via-command',
   'exec-via',
@@ -24,6 +32,8 @@ export interface Remote {
   /** The connection string, or undefined if `access` selects a ZooKeeper on Kubernetes. */
   readonly connect: string | undefined;
   readonly access: AccessSettings;
+  /** Present if the remote logs in with the user's Kerberos ticket. */
+  readonly usesTicket?: true;
   /** Whether every change requires a confirmation. */
   readonly isProtected: boolean;
 }

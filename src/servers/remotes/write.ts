@@ -19,7 +19,7 @@ export function toWriteError(error: unknown): ZkdError {
 /** Returns the files that a change rewrites, with their new entries, in the order in which they are written. */
 type Update = (current: readonly StoredRemotes[]) => readonly StoredRemotes[];
 
-/** Applies `update` to the current files. One lock covers both. */
+/** Applies `update` to the current files. One lock covers all of them. */
 export async function updateRemotes(files: RemoteFiles, update: Update): Promise<void> {
   const lock = `${files.file}.lock`;
   await acquireLock(lock).catch((error: unknown) => Promise.reject(toWriteError(error)));

@@ -211,6 +211,7 @@ describe('the remotes file', () => {
       remotes: [],
       file: '/nonexistent/.config/zkd/remotes.json',
       platformFile: '/nonexistent/.config/zkd/platform-remotes.json',
+      loginFile: '/nonexistent/.config/zkd/login-remotes.json',
     });
   });
 });

@@ -1,5 +1,6 @@
 /** The `--connect`, `--kube`, TLS and tunnel flags of commands that otherwise work on ensembles that zkd manages. */
 import { kubeFlags } from './kube.js';
+import { clientConfigFlag } from './login.js';
 import { sessionFlags } from './session.js';
 import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
@@ -18,6 +19,7 @@ const dependentTlsFlags = Object.fromEntries(
  */
 export const externalServerFlags = withoutVariables({
   connect: sessionFlags.connect,
+  ...clientConfigFlag,
   ...dependentTlsFlags,
   ...viaFlags,
   ...kubeFlags,

@@ -6,6 +6,7 @@ import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
 import { durationFlag } from '../common/duration.js';
 import { kubeFlags, otherSideKubeFlags } from './kube.js';
+import { clientConfigFlag, otherSideLoginFlags, serverPrincipalFlag } from './login.js';
 import { otherSideViaFlags, viaFlags } from './via.js';
 
 const GROUP = 'ZOOKEEPER';
@@ -48,9 +49,12 @@ export const sessionFlags = {
   'auth-file': string({
     env: 'ZKD_AUTH_FILE',
     helpValue: 'FILE',
-    summary: 'File with credentials, one scheme:credential per line. [default: the value of ZKD_AUTH]',
+    summary:
+      'JAAS file, keytab, credentials of Solr, or file with one scheme:credential per line. [default: the value of ZKD_AUTH]',
     helpGroup: GROUP,
   }),
+  ...clientConfigFlag,
+  ...serverPrincipalFlag,
   ...tlsFlags,
   ...viaFlags,
   ...kubeFlags,
@@ -89,6 +93,7 @@ export const otherSideFlags = {
     summary: 'File with credentials for the second ZooKeeper. [default: none]',
     helpGroup: GROUP,
   }),
+  ...otherSideLoginFlags,
   ...otherSideTlsFlags,
   ...otherSideViaFlags,
   ...otherSideKubeFlags,

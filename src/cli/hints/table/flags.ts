@@ -82,10 +82,11 @@ const printsWithout =
 
 const USE_SETTINGS = 'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java';
 const SERVER_FLAGS = '-server --server --servers --zookeeper --endpoints -z --zk-host';
+const LOGIN_FLAGS = '--auth-file --client-config -client-configuration';
 
 /** The flags that may come before the command, as they do in docker, kubectl and zkCli.sh. */
 export const LEADING_FLAGS = {
-  withValue: `${SERVER_FLAGS} --connect --cluster --auth-file --timeout --context --docker-host -H`.split(' '),
+  withValue: `${SERVER_FLAGS} ${LOGIN_FLAGS} --connect --cluster --timeout --context --docker-host -H`.split(' '),
   switches: ['--json', '--no-color', '--quiet', '-q'],
 };
 
@@ -136,6 +137,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
   // zkCli.sh and Solr
   alias(SERVER_FLAGS, hasFlag('connect'), '--connect', anyValue),
+  alias('-client-configuration --zk-tls-config-file', hasFlag('client-config'), '--client-config', anyValue),
   alias('-v', hasFlag('version'), '--version', wholeNumber),
   alias('-c', isCommand('znode create'), '--container'),
   alias('-t', isCommand('znode create'), '--ttl', durationIn('ms')),
