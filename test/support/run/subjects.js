@@ -58,6 +58,11 @@ export const SUBJECTS = [
   },
   { tests: e2e('tunnel'), sources: [TUNNELS, ...commands('cluster/', 'znode/')] },
 
+  {
+    tests: e2e('kerberos'),
+    sources: ['src/kerberos-helper.ts', ...commands('cluster/', 'lock/', 'remote/', 'znode/')],
+  },
+
   // Tests of what no command imports.
   { tests: e2e('ui'), sources: ['src/ui/page/'] },
   { tests: e2e('help', 'examples', 'terminal'), sources: ['src/cli/help', ...commands('help.ts')] },
