@@ -20,7 +20,7 @@ export interface KerberosServer {
 export interface KerberosServers {
   readonly servers: readonly [KerberosServer, ...KerberosServer[]];
   readonly connect: string;
-  /** The stores of servers and clients. The certificate is only for the name `localhost`. */
+  /** The stores of servers and clients, in JKS and PKCS12. The certificate is only for the name `localhost`. */
   readonly keyStore: string;
   readonly trustStore: string;
   waitUntilServing(): Promise<void>;
@@ -31,19 +31,11 @@ export const kerberosSection = (name: string, options: string): string =>
   `${name} {\n  com.sun.security.auth.module.Krb5LoginModule required\n  ${options};\n};\n`;
 
 async function createStores(folder: string): Promise<Pick<KerberosServers, 'keyStore' | 'trustStore'>> {
-  const keyStore = join(folder, 'keys.p12');
+  const keyStore = join(folder, 'keys.jks');
   const trustStore = join(folder, 'trust.p12');
-  const keys = ['-keystore', keyStore, '-storepass', KEY_STORE_PASSWORD];
-  await execa('keytool', [
-    '-genkeypair',
-    '-keyalg',
-    'EC',
-    '-dname',
-    'CN=localhost',
-    '-ext',
-    'san=dns:localhost',
-    ...keys,
-  ]);
+  const keys = ['-storetype', 'JKS', '-keystore', keyStore, '-storepass', KEY_STORE_PASSWORD];
+  const owner = ['-dname', 'CN=localhost', '-ext', 'san=dns:localhost'];
+  await execa('keytool', ['-genkeypair', '-keyalg', 'EC', '-keypass', KEY_STORE_PASSWORD, ...owner, ...keys]);
   const { stdout: certificate } = await execa('keytool', ['-exportcert', '-rfc', ...keys]);
   const trust = ['-keystore', trustStore, '-storepass', TRUST_STORE_PASSWORD];
   await execa('keytool', ['-importcert', '-noprompt', ...trust], { input: certificate });
