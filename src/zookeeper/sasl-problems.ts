@@ -37,10 +37,10 @@ export function withManagedFipsAdvice(error: unknown, cluster: string): unknown 
   if (!(error instanceof ZkdError)) return error;
   const disable = advice`${FIPS_MODE}. To accept them: ${cmd`zkd cluster up ${cluster} --set fips-mode=false`}`;
   const loadJaas = '--java-options=-Djava.security.auth.login.config=/conf/jaas.conf';
-  const configure = cmd`zkd cluster up ${cluster} --image IMAGE ${loadJaas} --set fips-mode=false`;
+  const configure = cmd`zkd cluster up ${cluster} --volume ./jaas.conf:/conf/jaas.conf:ro ${loadJaas} --set fips-mode=false`;
   const managed = new Map<Suggestion, Suggestion>([
     [DISABLE_IF_DIGEST, advice`${IF_DIGEST}${disable}`],
-    [CONFIGURE_SASL, advice`Build an image with a DigestLoginModule in /conf/jaas.conf, and run: ${configure}`],
+    [CONFIGURE_SASL, advice`Write a jaas.conf with a DigestLoginModule, and run: ${configure}`],
   ]);
   if (!error.suggestions.some((suggestion) => managed.has(suggestion))) return error;
   return error.suggesting(error.suggestions.map((suggestion) => managed.get(suggestion) ?? suggestion));

@@ -43,7 +43,7 @@ it.each([
   expect(stderr).toContain('using ZooKeeper 3.9.3 instead');
   expect(stdout).toBe(`built ${repository}:3.9 (ZooKeeper 3.9.3)`);
 
-  const script = `import { warnAboutFallback } from '${IMAGES}'; await warnAboutFallback('${selectEndpoint().host}')`;
+  const script = `import { warnAboutFallback } from '${IMAGES.href}'; await warnAboutFallback('${selectEndpoint().host}')`;
   const warning = await execa('node', ['--input-type=module', '--eval', script], { env });
   expect(warning.stdout).toContain(`warning: ${repository}:3.9 has ZooKeeper 3.9.3`);
 });

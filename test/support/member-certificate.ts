@@ -1,5 +1,6 @@
 import { issueMember } from '../../src/cluster/member/certificates.js';
-import { formatIdentity, parseKeys, TLS_FILE } from '../../src/cluster/model/keys.js';
+import { formatIdentity, parseKeys } from '../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../src/cluster/model/names.js';
 import type { Engine } from '../../src/engine/index.js';
 
 /** Restarts a member of a secure ensemble with a certificate that is valid for this time, which may be negative. */

@@ -5,7 +5,8 @@
 import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { replaceTrustStore } from '../member/trust-store.js';
-import { TLS_FILE, type Identity } from '../model/keys.js';
+import { type Identity } from '../model/keys.js';
+import { TLS_FILE } from '../model/names.js';
 import type { DesiredMember } from '../model/members.js';
 import { ZKD_USER } from '../model/security.js';
 import { addToTrustStore } from '../model/trust-store.js';

@@ -1,6 +1,6 @@
 /** The settings with which clients connect to a secure ensemble. Pure. */
 import { asShellWord, escapeCharacter } from '../../runtime/text/encode-text.js';
-import { TLS_FILE } from '../model/keys.js';
+import { TLS_FILE } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { usesTls } from '../model/security.js';
 

@@ -1,15 +1,8 @@
 /** Describes the files of a member. */
 import type { FileEntry } from '../../engine/index.js';
-import {
-  formatIdentity,
-  formatKeys,
-  formatTrustStore,
-  TLS_FILE,
-  trustedCaCertificate,
-  type Keys,
-} from '../model/keys.js';
+import { formatIdentity, formatKeys, formatTrustStore, trustedCaCertificate, type Keys } from '../model/keys.js';
 import type { DesiredMember } from '../model/members.js';
-import { INITIALIZE_FILE, MYID_FILE } from '../model/names.js';
+import { TLS_FILE, INITIALIZE_FILE, MYID_FILE } from '../model/names.js';
 import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { formatJavaSettings } from './client-settings.js';

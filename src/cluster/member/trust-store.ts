@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { TLS_FILE } from '../model/keys.js';
+import { TLS_FILE } from '../model/names.js';
 import type { UserCertificate } from '../model/security.js';
 import { withOnlyUsers } from '../model/trust-store.js';
 import { FILE_OWNER } from './files.js';

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { ADMIN_ZOO_CFG, hasAdminServer } from '../model/admin-server.js';
 import { hasAlias, omitsClientParts } from '../model/alias.js';
-import { TLS_FILE } from '../model/keys.js';
+import { TLS_FILE } from '../model/names.js';
 import { isStandalone, serverLines, desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isTlsOnly, type Security } from '../model/security.js';

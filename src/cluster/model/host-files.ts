@@ -2,7 +2,7 @@
 import { posix, resolve } from 'node:path';
 import type { VolumeMount } from '../../engine/index.js';
 import { InvalidValueError, invalidValue } from '../../errors.js';
-import { TLS_FILE } from './keys.js';
+import { TLS_FILE } from './names.js';
 import type { ValueKind } from './setting-values.js';
 
 export interface HostFile {

@@ -27,19 +27,6 @@ export interface Keys {
   readonly former: readonly FormerCa[];
 }
 
-export const TLS_FILE = {
-  keys: '/conf/zkd-keys',
-  /**
-   * The file with the new keys during a rotation. It is written before the ensemble's record changes, and is needed
-   * until the file `keys` contains the new keys.
-   */
-  nextKeys: '/conf/zkd-next-keys',
-  member: '/conf/member.pem',
-  ca: '/conf/ca.pem',
-  users: '/conf/users.pem',
-  zkCli: '/conf/zkcli.cfg',
-} as const;
-
 /** Returns the name of the swarm secret that stores the keys even while the ensemble has no members. */
 export const keysSecretName = ({ cluster, ensemble }: EnsembleRecord, generation: number): string =>
   `zkd-${cluster}-keys-${ensemble}${generation === FIRST_GENERATION ? '' : `-${generation}`}`;

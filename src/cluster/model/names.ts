@@ -141,6 +141,18 @@ export const restoreVolumeName = (cluster: string, restore: string): string => `
 export const rollContainerName = (cluster: string): string => `zkd-${cluster}-roll`;
 /** Returns the mount point of a member's volume, which is the same as in the official image. */
 export const volumeTarget = (kind: VolumeKind): string => `/${kind}`;
+export const TLS_FILE = {
+  keys: '/conf/zkd-keys',
+  /**
+   * The file with the new keys during a rotation. It is written before the ensemble's record changes, and is needed
+   * until the file `keys` contains the new keys.
+   */
+  nextKeys: '/conf/zkd-next-keys',
+  member: '/conf/member.pem',
+  ca: '/conf/ca.pem',
+  users: '/conf/users.pem',
+  zkCli: '/conf/zkcli.cfg',
+} as const;
 export const MYID_FILE = '/data/myid';
 /** The marker file that allows a server to start without data for the first time. The server removes it. */
 export const INITIALIZE_FILE = '/datalog/initialize';

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { Engine, ContainerSummary } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
-import { TLS_FILE } from '../model/keys.js';
+import { TLS_FILE } from '../model/names.js';
 import { readRecord } from '../model/record.js';
 import { hasIgnoredReload, parseTrustStore, type TrustedUsers } from '../model/trust-store.js';
 

@@ -5,7 +5,6 @@
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
-import type { ContainerInspectInfo } from 'dockerode';
 import { ZkdError } from '../../errors.js';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import { readTar } from '../../runtime/streams/tar.js';
@@ -62,25 +61,29 @@ async function openArchive(
   } catch (error) {
     if (!isNotFound(error)) throw error;
     // A 404 can mean a missing path or a missing container. Its message varies between engines, and a HEAD response has
-    // none. So inspect the container, which throws if it is missing.
-    await requireHostPaths(docker, await docker.getContainer(id).inspect());
+    // none. So check the container.
+    await requireReadableContainer(docker, id);
     return undefined;
   }
 }
 
 const isNotFound = (error: unknown): boolean => error instanceof EngineApiError && error.status === 404;
 
-/** Rejects if a mounted path is gone from the host. Docker then reports every file of the container as missing. */
-async function requireHostPaths(docker: DockerClient, { Id, Name, Mounts }: ContainerInspectInfo): Promise<void> {
+/**
+ * Rejects if the container is missing, or if a mounted path is gone from the host. In both cases, Docker reports every
+ * file of the container as missing.
+ */
+async function requireReadableContainer(docker: DockerClient, id: string): Promise<void> {
+  const { Name, Mounts } = await docker.getContainer(id).inspect();
   const paths = Mounts.filter(({ Type }) => Type === 'bind').map(({ Source }) => Source);
   if (paths.length === 0) return;
   try {
-    const root = (await docker.getContainer(Id).infoArchive(pathQuery('/'))) as IncomingMessage;
+    const root = (await docker.getContainer(id).infoArchive(pathQuery('/'))) as IncomingMessage;
     root.resume();
   } catch (error) {
     if (!isNotFound(error)) throw error;
     // The container may have been removed in the meantime.
-    await docker.getContainer(Id).inspect();
+    await docker.getContainer(id).inspect();
     const container = posix.basename(Name);
     throw new ZkdError('failure', `Cannot read the files of container ${container}: a mounted host path is missing`, {
       suggestions: [`Put the missing path back on the engine's host. The container mounts ${paths.join(', ')}`],

@@ -179,9 +179,9 @@ async function checkAnonymousWrites(
 ): Promise<boolean | undefined> {
   const options = { timeoutMs: PROBE_TIMEOUT_MS, signal };
   if (address.tls?.cert) {
-    const { ca, serverName } = address.tls;
+    const { ca, serverName, acceptsAnyName } = address.tls;
     const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, options);
-    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, options);
+    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName, acceptsAnyName } }, options);
     const attempts = [withoutTls, withoutCertificate];
     if (attempts.every(({ outcome }) => outcome === 'closed')) return false;
     if (attempts.every(({ outcome }) => outcome !== 'done')) return undefined;

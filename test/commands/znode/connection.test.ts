@@ -137,7 +137,7 @@ describe('the ensemble', () => {
     const { explanation, suggestions } = SASL_PROBLEMS['no-challenge'];
     const openError = new ZkdError('denied', explanation, { suggestions });
     const { stderr } = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
-    expect(stderr).toMatch(/zkd cluster up dev --image IMAGE --java-options=\S+jaas\.conf'? --set fips-mode=false/);
+    expect(stderr).toMatch(/zkd cluster up dev --volume \S+ --java-options=\S+jaas\.conf.? --set fips-mode=false/);
   });
 
   it('causes exit code 6 if it cannot be reached', async () => {

@@ -47,7 +47,7 @@ describe('a command in a member', () => {
   it('connects zkCli.sh to the member, and names its address to a command that expects port 2181', async () => {
     expect(await zkd(argv('zkCli.sh', 'ls', '/zookeeper'))).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining('[config, quota]'),
+      stdout: expect.stringContaining('[config, quota]') as string,
     });
     const { stderr } = await zkd(['cluster', 'exec', name, '--member', '2', '--', 'echo', 'localhost:2181']);
     expect(stderr).toContain(`Member 2 listens on zkd-${name}-2:`);

@@ -59,7 +59,13 @@ it('a file that the servers could not read is reported before anything is create
   const name = ensembles.name();
   await writeFile(join(folder, 'private'), JAAS, { mode: 0o000 });
   const upWith = (file: string) => zkd(['cluster', 'up', name, ...SINGLE, '-v', `${join(folder, file)}:/etc/a:ro`]);
-  expect(await upWith('missing')).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('does not exist') });
-  expect(await upWith('private')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('may not read') });
+  expect(await upWith('missing')).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringContaining('does not exist') as string,
+  });
+  expect(await upWith('private')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('may not read') as string,
+  });
   await expectNothingLeft(name);
 });

@@ -4,9 +4,9 @@
  */
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
-import { parseKeys, TLS_FILE } from '../../model/keys.js';
+import { parseKeys } from '../../model/keys.js';
 import { memberIds } from '../../model/members.js';
-import { LABEL } from '../../model/names.js';
+import { TLS_FILE, LABEL } from '../../model/names.js';
 import { parseRecordFile, RECORD_FILE, revisionOf } from '../../model/record-file.js';
 import { checkSchema, latestRecord, SETTINGS_VOLUME, type EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, withKeyGeneration } from '../../model/rotation.js';

@@ -53,7 +53,10 @@ it.each([
 
 it('reports a store that was saved as text as damaged', async () => {
   const bytes = await readFile(join(folder, 'rsa.jks'));
-  await writeFile(join(folder, 'text.jks'), Buffer.concat([bytes.subarray(0, 4), Buffer.from(`${bytes.subarray(4)}`)]));
+  await writeFile(
+    join(folder, 'text.jks'),
+    Buffer.concat([bytes.subarray(0, 4), Buffer.from(bytes.toString('utf8', 4))]),
+  );
   expect((await failureOf(read('text.jks', undefined, []))).message).toContain('is a damaged JKS store');
 });
 

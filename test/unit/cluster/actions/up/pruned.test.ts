@@ -5,7 +5,7 @@ import { UP_WITH_STORED_SETTINGS } from '../../../../../src/cluster/actions/up/u
 import { bringUp, listClusters, readEnvironment, type UpRequest } from '../../../../../src/cluster/index.js';
 import { saveRecord } from '../../../../../src/cluster/apply/save-record.js';
 import { removeVolumes as removeEnsembleVolumes } from '../../../../../src/cluster/apply/remove-volumes.js';
-import { TLS_FILE } from '../../../../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { RECORD_FILE } from '../../../../../src/cluster/model/record-file.js';
 import type { EnsembleRecord } from '../../../../../src/cluster/model/record.js';
 import { observe } from '../../../../../src/cluster/observe/observe.js';

@@ -18,7 +18,8 @@ import {
 } from '../../../../../src/cluster/index.js';
 import { CREDENTIAL_FILE } from '../../../../../src/cluster/member/secrets.js';
 import { superDigest } from '../../../../../src/cluster/member/zoo-cfg.js';
-import { parseKeys, TLS_FILE } from '../../../../../src/cluster/model/keys.js';
+import { parseKeys } from '../../../../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { MAX_LINKS } from '../../../../../src/cluster/model/ca-files.js';
 import { withExposedKeys } from '../../../../../src/cluster/model/rotation.js';
 import { DAY_MS } from '../../../../../src/cluster/model/security.js';

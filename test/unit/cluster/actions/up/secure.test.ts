@@ -17,7 +17,7 @@ import {
   type UpContext,
   type UpRequest,
 } from '../../../../../src/cluster/index.js';
-import { TLS_FILE } from '../../../../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { DAY_MS } from '../../../../../src/cluster/model/security.js';
 import { findPemBlocks } from '../../../../../src/runtime/text/pem.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';

@@ -11,7 +11,7 @@ import {
   type UpContext,
   type UpRequest,
 } from '../../../../../src/cluster/index.js';
-import { TLS_FILE } from '../../../../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { DAY_MS } from '../../../../../src/cluster/model/security.js';
 import { parseTrustStore } from '../../../../../src/cluster/model/trust-store.js';
 import type { SwarmHost } from '../../../../../src/engine/index.js';

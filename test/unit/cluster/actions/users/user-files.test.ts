@@ -13,7 +13,7 @@ import {
   type UpContext,
   type UpRequest,
 } from '../../../../../src/cluster/index.js';
-import { TLS_FILE } from '../../../../../src/cluster/model/keys.js';
+import { TLS_FILE } from '../../../../../src/cluster/model/names.js';
 import { DAY_MS } from '../../../../../src/cluster/model/security.js';
 import { ZkdError } from '../../../../../src/errors.js';
 import { findPemBlocks } from '../../../../../src/runtime/text/pem.js';
