@@ -23,6 +23,7 @@ import {
 } from '../../model/progress.js';
 import type { ServerStart } from '../../../servers/server-log/index.js';
 import type { MemberView } from '../member-view.js';
+import { readLaterEvents } from '../../observe/files/later-events.js';
 import { missingFiles, neededFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
 import { findCleanCheck, forgetCleanCheck, rememberCleanCheck } from './clean-checks.js';
@@ -114,14 +115,26 @@ export async function checkProgress(
  */
 export async function checkProgressIfDue(engine: Engine, view: EnsembleView): Promise<ProgressCheck> {
   const last = findCleanCheck(view.observed.record?.ensemble ?? '');
-  const [signature, recordChangedAtMs] = await Promise.all([
+  const [signature, recordChangedAtMs, hasWriteError] = await Promise.all([
     attempt(readFileSignature(engine, view)),
     last && readRecordChangeTime(engine, view.members[0]?.observed?.container.id),
+    last && mayHaveWriteError(engine, view, last.recordChangedAtMs),
   ]);
   const isUnchanged = signature === last?.signature && recordChangedAtMs === last?.recordChangedAtMs;
-  if (isUnchanged && signature && recordChangedAtMs) return { ...EMPTY_CHECK, isSkipped: true };
+  if (isUnchanged && signature && recordChangedAtMs && !hasWriteError) return { ...EMPTY_CHECK, isSkipped: true };
   const check = await checkProgress(engine, view);
   return check.containers.length === view.members.length ? { ...check, signature } : check;
+}
+
+/**
+ * Returns whether a member may have logged a write error since a time. The signature does not show a torn record,
+ * because logs are preallocated, and the server rejoins its quorum without a restart.
+ */
+async function mayHaveWriteError(engine: Engine, { members }: EnsembleView, sinceMs: number): Promise<boolean> {
+  const since = new Date(sinceMs).toISOString();
+  const containers = members.flatMap(({ observed }) => observed?.container.id ?? []);
+  const events = await Promise.all(containers.map((id) => attempt(readLaterEvents(engine, id, since))));
+  return events.some((logged) => logged?.hasWriteError ?? true);
 }
 
 /** Returns when a member's copy of the progress record was written, which a zkd on another machine may have done. */

@@ -89,6 +89,7 @@ describe('status after a check that has found all files', () => {
     ['a size has changed', () => (sizes = 'dataDirSize=0\ndataLogSize=67108880\n')],
     ['the servers report no sizes', () => (sizes = '')],
     ['a server has restarted', () => restartFollower()],
+    ['a server has logged a write error', () => world.engine.log('zkd-zk-3', 'No space left on device')],
     ['the progress record was deleted', () => filesOf(1).delete(PROGRESS_FILE)],
     ['the progress record was written', () => filesOf(1).put({ path: PROGRESS_FILE, content: '{}', ...OWNER })],
     ['another command has checked the files', () => runStatus(false)],
