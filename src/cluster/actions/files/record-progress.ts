@@ -54,11 +54,13 @@ export async function checkShutdown(
   const progress = await unlessAborted(checkProgress(engine, view), signal);
   const check = withComparison(progress, await comparison);
   warnAboutUnreadFiles(name, check, context);
-  const atRisk = check.unsaved.filter(({ id }) => ids.includes(id));
-  if (atRisk.length === 0) return check;
   const voters = view.members.filter(isVoter);
   const isSaved = (id: number): boolean => check.unsaved.every((member) => member.id !== id);
   const intact = voters.filter(({ id, health }) => health.status?.mode && isSaved(id));
+  // Without an intact voter, the members that keep running would acknowledge writes that nobody has on disk.
+  const stopsAllIntact = intact.length > 0 && intact.every(({ id }) => ids.includes(id));
+  const atRisk = check.unsaved.filter(({ id }) => stopsAllIntact || ids.includes(id));
+  if (atRisk.length === 0) return check;
   const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   if (force || intact.length >= quorumOf(voters.length)) {
     for (const cause of causes)
@@ -66,7 +68,8 @@ export async function checkShutdown(
     return check;
   }
   const unsaved = atRisk.map(({ id }) => id);
-  const message = `Stopping ${formatMemberIds(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
+  const stopped = unsaved.every((id) => ids.includes(id)) ? unsaved : ids;
+  const message = `Stopping ${formatMemberIds(stopped)} of ensemble "${name}" may lose acknowledged writes`;
   throw new ZkdError('refused', [message, ...causes].join('\n  '), {
     suggestions: [
       'Save the data first:',

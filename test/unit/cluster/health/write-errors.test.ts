@@ -53,6 +53,22 @@ describe('a log with records behind a torn one', () => {
     expect(await failureOf(world[command]())).toMatchObject({ code: 'refused', details: { unsaved: [1, 2] } });
   });
 
+  it('on a majority makes stop refuse the only intact member', async () => {
+    const world = await afterWriteError([1, 2], APPENDED);
+    expect(await failureOf(world.stop({ members: [3] }))).toMatchObject({
+      code: 'refused',
+      details: { unsaved: [1, 2] },
+    });
+    await world.stop({ members: [3], force: true });
+    expect(await world.inventory()).toContain('container zkd-zk-3 exited');
+  });
+
+  it('on one member lets stop continue with an intact member', async () => {
+    const world = await afterWriteError([1], APPENDED);
+    await world.stop({ members: [2] });
+    expect(await world.inventory()).toContain('container zkd-zk-2 exited');
+  });
+
   it('is found if the server appends only after an earlier check', async () => {
     const world = await afterWriteError([1], TORN);
     expect(await unhealthyIds(world)).toEqual([]);
