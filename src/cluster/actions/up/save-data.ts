@@ -26,17 +26,18 @@ import { buildFirstProgress } from '../../health/checks/first-progress.js';
  */
 export async function saveUnsavedData(
   unsaved: readonly UnsavedMember[],
-  { request, rebuild }: UpRun,
+  run: UpRun,
   context: ActionContext,
 ): Promise<void> {
   const ordered = unsaved.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
   for (const [index, { id }] of ordered.entries()) {
     try {
-      await rebuild(id);
+      // A rebuild replaces a container, and may change the leader.
+      run.cluster = (await run.rebuild(id)).cluster;
     } catch (error) {
       if (!hasCode(error, 'refused')) throw error;
       logIgnoredError('Forcing a snapshot also saves the data', error);
-      return forceSnapshots(ordered.slice(index), request, context);
+      return forceSnapshots(ordered.slice(index), run.request, context);
     }
   }
 }

@@ -59,7 +59,7 @@ export class UpRun implements EarlierChoices {
   /** The request of the first round. */
   readonly request: UpRequest;
   /** Rebuilds a member, like `up --rebuild`. */
-  readonly rebuild: (id: number) => Promise<unknown>;
+  readonly rebuild: (id: number) => Promise<UpOutcome>;
   readonly recoveryLock: RecoveryLock;
   readonly refusedPorts = new Set<number>();
   readonly outages: Outage[] = [];

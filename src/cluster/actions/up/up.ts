@@ -49,7 +49,7 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
     runThenCleanUp(() => runRounds(run, context), run.recoveryLock.release);
   // A rebuild is a run of its own, because it must apply only the stored settings while data is only in memory, and
   // its caller continues if it is rejected.
-  const rebuild = (id: number): Promise<unknown> =>
+  const rebuild = (id: number): Promise<UpOutcome> =>
     complete(
       new UpRun(
         { ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id], isSavingData: true },
@@ -64,7 +64,7 @@ export async function bringUp(request: UpRequest, baseContext: UpContext, start:
       const outcome = await complete(run);
       const changed = outcome.changed || saved.size > 0;
       if (!dryRun && changed) await recordAfterUp(run, context);
-      return { ...outcome, changed, dryRun, tookMs: Math.round(performance.now() - startedAt) };
+      return { ...run.outcome, changed, dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       for (const setting of run.savedSettings) saved.add(setting);
       await refuseOverwrittenSettings(error, request, [...saved], context.engine);

@@ -8,6 +8,7 @@ import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { readStatus } from '../../../../src/cluster/index.js';
+import type { Member } from '../../../../src/servers/health/index.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -46,6 +47,25 @@ describe('a log with records behind a torn one', () => {
     const world = await afterWriteError([1], APPENDED);
     expect(await world.up()).toMatchObject({ changed: true });
     expect(await world.inventory()).toContainEqual(expect.stringContaining('zkd-zk-1-old-'));
+  });
+
+  it('makes up report the new leader if the old one was rebuilt after a change', async () => {
+    const world = await afterWriteError([], undefined);
+    await world.stop({ members: [1] });
+    const findLeader = ({ members }: { members: readonly Member[] }): number | undefined =>
+      members.find(({ mode }) => mode === 'leader')?.id;
+    const oldLeader = Number(findLeader((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).cluster));
+    const { onStart } = world.engine;
+    world.engine.onStart = (container) => {
+      world.engine.onStart = onStart;
+      putLog(world, oldLeader, APPENDED);
+      world.engine.log(`zkd-zk-${oldLeader}`, 'java.io.IOException: No space left on device');
+      return onStart?.(container);
+    };
+    const { cluster } = await world.up();
+    const newLeader = findLeader((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).cluster);
+    expect(newLeader).not.toBe(oldLeader);
+    expect(cluster && findLeader(cluster)).toBe(newLeader);
   });
 
   it.each(['stop', 'down'] as const)('on a majority makes %s refuse', async (command) => {
