@@ -17,6 +17,7 @@ main() {
 
     step '2. Copy the files of the running servers, and stop all servers'
     if is_up; then copy_all running; fi
+    list_running >>"$WORK/were-running"
     record stopping
     stop_servers
     wait_until_stopped
@@ -100,11 +101,21 @@ cancel() {
   if has_reached installing; then fail 'The installation has begun, so it cannot be cancelled.'; fi
   has_reached stopping || fail 'This script has not stopped the servers.'
   close_files
-  start_servers
-  rm "$WORK/reached-stopping"
-  echo 'The servers were started with their own data.'
+  start_previous_servers
+  rm "$WORK/reached-stopping" "$WORK/were-running"
+  echo 'The servers that were running have been started with their own data.'
   exit 0
 }
+
+## A server that was stopped may have writes that the others have lost, and would drop them when it joins.
+## A StatefulSet starts all of its pods anyway.
+start_previous_servers() (
+  grep -q . "$WORK/were-running" || exit 0
+  for index in "${!SERVERS[@]}"; do
+    grep -qxF -e "${SERVERS[index]}" -e "/${SERVERS[index]}" "$WORK/were-running" || unset 'SERVERS[index]'
+  done
+  start_servers
+)
 
 ## zkd repeats its checks, above all that stopping destroys no data. It exits with 10 if no rescue is needed.
 check_with_zkd() {

@@ -1,7 +1,9 @@
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { execa } from 'execa';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { formatScript } from '../../../../src/operations/runbook/format-script.js';
 import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded } from '../../../../src/operations/runbook/guards.js';
@@ -109,6 +111,18 @@ async function evaluate(survey: Survey, site: Site, code: string): Promise<strin
   return (await execa('bash', { input: `${text.slice(0, text.lastIndexOf('main'))}${code}` })).stdout;
 }
 
+/** Returns a function that runs the steps of a runbook for three hosts, which run while they have a file in `base`. */
+async function simulateHosts(): Promise<(code: string) => Promise<string>> {
+  const base = await mkdtemp(join(tmpdir(), 'zkd-runbook-'));
+  onTestFinished(() => rm(base, { recursive: true }));
+  const survey = await surveyOf([STOPPED, STOPPED, STOPPED], base);
+  const setup = `BASE='${base}' WORK='${base}/work' STOP_COMMAND='rm -f %h.up' START_COMMAND='touch %h.up; echo started %h'
+    cd "$BASE"; mkdir -p "$WORK"
+    probe() { [[ ! -e $server.up ]] || echo "$server"; }
+    file_shell() { bash; }; server_shell() { bash; }; zkd() { :; }; sleep() { :; }; verify() { :; }`;
+  return (code) => evaluate(survey, describeHosts(survey, 'env'), `${setup}\n${code}`);
+}
+
 describe('a rescue', () => {
   it('is not needed if a quorum has all writes', async () => {
     const survey = await surveyOf([FOLLOWER, FOLLOWER, { files: withWrites(1) }]);
@@ -195,6 +209,16 @@ describe('a runbook', () => {
     expect(await withFreeKib(10, 'each_folder warn_if_full')).toContain('only 10 KiB free');
     await expect(withFreeKib(10, 'each_folder upload')).rejects.toThrow('has 10 KiB free, but needs');
   });
+
+  it.each([[['zk-0', 'zk-2']], [[]]])(
+    'starts only the servers %j if it is cancelled and they were running',
+    async (running) => {
+      const run = await simulateHosts();
+      const start = running.map((name) => `touch ${name}.up;`).join(' ');
+      await expect(run(`${start} main <<<yes`)).rejects.toThrow('The answer was not "yes"');
+      expect((await run('main --cancel')).match(/(?<=^started ).*/gm) ?? []).toEqual(running);
+    },
+  );
 
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
