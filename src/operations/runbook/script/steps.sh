@@ -51,6 +51,9 @@ main() {
     close_files
     start_servers
     record started
+  elif ! has_reached verified && ! is_up; then
+    ask 'The servers have stopped since this script started them. Start them again?'
+    start_servers
   fi
   verify
 }

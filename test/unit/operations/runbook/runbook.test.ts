@@ -220,6 +220,14 @@ describe('a runbook', () => {
     },
   );
 
+  it('offers to start servers again that have exited, until it has verified them', async () => {
+    const run = await simulateHosts();
+    await run('record installing; record installed; record started');
+    await expect(run('main <<<no')).rejects.toThrow('The answer was not "yes"');
+    expect(await run('main <<<yes')).toContain('started zk-2');
+    expect(await run('rm ./*.up; record verified; main <<<yes')).not.toContain('started zk-');
+  });
+
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
     const survey = await surveyOf([STOPPED], folder);
