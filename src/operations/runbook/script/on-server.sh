@@ -22,6 +22,17 @@ list_current() { checksums "$folder/version-2"; }
 list_staged() { checksums "$(real_path).new-$ID"; }
 receive() { cat >"$(real_path).new-$ID/$1"; }
 
+## Lists the folders with ZooKeeper's files on the volumes, other than $folder and $1.
+find_other_files() {
+  local volume found
+  for volume in "${@:2}"; do
+    for found in "$volume"/{,*/,*/*/,*/*/*/}version-2; do
+      [[ $found -ef $folder/version-2 || $found -ef $1/version-2 ]] && continue
+      if [[ $(ls "$found" 2>/dev/null) =~ (log|snapshot)\. ]]; then printf '%s\n' "${found%/*}"; fi
+    done
+  done | sort -u
+}
+
 ## tar exits with 1 if a running server writes meanwhile. An archive of zeros is empty.
 pack() {
   if [[ -e $folder/version-2 || -L $folder/version-2 ]]; then

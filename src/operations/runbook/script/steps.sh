@@ -25,6 +25,7 @@ main() {
     step '3. Copy the files of every server'
     open_files
     copy_all stopped
+    each_folder warn_about_other_files
 
     step '4. Prepare the data, and ask again'
     prepare_data
@@ -175,6 +176,15 @@ copy_stopped() {
   local actual
   actual=$(on_server list_current)
   [[ $actual == "$(list_old)" ]] || fail "The copy of $folder on $server differs from the original."
+}
+
+## The folders of a server that zkd could not read are only assumed, or were entered by hand.
+warn_about_other_files() {
+  local other
+  [[ $kind == data && ${VOLUMES[0]} != / ]] || return 0
+  on_server find_other_files "${LOG_DIRS[index]}" "${VOLUMES[@]}" | while read -r other; do
+    echo "Warning: $server also has snapshots or logs in $other. If it uses them, correct DATA_DIRS and LOG_DIRS."
+  done
 }
 
 ## Copies one version-2 to this machine.

@@ -228,6 +228,13 @@ describe('a runbook', () => {
     expect(await run('rm ./*.up; record verified; main <<<yes')).not.toContain('started zk-');
   });
 
+  it('warns about snapshots and logs that are not in the folders that it copies', async () => {
+    const run = await simulateHosts();
+    await run('mkdir -p {.,zk/data,zk/logs,empty}/version-2; touch {.,zk/data,zk/logs}/version-2/log.1');
+    const output = await run('VOLUMES=("$BASE") LOG_DIRS[0]=$BASE/zk/logs; each_folder warn_about_other_files');
+    expect(output.match(/^Warning: zk-0 .*/gm)).toEqual([expect.stringContaining('/zk/data.')]);
+  });
+
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
     const survey = await surveyOf([STOPPED], folder);
