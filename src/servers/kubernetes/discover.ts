@@ -15,6 +15,7 @@ export interface KubeRequest extends KubeAddress, LayoutChoice {
 }
 
 const FINISHED_PHASES = ['Succeeded', 'Failed'];
+const RESUME_RUNBOOK = 'It is scaled to 0. If a runbook has stopped it, run that script again instead of scaling it up';
 
 /** Returns the workload. Its context is fixed, so that a switch of the current one cannot redirect the command. */
 export async function discoverWorkload(request: KubeRequest, environment: KubectlEnvironment): Promise<Workload> {
@@ -37,7 +38,10 @@ export async function discoverWorkload(request: KubeRequest, environment: Kubect
   }
   if (pods.length > 0) return workload;
   throw new ZkdError('zookeeper-unavailable', `${owner.kind} "${name}" in ${describeNamespace(kubectl)} has no pods`, {
-    suggestions: [kubectl.suggest(['describe', owner.kind.toLowerCase(), name])],
+    suggestions: [
+      ...(owner.kind === 'StatefulSet' ? [RESUME_RUNBOOK] : []),
+      kubectl.suggest(['describe', owner.kind.toLowerCase(), name]),
+    ],
   });
 }
 

@@ -61,9 +61,10 @@ describe('a StatefulSet', () => {
     expect(findPodOfHost(workload, 'zk-4.headless.prod.svc.cluster.local')).toMatchObject({ name: 'zk-4', port: 2181 });
   });
 
-  it('is unavailable without replicas', async () => {
+  it('is unavailable without replicas, which an unfinished runbook may explain', async () => {
     const discovery = discover({ 'statefulsets.apps zk': statefulSet('zk', 0) });
     await expect(discovery).rejects.toMatchObject({ code: 'zookeeper-unavailable' });
+    await expect(discovery).rejects.toHaveProperty('suggestions.0', expect.stringContaining('runbook'));
   });
 });
 
