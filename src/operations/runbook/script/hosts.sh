@@ -47,13 +47,14 @@ is_up() {
 
 ## Runs on a server. It counts as running if its port is open, or if Java has its configuration or one of its logs.
 print_if_running() {
-  local process config
+  local process name config
   if grep -qsE "^ *[0-9]+: \S+:$(printf %04X "$1") \S+ 0A " /proc/net/tcp /proc/net/tcp6; then
     echo "$server"
     return
   fi
   for process in /proc/[0-9]*; do
-    [[ $(cat "$process/comm" 2>/dev/null) == java ]] || continue
+    read -r name 2>/dev/null <"$process/comm" || continue
+    [[ $name == java ]] || continue
     config=$(tr '\0' '\n' <"$process/cmdline" | tail -n 1) || continue
     if [[ $config -ef $2 || $(ls -l "$process/fd" 2>&1) == *"$(real_path)/"* ]]; then echo "$server"; fi
   done

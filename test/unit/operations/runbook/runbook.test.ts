@@ -235,6 +235,12 @@ describe('a runbook', () => {
     expect(output.match(/^Warning: zk-0 .*/gm)).toEqual([expect.stringContaining('/zk/data.')]);
   });
 
+  it('starts no program for each process of a host when it checks whether a server runs', async () => {
+    const survey = await surveyOf([STOPPED], '/missing');
+    const code = 'cat() { echo cat >&3; }; folder=/missing server=zk-0 print_if_running 0 /missing 3>&1';
+    expect(await evaluate(survey, describeHosts(survey, 'env'), code)).toBe('');
+  });
+
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
     const survey = await surveyOf([STOPPED], folder);
