@@ -1,6 +1,6 @@
 /** Finds the data that a restart would lose, or that a quorum has lost. Pure. */
 import {
-  areUnrelated,
+  haveUnrelatedData,
   describeCopy,
   isLoadable,
   logsSince,
@@ -48,7 +48,7 @@ export function findLostHistory<S extends Source>(
   const { state } = served;
   const hasMore = (copy: LoadableCopy<S>): boolean => {
     const missing = stock.findMissingChange(state, copy);
-    const hasStartedOver = state.intactUntil === 0n || areUnrelated(state.timeline, copy.state.timeline);
+    const hasStartedOver = state.intactUntil === 0n || haveUnrelatedData(state, copy.state);
     return missing !== undefined && (missing > state.zxid || hasStartedOver);
   };
   const others = stock.copies.filter(isLoadable).filter((copy) => !isServing(copy));

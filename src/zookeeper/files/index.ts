@@ -52,4 +52,4 @@ export {
   type Source,
 } from './stock.js';
 export { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
-export { areUnrelated } from './timeline.js';
+export { haveUnrelatedData } from './timeline.js';

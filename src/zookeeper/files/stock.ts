@@ -2,9 +2,9 @@
 import { compare } from '../../runtime/compare.js';
 import { counterOf, epochOf } from '../four-letter-words.js';
 import { checkContinuity } from './continuity.js';
-import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry } from './inventory.js';
+import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry, type Stamp } from './inventory.js';
 import { Lineage, type KnownHistory } from './lineage.js';
-import { areUnrelated, timelineOf, type Timeline } from './timeline.js';
+import { areUnrelated, haveUnrelatedData, stampsOf, timelineOf, type Replayed, type Timeline } from './timeline.js';
 
 /** A server or a location that has files. */
 export interface Source {
@@ -16,7 +16,7 @@ export interface Source {
 }
 
 /** The data that a server can load from one snapshot and the logs after it. */
-export interface DataState {
+export interface DataState extends Replayed {
   /** Undefined if there is no snapshot, and the logs start with the ensemble's first transaction. */
   readonly snapshot: SnapshotEntry | undefined;
   readonly zxid: bigint;
@@ -30,7 +30,6 @@ export interface DataState {
   readonly isExact: boolean;
   /** The last change to a znode in each part of the state. */
   readonly changes: readonly bigint[];
-  readonly timeline: Timeline;
 }
 
 /** A source with the best state that can be loaded from it, if any. */
@@ -118,13 +117,18 @@ export class Stock<S extends Source = Source> {
   findMissingChange(state: DataState | undefined, { inventory, state: own }: Copy<S>): bigint | undefined {
     const all = [...inventory.snapshots, ...rangesOf(inventory)].map(({ lastChange }) => lastChange);
     const changes = all.filter((zxid) => zxid > 0n);
-    const other = { changes, hasOwnGap: own?.hasOwnGap ?? false, timeline: timelineOf(inventory) };
+    const other = {
+      changes,
+      hasOwnGap: own?.hasOwnGap ?? false,
+      timeline: timelineOf(inventory),
+      stamps: own?.stamps ?? [],
+    };
     const missing = state ? this.#selectMissing(state, other) : changes;
     return missing.length > 0 ? maxZxid(missing) : undefined;
   }
 
-  #selectMissing(state: DataState, other: Pick<DataState, 'changes' | 'hasOwnGap' | 'timeline'>): readonly bigint[] {
-    if (areUnrelated(state.timeline, other.timeline)) return other.changes;
+  #selectMissing(state: DataState, other: Replayed & Pick<DataState, 'changes' | 'hasOwnGap'>): readonly bigint[] {
+    if (haveUnrelatedData(state, other)) return other.changes;
     // Two copies that each have a gap can be compared only by their zxids.
     const compared = other.hasOwnGap ? { ...state, hasOwnGap: false } : state;
     return other.changes.filter((zxid) => !this.includes(compared, zxid));
@@ -135,8 +139,11 @@ export class Stock<S extends Source = Source> {
       this.#selectMissing(state, other).length === 0;
     const ranked = candidates.toSorted((a, b) => byHistory(a.state, b.state));
     const complete = ranked.find((candidate) => ranked.every((other) => covers(candidate, other)));
-    if (complete) return [complete];
-    return ranked.filter((candidate, index) => !ranked.slice(0, index).some((better) => covers(better, candidate)));
+    // A copy without logs seems related to every history, but cannot have the changes of two unrelated ones.
+    if (complete && !hasUnrelatedChanges(ranked.map(({ state }) => state))) return [complete];
+    const best: Candidate[] = [];
+    for (const candidate of ranked) if (!best.some((better) => covers(better, candidate))) best.push(candidate);
+    return best;
   }
 
   /** Tries each snapshot, because a server that has followed a leader with less data may still have its own files. */
@@ -160,6 +167,7 @@ export class Stock<S extends Source = Source> {
     let timeMs: number | undefined;
     let gapAt = isSuspect ? 0n : undefined;
     const changes: bigint[] = [];
+    const stamps: Stamp[] = [];
     for (const range of listRanges(inventory).filter(({ last }) => last >= zxid)) {
       // Without the first condition, hundreds of logs and snapshots would take a minute.
       const hasReceivedSnapshot =
@@ -172,6 +180,7 @@ export class Stock<S extends Source = Source> {
       zxid = maxZxid([zxid, range.last]);
       timeMs = range.timeMs;
       changes.push(range.lastChange);
+      stamps.push(...stampsOf(range));
     }
     const inSnapshot = snapshot?.lastChange ?? 0n;
     return {
@@ -183,8 +192,16 @@ export class Stock<S extends Source = Source> {
       isExact: zxid >= (snapshot?.maxZxid ?? 0n),
       changes: [inSnapshot < zxid ? inSnapshot : zxid, ...changes].filter((change) => change > 0n),
       timeline,
+      stamps,
     };
   }
+}
+
+function hasUnrelatedChanges(states: readonly DataState[]): boolean {
+  // The states of one source have the same timeline, and there may be hundreds of them.
+  const changed = states.filter(({ changes }) => changes.length > 0);
+  const distinct = [...new Map(changed.map((state) => [state.timeline, state])).values()];
+  return distinct.some((state, index) => distinct.slice(0, index).some((other) => haveUnrelatedData(state, other)));
 }
 
 /** Lists the ranges of all logs. */

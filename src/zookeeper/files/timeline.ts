@@ -3,7 +3,7 @@
  * from the first epoch again, so only the times show that their writes are not the old ones. Pure.
  */
 import { epochOf } from '../four-letter-words.js';
-import { rangesOf, type Inventory, type Stamp } from './inventory.js';
+import { rangesOf, type Inventory, type LoggedRange, type Stamp } from './inventory.js';
 
 /** Some transactions of a server, starting with the oldest. */
 export type Timeline = readonly (Stamp & { readonly isOrigin?: true })[];
@@ -21,6 +21,28 @@ export function timelineOf(inventory: Inventory): Timeline {
 }
 
 export const areUnrelated = (a: Timeline, b: Timeline): boolean => hasStartedOver(a, b) || hasStartedOver(b, a);
+
+/** Data that was loaded from a server's files. */
+export interface Replayed {
+  readonly timeline: Timeline;
+  /** Some of the transactions after the snapshot. */
+  readonly stamps: readonly Stamp[];
+}
+
+/**
+ * Returns whether two states belong to unrelated histories. A server keeps its old logs when it receives the snapshot
+ * of another history, so these count only if the states have no transaction in common.
+ */
+export function haveUnrelatedData(a: Replayed, b: Replayed): boolean {
+  if (!areUnrelated(a.timeline, b.timeline)) return false;
+  const times = new Map(a.stamps.map(({ zxid, timeMs }) => [zxid, timeMs]));
+  return !b.stamps.some(({ zxid, timeMs }) => times.get(zxid) === timeMs);
+}
+
+export const stampsOf = ({ first, firstTimeMs, last, timeMs }: LoggedRange): Stamp[] => [
+  ...(firstTimeMs === undefined ? [] : [{ zxid: first, timeMs: firstTimeMs }]),
+  { zxid: last, timeMs },
+];
 
 /** The origin may be left from a history that the server has given up, so it does not show what it has now. */
 const withoutOrigin = (timeline: Timeline): Timeline => timeline.filter(({ isOrigin }) => !isOrigin);

@@ -7,6 +7,7 @@ import {
   Stock,
   type Source,
 } from '../../../src/zookeeper/files/index.js';
+import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import type { KnownHistory } from '../../../src/zookeeper/files/lineage.js';
 import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { flipped, logOf, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
@@ -163,4 +164,30 @@ it.each<[Files, string]>([
   [{ ...EMPTY, ...log(zxid(1, 5), 2) }, 'only an empty tree; after a gap, its files reach 0x100000006'],
 ])('the description of files says what they are good for (%#)', async (files, description) => {
   expect((await stockOf([files])).copies.map(describeCopy)).toEqual([description]);
+});
+
+describe('members that were emptied, and have written with the same zxids again', () => {
+  const logAt = (minutes: number, first: bigint): Files => {
+    const steps = [0n, 1n].map((offset) => ({
+      ...stepsOf(1n).set('/app', 'value'),
+      zxid: first + offset,
+      timeMs: minutes * 60_000,
+    }));
+    return { [`log.${first.toString(16)}`]: formatLog(steps) };
+  };
+  const survivor = { ...EMPTY, ...logAt(1, zxid(1, 1)), ...logAt(2, zxid(2, 1)) };
+  const emptied = { ...EMPTY, ...logAt(60, zxid(1, 1)) };
+  const onlySnapshot = snapshot(zxid(2, 2));
+
+  it('have the same history as the survivor once they have received its snapshot', async () => {
+    const together = logAt(70, zxid(3, 1));
+    const rejoined = { ...emptied, ...onlySnapshot, ...together };
+    expect(await bestOf([rejoined, { ...survivor, ...together }])).toEqual([[1, zxid(3, 2)]]);
+  });
+
+  it('do not let a copy without logs hide that there are two histories', async () => {
+    const ahead = { ...survivor, ...logAt(3, zxid(3, 1)) };
+    const best = await bestOf([ahead, { ...emptied, ...logAt(61, zxid(2, 1)) }, snapshot(zxid(3, 2))]);
+    expect(best.map(([id]) => id)).toEqual([1, 2]);
+  });
 });

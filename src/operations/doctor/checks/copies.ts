@@ -52,7 +52,8 @@ export const checkCopies: OptionalCheck = (facts) => {
   const parts = servers.some(isAvailable) ? adviseWithQuorum(stock, facts) : adviseWithoutQuorum(stock, facts);
   if (parts.length === 0 && stock.copies.length === 0) return undefined;
   const listing = listCopies(stock, facts);
-  if (parts.length > 0) return { ...fail(listing, ...parts.flatMap(({ cures }) => cures)), parts };
+  const severity = parts.some(({ status }) => status === 'fail') ? fail : warn;
+  if (parts.length > 0) return { ...severity(listing, ...parts.flatMap(({ cures }) => cures)), parts };
   const fixes = servers.flatMap(({ files }) => (files?.copy instanceof Unavailable ? (files.copy.fix ?? []) : []));
   const dropped = listDroppedChanges(stock);
   if (dropped.length > 0) return warn([listing, ...dropped].join('; '), KEEP_DROPPED, ...new Set(fixes));
@@ -133,10 +134,21 @@ function adviseWithQuorum(stock: Copies, facts: Facts): Finding[] {
   }
   return facts.servers.flatMap((server) => {
     const damage = findDamage(server, stock);
-    if (damage === undefined) return [];
+    if (damage === undefined) return warnAboutUnreadCopy(server, stock, facts);
     const mayHaveOnlyCopy = !copyOf(server, stock) && facts.servers.some(hasEmptyTree);
     return dataFailure(damage, mayHaveOnlyCopy ? [RESCUE] : suggestResync(server, facts), server.name);
   });
+}
+
+/** A member that joins a quorum of emptied members loses its data. */
+function warnAboutUnreadCopy(server: ServerFacts, { copies }: Copies, { servers }: Facts): Finding[] {
+  const copy = server.files?.copy;
+  const isUnread = !isAvailable(server) && copy instanceof Unavailable;
+  if (!isUnread || copies.length === 0 || !servers.some(hasEmptyTree)) return [];
+  const message = `the quorum has no znodes, and the files of ${labelOf(server)} are unknown: ${copy.reason}`;
+  const keepStopped = `Unless the ensemble is new, do not start ${labelOf(server)} before zkd has read its files`;
+  const finding = warn(message, keepStopped, ...(copy.fix === undefined ? [] : [copy.fix]));
+  return [ranked(finding, { rank: 'data', explains: OUTAGE_SYMPTOMS, server: server.name })];
 }
 
 function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {

@@ -123,6 +123,17 @@ it('a server without snapshots is rescued if its logs are complete, without a co
   expect(conclusion.nextSteps.map(String)).toEqual(['zkd cluster rescue --runbook recover.sh']);
 });
 
+it('a member with unknown files is not started next to a quorum without znodes', async () => {
+  const emptied = async (index: number) => ({
+    ...(await toFacts(['serving', upTo(5)], index)),
+    ...status({ nodeCount: 5 }),
+  });
+  const servers = [await emptied(0), await emptied(1), await toFacts(['down'], 2)];
+  const { conclusion, checks } = createReport(factsWith({}, { servers }));
+  expect(conclusion.nextSteps).toEqual([expect.stringContaining('do not start zk3:2181')]);
+  expect(checks.find(({ id }) => id === 'copies')?.status).toBe('warn');
+});
+
 it('persistence does not pass for files that could not be read', () => {
   const { checks } = createReport(factsWith({ files: { copy: new Unavailable('too slow') } }));
   expect(checks.find(({ id }) => id === 'persistence')).toMatchObject({ status: 'unknown' });
