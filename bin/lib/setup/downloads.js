@@ -55,7 +55,7 @@ export async function installProgram(runner, { url, folder }) {
 }
 
 /** @param {string} path */
-const checksumOf = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
+export const checksumOf = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
 
 /**
  * Downloads a file and returns its path. Unlike Node's fetch, curl uses the proxy variables.

@@ -1,6 +1,6 @@
 // The programs of the Kubernetes that tests start. They come from conda-forge if micromamba is there, else from the
 // releases of Kubernetes and etcd.
-import { rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { installFromArchive, installFromConda, installProgram } from './downloads.js';
 import { CACHE, hasProgram } from './machine.js';
@@ -14,8 +14,29 @@ const VERSION = '1.34.3';
 const RELEASE_URL = `https://dl.k8s.io/release/v${VERSION}`;
 const ETCD_URL = 'https://github.com/etcd-io/etcd/releases/download/v3.6.5';
 const PROGRAMS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet', 'kube-proxy', 'kubectl'];
+const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 const FOLDER = join(CACHE, 'kubernetes');
 const MAMBA_ROOT = join(CACHE, '.micromamba-kubernetes');
+
+/** @param {string} program */
+const programUrl = (program) => `${RELEASE_URL}/bin/linux/${ARCHITECTURE}/${program}`;
+
+/**
+ * Puts a kubectl for Linux into a folder: that of the tests if it is there, and else a download.
+ * @param {Runner} runner
+ * @param {string} folder
+ */
+export async function provideKubectl(runner, folder) {
+  /** @param {string} source */
+  const copyFrom = (source) => cpSync(join(source, 'bin/kubectl'), join(folder, 'kubectl'), { dereference: true });
+  if (readStamp(FOLDER) === VERSION) return copyFrom(FOLDER);
+  if (process.platform !== 'linux' || !hasProgram('micromamba'))
+    return installProgram(runner, { url: programUrl('kubectl'), folder });
+  const client = join(runner.workFolder, 'kubectl');
+  const mambaRoot = join(runner.workFolder, 'micromamba');
+  await installFromConda(runner, { specs: [`kubernetes-client=${VERSION}`], folder: client, mambaRoot });
+  copyFrom(client);
+}
 
 /** @param {Runner} runner */
 export async function provideKubernetes(runner) {
@@ -44,15 +65,12 @@ async function installCondaPackages(runner) {
 
 /** @param {Runner} runner */
 async function installOfficialReleases(runner) {
-  const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   const folder = join(FOLDER, 'bin');
-  for (const program of PROGRAMS) {
-    await installProgram(runner, { url: `${RELEASE_URL}/bin/linux/${architecture}/${program}`, folder });
-  }
+  for (const program of PROGRAMS) await installProgram(runner, { url: programUrl(program), folder });
   await installFromArchive(runner, {
     url: ETCD_URL,
     checksumFile: 'SHA256SUMS',
-    system: `linux-${architecture}`,
+    system: `linux-${ARCHITECTURE}`,
     folder,
     stripComponents: 1,
   });

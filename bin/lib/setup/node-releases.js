@@ -26,22 +26,22 @@ export async function provideNodeReleases(runner) {
     report('node', `unpacking release ${release} from ${source} into ${folder}`);
     rmSync(folder, { recursive: true, force: true });
     if (usesConda) await installFromConda(runner, { specs: [`nodejs=${release}`], folder, mambaRoot: MAMBA_ROOT });
-    else await installOfficialRelease(runner, release, folder);
+    else await installOfficialRelease(runner, { release, system: `${process.platform}-${process.arch}`, folder });
     writeStamp(folder, source);
   }
   rmSync(MAMBA_ROOT, { recursive: true, force: true });
 }
 
 /**
+ * Unpacks the newest version of a release, after it has verified the checksum.
  * @param {Runner} runner
- * @param {number} release
- * @param {string} folder
+ * @param {{ release: number, system: string, folder: string }} options
  */
-async function installOfficialRelease(runner, release, folder) {
+export async function installOfficialRelease(runner, { release, system, folder }) {
   await installFromArchive(runner, {
     url: `${ARCHIVES}/latest-v${release}.x`,
     checksumFile: 'SHASUMS256.txt',
-    system: `${process.platform}-${process.arch}`,
+    system,
     folder,
     stripComponents: 1,
   });

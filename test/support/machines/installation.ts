@@ -14,7 +14,7 @@ import { zkd } from '../zkd.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The top-level folders that a fresh clone does not need. */
-const UNTRACKED = ['.git', 'node_modules', 'dist', '.cache', 'test-results'];
+const UNTRACKED = ['.git', 'node_modules', 'dist', '.cache', 'test-results', 'release'];
 
 /** The supported releases of Node. `bin/setup --with-tests` installs them. */
 export const NODE_RELEASES = [20, 22, 24, 26] as const;

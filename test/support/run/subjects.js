@@ -67,5 +67,5 @@ export const SUBJECTS = [
   { tests: e2e('ui'), sources: ['src/ui/page/'] },
   { tests: e2e('help', 'examples', 'terminal'), sources: ['src/cli/help', ...commands('help.ts')] },
   { tests: e2e('completion'), sources: ['bin/', 'src/cli/completion/', ...commands('completion')] },
-  { tests: e2e('setup', 'installed', 'dev'), sources: ['bin/'] },
+  { tests: e2e('setup', 'installed', 'archive', 'containers/image', 'dev'), sources: ['bin/'] },
 ];

@@ -1,0 +1,136 @@
+#!/bin/sh
+# Installs or upgrades zkd from the archive of a release. It needs neither root nor Node.js.
+set -eu
+
+# A release fills in the address of its files.
+from=''
+prefix=''
+
+usage() {
+  cat <<'TEXT'
+Usage: sh install.sh [--from URL|FOLDER] [--prefix FOLDER]
+
+  --from    where the archives and SHA256SUMS are
+            (default: the release of this script, or else the script's folder)
+  --prefix  where bin/zkd and lib/zkd are created
+            (default: ~/.local, and /usr/local for root)
+
+Each version has its own folder in lib/zkd, so an upgrade does not disturb a
+running zkd. To uninstall zkd, remove bin/zkd and lib/zkd.
+TEXT
+}
+
+fail() {
+  printf 'install.sh: %s\n' "$1" >&2
+  exit "${2:-1}"
+}
+
+has() { command -v "$1" >/dev/null; }
+
+read_arguments() {
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --from | --prefix) [ -n "${2:-}" ] || fail "$1 needs a value" 2 ;;
+      -h | --help) usage && exit 0 ;;
+      *) fail "unknown argument $1; see --help" 2 ;;
+    esac
+    if [ "$1" = --from ]; then from=$2; else prefix=$2; fi
+    shift 2
+  done
+  [ -n "$from" ] || from=$(dirname -- "$0")
+  [ -n "$prefix" ] || prefix=$(default_prefix)
+  case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
+}
+
+default_prefix() {
+  if [ "$(id -u)" = 0 ]; then echo /usr/local; else printf '%s\n' "${HOME:?is not set, so pass --prefix}/.local"; fi
+}
+
+find_platform() {
+  system=$(uname -s)-$(uname -m)
+  case $system in
+    Linux-x86_64) echo linux-x64 ;;
+    Linux-aarch64 | Linux-arm64) echo linux-arm64 ;;
+    Darwin-x86_64) echo darwin-x64 ;;
+    Darwin-arm64) echo darwin-arm64 ;;
+    *) fail "there is no archive for $system. Install the npm package of zkd instead, which needs Node.js" ;;
+  esac
+}
+
+# download NAME: copies a file of the release into the work folder.
+download() {
+  case $from in
+    *://*)
+      if has curl; then
+        curl --fail --silent --show-error --location --retry 2 --output "$work/$1" "$from/$1"
+      elif has wget; then
+        wget -q -O "$work/$1" "$from/$1"
+      else
+        fail 'neither curl nor wget is installed'
+      fi
+      ;;
+    *) cp -- "$from/$1" "$work/$1" ;;
+  esac
+}
+
+checksum_of() {
+  if has sha256sum; then sha256sum; else shasum -a 256; fi <"$1" | cut -d ' ' -f 1
+}
+
+# Sets $archive and $checksum to the entry of SHA256SUMS for this platform.
+find_archive() {
+  download SHA256SUMS || fail "cannot get SHA256SUMS from $from"
+  while read -r checksum archive; do
+    case $archive in
+      */*) ;;
+      zkd-*-"$platform".tar.gz) return 0 ;;
+    esac
+  done <"$work/SHA256SUMS"
+  fail "$from has no archive for $platform"
+}
+
+# unpack FOLDER: creates the folder of a version, but only if that version is intact and runs here.
+unpack() {
+  download "$archive" || fail "cannot get $archive from $from"
+  [ "$(checksum_of "$work/$archive")" = "$checksum" ] ||
+    fail "$archive is damaged: its checksum differs from that in SHA256SUMS. Nothing was changed"
+  tar -x -z -o -f "$work/$archive" -C "$work" || fail "cannot unpack $archive. Nothing was changed"
+  "$work/$name/bin/zkd" --version >/dev/null ||
+    fail 'zkd does not run here. It needs Linux with glibc 2.28 and libstdc++, or macOS 13.5. Nothing was changed'
+  # Another installer may have been faster.
+  [ -d "$1" ] || mv "$work/$name" "$1"
+}
+
+main() {
+  read_arguments "$@"
+  platform=$(find_platform)
+  has sha256sum || has shasum || fail 'neither sha256sum nor shasum is installed'
+  umask 022
+  if ! mkdir -p "$prefix/bin" "$prefix/lib/zkd" || [ ! -w "$prefix/bin" ] || [ ! -w "$prefix/lib/zkd" ]; then
+    fail "cannot write to $prefix; pass another folder to --prefix"
+  fi
+  [ ! -d "$prefix/bin/zkd" ] || fail "$prefix/bin/zkd is a folder"
+  work=$(mktemp -d "$prefix/lib/zkd/.install.XXXXXX")
+  trap 'rm -rf "$work"' EXIT
+  trap 'exit 130' INT
+  trap 'exit 143' HUP TERM
+
+  find_archive
+  name=${archive%.tar.gz}
+  # A running zkd loads more files later, so a folder is never overwritten, not even by another build of its version.
+  folder=$prefix/lib/zkd/$name-$(printf '%.8s' "$checksum")
+  [ -d "$folder" ] || unpack "$folder"
+  "$folder/bin/zkd" --version >/dev/null || fail "$folder is damaged. Remove it, and run this script again"
+  ln -s "$folder/bin/zkd" "$work/zkd"
+  mv -f "$work/zkd" "$prefix/bin/zkd"
+
+  printf 'Installed %s as %s\n' "$name" "$prefix/bin/zkd"
+  found=$(command -v zkd || true)
+  [ "$found" != "$prefix/bin/zkd" ] || return 0
+  [ -z "$found" ] || printf 'Your PATH selects another zkd: %s\n' "$found"
+  # shellcheck disable=SC2016 # the user's shell expands it
+  printf 'To use it, run this line, and add it to the profile of your shell:\n  export PATH="%s:$PATH"\n' "$prefix/bin"
+}
+
+# This call comes last, so that a truncated download of this script does nothing.
+main "$@"

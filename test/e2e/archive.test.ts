@@ -1,0 +1,199 @@
+/** Builds the archive with this machine's Node, installs it as an ordinary user, and uses it where there is no Node. */
+// @module-tag root
+import { createHash } from 'node:crypto';
+import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { startRealm } from '../support/machines/kerberos-realm.js';
+import { startKerberosServers } from '../support/machines/kerberos-servers.js';
+import { DEFAULT_SOCKET, ENGINE_SOCKET } from '../support/machines/machine.js';
+import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
+import { zkd } from '../support/zkd.js';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const ensembles = useEnsembles();
+const USER = 4711;
+const PLATFORM = `${process.platform}-${process.arch}`;
+
+let folder: string;
+let release: string;
+let home: string;
+let program: string;
+
+async function makeFolder(name: string): Promise<string> {
+  const path = await mkdtemp(join(folder, `${name} `));
+  await chmod(path, 0o777);
+  return path;
+}
+
+/** Pipes the installer into sh, as the one-line installation does. */
+async function install(from: string, env: Readonly<Record<string, string>> = {}) {
+  const input = await readFile(join(release, 'install.sh'));
+  const variables = { HOME: home, PATH: '/usr/bin:/bin', ...env };
+  const options = { input, uid: USER, gid: USER, cwd: '/', env: variables, extendEnv: false, reject: false } as const;
+  return execa('sh', ['-s', '--', '--from', from], options);
+}
+
+/** Creates another release, whose zkd is a shell script. */
+async function makeRelease(script: string): Promise<string> {
+  const other = await makeFolder('other');
+  const name = `zkd-99.0.0-${PLATFORM}`;
+  await mkdir(join(other, name, 'bin'), { recursive: true });
+  await writeFile(join(other, name, 'bin/zkd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  await execa('tar', ['-czf', `${name}.tar.gz`, name], { cwd: other });
+  await execa('sha256sum', [`${name}.tar.gz`], { cwd: other, stdout: { file: join(other, 'SHA256SUMS') } });
+  return other;
+}
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'zkd-archive-'));
+  ensembles.defer(() => rm(folder, { recursive: true }));
+  await chmod(folder, 0o755);
+  release = join(folder, 'release');
+  await execa('npm', ['run', 'archive', '--', '--node', process.execPath, '--out', release], { cwd: root });
+  home = await makeFolder('home');
+  program = join(home, '.local/bin/zkd');
+  const { exitCode, stdout, stderr } = await install(`file://${release}`);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+  expect(stdout).toContain(`export PATH="${home}/.local/bin:$PATH"`);
+}, 300_000);
+
+it('the archive has an unchanged Node with its licence', async () => {
+  const libexec = join(dirname(await realpath(program)), '../libexec');
+  const digestOf = async (path: string) =>
+    createHash('sha256')
+      .update(await readFile(path))
+      .digest('hex');
+  expect(await digestOf(join(libexec, 'node'))).toBe(await digestOf(process.execPath));
+  expect(await readFile(join(libexec, 'node.LICENSE'), 'utf8')).toContain('Node.js is licensed for use as follows');
+});
+
+describe('the installer', () => {
+  async function expectRejected(from: string, problem: string, env = {}): Promise<void> {
+    const before = await readdir(join(home, '.local/lib/zkd'));
+    expect(await install(from, env)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(problem) as string });
+    expect(await readdir(join(home, '.local/lib/zkd'))).toEqual(before);
+    expect((await execa(program, ['--version'])).stdout).toMatch(/^zkd\//);
+  }
+
+  it('keeps the old version if a download is damaged or missing', async () => {
+    const other = await makeRelease('echo new');
+    await writeFile(join(other, `zkd-99.0.0-${PLATFORM}.tar.gz`), 'cut off');
+    await expectRejected(other, 'is damaged');
+    await expectRejected(`file://${folder}/nothing`, 'cannot get SHA256SUMS');
+  });
+
+  it('keeps the old version if the new one does not run on this system', async () => {
+    await expectRejected(await makeRelease('exit 127'), 'does not run here');
+    const programs = await makeFolder('programs');
+    await writeFile(join(programs, 'uname'), '#!/bin/sh\necho Plan9\n', { mode: 0o755 });
+    await expectRejected(release, 'no archive for Plan9', { PATH: `${programs}:/usr/bin:/bin` });
+  });
+
+  it('upgrades and downgrades without changing the files of a running version', async () => {
+    const running = await realpath(program);
+    const { ino } = await stat(running);
+    expect((await install(await makeRelease('echo new'))).exitCode).toBe(0);
+    expect((await execa(program, ['--version'])).stdout).toBe('new');
+    expect((await execa(running, ['cluster', '--help'])).stdout).toContain('cluster up');
+    expect((await install(release)).exitCode).toBe(0);
+    expect([await realpath(program), (await stat(running)).ino]).toEqual([running, ino]);
+  });
+});
+
+it("the Action's script installs the release of its own version, and extends the PATH", async () => {
+  const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string };
+  const { runs } = parse(await readFile(join(root, 'action.yml'), 'utf8')) as { runs: { steps: [{ run: string }] } };
+  const repository = await mkdtemp(join(folder, 'repository-'));
+  await cp(await makeRelease('echo installed'), join(repository, `releases/download/v${version}`), { recursive: true });
+  const paths = join(repository, 'paths');
+  const runner = { GITHUB_ACTION_PATH: root, GITHUB_PATH: paths, RUNNER_TEMP: repository };
+  await execa('sh', ['-ec', runs.steps[0].run], { env: { ...runner, FROM: '', REPOSITORY: `file://${repository}` } });
+  expect((await execa(join((await readFile(paths, 'utf8')).trim(), 'zkd'))).stdout).toBe('installed');
+});
+
+describe('in a read-only container without Node, an ordinary user', () => {
+  let container: string;
+  let name: string;
+  const inside = (script: string) => execa('docker', ['exec', container, 'sh', '-ec', script]);
+
+  beforeAll(async () => {
+    name = ensembles.name();
+    container = `${name}-job`;
+    ensembles.defer(() => docker('rm', '--force', '--volumes', container));
+    const variables = [`PATH=${dirname(program)}:/usr/bin`, `ZKD_CLUSTER=${name}`, `ZKD_CLUSTER_IMAGE=${IMAGE}`];
+    const options = [
+      ...[
+        '--read-only',
+        '--init',
+        '--network=host',
+        `--user=${USER}`,
+        `--group-add=${(await stat(ENGINE_SOCKET)).gid}`,
+      ],
+      ...[`${tmpdir()}:${tmpdir()}:ro`, `${ENGINE_SOCKET}:${DEFAULT_SOCKET}`].map((mount) => `--volume=${mount}`),
+      ...[...variables, 'ZKD_SIZE=1', 'ZKD_CLIENT_PORT=auto'].map((variable) => `--env=${variable}`),
+    ];
+    await docker('run', '--detach', '--name', container, ...options, '--entrypoint=sleep', IMAGE, 'infinity');
+  });
+
+  it('starts an ensemble, and lists its containers and locks', async () => {
+    const { stdout } = await inside('zkd cluster up; zkd containers ls; zkd lock inspect');
+    expect(stdout).toContain(`${name}: up`);
+  });
+
+  it('holds a lock, whose watchdog ends the command after SIGKILL to zkd', async () => {
+    const job = `trap "echo guarded" USR2; command -v node || echo "started $PPID $$"; while :; do sleep 0.2; done`;
+    const holder = inside(`zkd lock run /lock --grace 1s -- sh -c '${job}'`);
+    const ended = holder.catch(() => 'It is killed');
+    let output = '';
+    holder.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    await expect.poll(() => output).toMatch(/^started \d+ \d+\n/);
+    const [, zkdPid, jobPid] = output.split(/\s/);
+    // zkd forwards signals only after it has named the command to the watchdog.
+    await inside(`kill -USR2 ${zkdPid}`);
+    await expect.poll(() => output).toContain('guarded');
+    await inside(`kill -KILL ${zkdPid}`);
+    await expect.poll(async () => (await inside('ls /proc')).stdout.split('\n')).not.toContain(jobPid);
+    await ended;
+  });
+
+  it('serves the web UI', async () => {
+    const ui = inside('echo $$; exec zkd ui --no-open');
+    const ended = ui.catch(() => 'It is interrupted');
+    let output = '';
+    ui.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    await expect.poll(() => output).toMatch(/http:\S+\n/);
+    const [pid, url = ''] = output.split('\n');
+    onTestFinished(async () => {
+      await inside(`kill -INT ${pid}`);
+      await ended;
+    });
+    const [, script = ''] = /<script[^>]* src="([^"]+)"/.exec(await (await fetch(url)).text()) ?? [];
+    expect((await fetch(new URL(script, url))).headers.get('content-type')).toContain('javascript');
+  });
+
+  it('logs in with Kerberos', { tags: ['kerberos'] }, async () => {
+    const realm = await startRealm(ensembles);
+    const keytab = await realm.addPrincipals('alice.keytab', 'alice');
+    const { connect } = await startKerberosServers(ensembles, realm, { size: 1 });
+    const flags = ['--connect', connect, '--auth-file', keytab, '--timeout', '30s'];
+    const create = `zkd znode create /hers secret --acl auth::cdrwa ${flags.join(' ')}`;
+    await inside(`unset ZKD_CLUSTER; KRB5_CONFIG=${realm.env.KRB5_CONFIG} ${create}`);
+    expect((await zkd(['znode', 'acl', 'get', '/hers', ...flags], { env: realm.env })).stdout).toMatch(/sasl\W+alice/);
+  });
+});
+
+it("the README's lines put the clone's zkd on the PATH, and write only into the home folder", async () => {
+  const readme = await readFile(join(root, 'README.md'), 'utf8');
+  const [, lines = ''] = /^npm run quickstart\n(.*?)```/ms.exec(readme) ?? [];
+  const own = await makeFolder('own');
+  const { stdout } = await execa('sh', ['-ec', `${lines}\ncommand -v zkd; zkd --version`], {
+    cwd: root,
+    env: { HOME: own },
+  });
+  expect(stdout.split('\n')).toEqual([`${own}/.local/bin/zkd`, expect.stringMatching(/^zkd\//)]);
+});
