@@ -3,14 +3,13 @@
 # if the socket is for root alone.
 set -eu
 socket=/var/run/docker.sock
-zkd='node /opt/zkd/bin/run.js'
 groups=--clear-groups
 if [ -S "$socket" ]; then
   case $(stat -c %A "$socket") in
     ????rw*) groups=--groups=$(stat -c %g "$socket") ;;
-    *) exec $zkd "$@" ;;
+    *) exec zkd "$@" ;;
   esac
 fi
-if [ "$(id -u)" != 0 ]; then exec $zkd "$@"; fi
+if [ "$(id -u)" != 0 ]; then exec zkd "$@"; fi
 export HOME=/tmp
-exec setpriv --reuid=1000 --regid=1000 "$groups" --inh-caps=-all --bounding-set=-all --no-new-privs $zkd "$@"
+exec setpriv --reuid=1000 --regid=1000 "$groups" --inh-caps=-all --bounding-set=-all --no-new-privs zkd "$@"

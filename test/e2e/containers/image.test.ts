@@ -3,7 +3,7 @@
 // @module-tag apt
 // @module-tag compose
 // @module-tag gcc
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,6 +13,7 @@ import { openSession, parseConnectString } from '../../../src/zookeeper/index.js
 import { COMPOSE } from '../../support/machines/machine.js';
 import { registryScenario } from '../../support/scenarios/registry.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
+import { startSshd } from '../../support/machines/sshd.js';
 import { useZkdImage } from '../../support/machines/zkd-image.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -58,4 +59,41 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
 it('runs for a user that the image does not know, and without an engine', async () => {
   expect(await docker('run', '--rm', '--user', '4711:4711', image, 'cluster', '--help')).toContain('cluster up');
   expect(await docker('run', '--rm', image, '--version')).toMatch(/^zkd\//);
+});
+
+it('has zkd, kubectl and GSSAPI for a command that replaces the entry point', async () => {
+  const script = 'zkd --version; kubectl version --client; ls /usr/lib/*/libgssapi_krb5.so.2';
+  const output = await docker('run', '--rm', '--user=4711', '--read-only', '--entrypoint=sh', image, '-ec', script);
+  expect(output).toMatch(/^zkd\/.*^Client Version: v1\..*libgssapi/ms);
+});
+
+it('connects through ssh as a user that the image does not know', { tags: ['sshd', 'root'] }, async () => {
+  const { cluster } = await ensembles.share();
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-image-ssh-'));
+  ensembles.defer(() => rm(folder, { recursive: true }));
+  const sshd = await startSshd(folder);
+  ensembles.defer(() => sshd.close());
+  const home = join(folder, 'home');
+  await mkdir(join(home, '.ssh'), { recursive: true });
+  await copyFile(join(folder, 'user_key'), join(home, '.ssh/id_ed25519'));
+  await copyFile(join(folder, 'known_hosts'), join(home, '.ssh/known_hosts'));
+  await execa('chown', ['--recursive', '4711', home]);
+
+  const options = [
+    '--user=4711',
+    '--read-only',
+    '--tmpfs=/tmp',
+    '--network=host',
+    `--volume=${home}:/home/me:ro`,
+    '--env=HOME=/home/me',
+  ];
+  const target = ['--connect', cluster.connect, '--via', `ssh://root@${sshd.address}:${sshd.port}`];
+  expect(await docker('run', '--rm', ...options, image, 'znode', 'ls', '/', ...target)).toContain('zookeeper');
+});
+
+it('the build prints its help, and rejects an unknown flag, without an engine', async () => {
+  const build = (flag: string) =>
+    execa(join(root, 'bin/images/zkd/build'), [flag], { env: { DOCKER_HOST: 'unix:///nothing' }, reject: false });
+  expect(await build('--help')).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Usage: /) as string });
+  expect(await build('--tag')).toMatchObject({ exitCode: 2 });
 });

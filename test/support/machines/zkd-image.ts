@@ -12,6 +12,6 @@ export function useZkdImage(): string {
   beforeAll(async () => {
     await execa(BUILD, [image], { env: { ZKD_IMAGE_SOURCE: 'debian' } });
     return () => docker('rmi', '--force', image);
-  });
+  }, 600_000);
   return image;
 }

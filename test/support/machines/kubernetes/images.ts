@@ -11,13 +11,29 @@ import { IMAGE } from '../../images.js';
 export const PAUSE_IMAGE = 'docker.io/zkdtest/pause:1';
 const PAUSE_SOURCE = '#include <unistd.h>\nint main(void) { for (;;) pause(); }\n';
 
+const importArgs = (container: string): string[] => [
+  'exec',
+  '--interactive',
+  container,
+  'ctr',
+  '--namespace',
+  'k8s.io',
+  'images',
+  'import',
+  '-',
+];
+
 /** Imports the image under test and the pause image. `folder` is for temporary files. */
 export async function loadImages(container: string, folder: string): Promise<void> {
-  const importArgs = ['exec', '--interactive', container, 'ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
   await Promise.all([
-    execa('docker', ['save', IMAGE], { buffer: { stdout: false } }).pipe('docker', importArgs),
-    buildPauseImage(folder).then((input) => execa('docker', importArgs, { input })),
+    loadImage(container, IMAGE),
+    buildPauseImage(folder).then((input) => execa('docker', importArgs(container), { input })),
   ]);
+}
+
+/** Copies an image of this machine's engine into the node. */
+export async function loadImage(container: string, image: string): Promise<void> {
+  await execa('docker', ['save', image], { buffer: { stdout: false } }).pipe('docker', importArgs(container));
 }
 
 /** Returns the image in the format of `docker save`. */

@@ -82,7 +82,8 @@ export function writeKubeconfig(folder: string, name: string, { address, token }
 
 /** Writes the files that inside/boot.sh reads. The token is that of the administrator. */
 export function writeNodeFiles(folder: string, token: string): void {
-  makeCertificates(folder, ['node', '127.0.0.1']);
+  // Pods reach the API server at the first address of the services.
+  makeCertificates(folder, ['node', '127.0.0.1', '10.96.0.1']);
   writeKubeconfig(folder, 'node', { address: '127.0.0.1', token });
   writeFileSync(join(folder, 'tokens.csv'), `${token},admin,admin,system:masters\n`);
   writeFileSync(join(folder, 'containerd.toml'), CONTAINERD);
