@@ -65,6 +65,13 @@ describe('ShellCheck', { tags: ['shellcheck'] }, () => {
     expect(await check(readSources('.sh').map(includeFirstPart))).toBe('');
   });
 
+  it('accepts the scripts that install, start and publish zkd', async () => {
+    const image = ['entrypoint.sh', 'zkd.sh', 'ssh.sh'].map((name) => `images/zkd/${name}`);
+    const files = ['install.sh', 'publish', 'lib/release/launcher.sh', ...image];
+    const scripts = files.map((file) => ({ file, text: readFileSync(join(SOURCES, '../bin', file), 'utf8') }));
+    expect(await check(scripts)).toBe('');
+  });
+
   it('accepts the shell code in strings', async () => {
     expect(await check(readSources('.ts').flatMap(extractScripts))).toBe('');
   });

@@ -1,0 +1,40 @@
+name: test
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  linux:
+    name: All tests with ${{ matrix.image || 'the built image' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        image: ['', 'zookeeper:3.9']
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      # Root installs what the tests need. Ubuntu has no package of Chromium, so the browser tests do not run.
+      - run: sudo env "PATH=$PATH" ${IMAGE:+"ZKD_TEST_IMAGE=$IMAGE"} npm test
+        env:
+          IMAGE: ${{ matrix.image }}
+
+  macos:
+    name: Fast tests on macOS
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci --ignore-scripts
+      - run: npm run build
+      - run: npm run test:unit
