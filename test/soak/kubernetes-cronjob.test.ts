@@ -38,7 +38,7 @@ it('the CronJob takes backups, and the runbook in the image restores the last on
   const kubectl = (...args: string[]) => node.kubectl(`--namespace=${namespace}`, ...args);
   const applyExample = async (name: string): Promise<void> => {
     const text = await readFile(new URL(`../../docs/examples/kubernetes/${name}`, import.meta.url), 'utf8');
-    const input = text.replace('REGISTRY/zkd', image);
+    const input = text.replace('REGISTRY/zkd', image).replace('--keep=7', '--keep=2');
     await execa('kubectl', ['apply', `--namespace=${namespace}`, '--filename=-'], { env: node.env, input });
   };
   const forwardAll = () => Promise.all(zooKeeper.pods.map((pod) => forwardPort(node, { namespace, pod }, ensembles)));
@@ -46,11 +46,11 @@ it('the CronJob takes backups, and the runbook in the image restores the last on
   await node.exec('mkdir', '/var/lib/backups');
   await node.apply(VOLUME);
   await applyExample('backup.yaml');
-  for (const job of ['monday', 'tuesday']) {
+  for (const job of ['monday', 'tuesday', 'wednesday']) {
     await ledger.write();
     await kubectl('create', 'job', job, '--from=cronjob/zkd-backup');
     await node.retry(() => kubectl('wait', `job/${job}`, '--for=condition=Complete', '--timeout=10s'));
-    expect(await kubectl('logs', `job/${job}`)).not.toContain('Warning');
+    expect(await kubectl('logs', `job/${job}`)).toContain('files checked');
   }
 
   await kubectl('scale', 'statefulset', zooKeeper.name, '--replicas=0');

@@ -58,7 +58,7 @@ spec:
             - name: zkd
               # Build it with bin/images/zkd/build, and push it to your registry.
               image: REGISTRY/zkd
-              command: [zkd, cluster, backup, --kube=$(NAMESPACE)/zookeeper, --dir=/backups, --keep=7, --no-verify]
+              command: [zkd, cluster, backup, --kube=$(NAMESPACE)/zookeeper, --dir=/backups, --keep=7]
               env:
                 - name: NAMESPACE
                   valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
