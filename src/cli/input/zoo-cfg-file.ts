@@ -13,9 +13,13 @@ export async function readZooCfgFile(path: string): Promise<ZooCfgSettings> {
 }
 
 export function parseZooCfgFile(text: string, source: string): ZooCfgSettings {
+  if (text.includes('\0')) throw invalidFileError(source, ['it is a binary file']);
   const problems: string[] = [];
   const report = (line: number, problem: string): void => void problems.push(`line ${line}: ${problem}`);
   const entries = parseProperties(splitLines(text), report).flat();
+  // A JAAS section on one line is a valid property, so its passwords would be stored in the labels.
+  if (entries.some(({ name, value }) => `${name} ${value}`.includes('LoginModule')))
+    throw invalidFileError(source, ['it is a JAAS file: give it to the members with --volume']);
   if (problems.length === 0 && entries.every(({ value }) => value === '')) report(1, 'the file has no settings');
   const settings = toZooCfgSettings(entries, report);
   if (problems.length > 0) throw invalidFileError(source, problems);

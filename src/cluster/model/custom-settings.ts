@@ -24,15 +24,17 @@ export const javaProperties = (set: Readonly<Record<string, string>>): string[] 
     isJavaProperty(key) && findAlternative(key) === undefined ? [`-D${key}=${value}`] : [],
   );
 
+export const isSettingName = (key: string): boolean => /^[A-Za-z0-9][\w.-]*$/.test(key);
+
 /**
  * Parses one `key=value` for zoo.cfg. Throws `usage` for a key that zkd manages, for the key of a secret, and for a
  * value with a line break. Errors never repeat the value or anything else after the key, because that text may be a
  * mistyped secret.
  */
 export function parseZooSetting(input: string): readonly [string, string] {
-  const match = /^([A-Za-z0-9][\w.-]*)=([^\r\n\0]*)$/.exec(input);
+  const match = /^([^=]*)=([^\r\n\0]*)$/.exec(input);
   const [, key = '', value = ''] = match ?? [];
-  if (!match) {
+  if (!isSettingName(key)) {
     const [start = ''] = /^[^\s=:]*/.exec(input) ?? [];
     throw invalidValue('Setting', start, 'key=value on one line, as in zoo.cfg');
   }

@@ -1,6 +1,6 @@
 /** Converts the entries of another installation's zoo.cfg into the settings of an ensemble. Pure. */
 import { InvalidValueError } from '../../errors.js';
-import { findAlternative, parseZooSetting } from './custom-settings.js';
+import { findAlternative, isSettingName, parseZooSetting } from './custom-settings.js';
 import { SETTINGS, type ExplicitSettings } from './settings.js';
 
 interface ZooCfgEntry {
@@ -24,6 +24,11 @@ export function toZooCfgSettings(
   const skipped = new Map<string, readonly string[]>();
   let tickTimeMs: number | undefined;
   for (const { line, name, value } of new Map(entries.map((entry) => [entry.name, entry])).values()) {
+    if (!isSettingName(name)) {
+      // Such a line may be a part of a private key, so it is not quoted.
+      report(line, 'this does not start with the name of a setting');
+      continue;
+    }
     const alternative = findAlternative(name);
     try {
       // Other settings count in ticks, so they would change their meaning without this one.

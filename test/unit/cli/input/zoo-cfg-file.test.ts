@@ -29,6 +29,9 @@ describe('a file for --zoo-cfg', () => {
   it.each([
     ['a=1\nssl.keyStore.password=hunter2', 'line 2: Setting "ssl.keyStore.password"'],
     ['Server {\n  user_shop="hunter2";\n};', 'line 3'],
+    ['Server { a.DigestLoginModule required user_shop="hunter2"; };', 'it is a JAAS file'],
+    ['\u0005\u0002\0\0hunter2', 'it is a binary file'],
+    ['-----BEGIN PRIVATE KEY-----\nMIIE/hunter2+\n-----END PRIVATE KEY-----', 'line 2'],
     ['tickTime=5', 'line 1: Tick time'],
     ['# nothing', 'no settings'],
   ])('%j is rejected without its secrets', async (text, problem) => {
