@@ -12,8 +12,8 @@ export interface HostFile {
 
 const SUBJECT = 'Volume';
 const ALLOWED = 'HOST:CONTAINER:ro, such as ./jaas.conf:/conf/jaas.conf:ro, or none';
-/** Paths have no colon, so a comma after the mode cannot be a part of one. */
-const SEPARATOR = /\n|(?<=:ro),/;
+/** Paths have no colon, so a comma after the mode starts the next host path, or another of Docker's options. */
+const SEPARATOR = /\n|(?<=:ro),(?=[./])/;
 /** Matches the data folders of the official, Confluent and Bitnami images. */
 const DATA_FOLDER = /^\/(data|datalog|var\/lib\/zookeeper|bitnami\/zookeeper)(\/|$)/;
 const DATA_HINT =
@@ -34,7 +34,7 @@ function findAlternative(target: string): string | undefined {
 }
 
 function parseHostFile(input: string): HostFile {
-  const [, hostPath = '', path, mode] = /^(?:([^:]+):)?(\/[^:]*)(?::(\w+))?$/.exec(input) ?? [];
+  const [, hostPath = '', path, mode, options] = /^(?:([^:]+):)?(\/[^:]*)(?::(\w+)(,[\w,]+)?)?$/.exec(input) ?? [];
   if (path === undefined) throw invalidValue(SUBJECT, input, ALLOWED);
   const target = posix.resolve(path);
   const alternative = findAlternative(target);
@@ -45,6 +45,7 @@ function parseHostFile(input: string): HostFile {
   // For docker, any other source is the name of a volume.
   if (!/^[./]/.test(hostPath)) throw invalidValue(SUBJECT, input, 'a host path that starts with / or ./');
   if (mode !== 'ro') throw invalidValue(SUBJECT, input, ':ro at the end, because all members share the same files');
+  if (options !== undefined) throw invalidValue(SUBJECT, input, ':ro without other options');
   return { hostPath, target };
 }
 

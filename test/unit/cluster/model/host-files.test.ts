@@ -20,6 +20,7 @@ describe('--volume', () => {
   it.each([
     ['./a:/conf/a', ':ro at the end'],
     ['./a:/conf/a:rw', ':ro at the end'],
+    ['./a:/conf/a:ro,z', ':ro without other options'],
     ['a:/conf/a:ro', 'starts with / or ./'],
     ['./a', 'HOST:CONTAINER:ro'],
     ['./a:/data:ro', '--from-volume'],
