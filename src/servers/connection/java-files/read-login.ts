@@ -12,6 +12,7 @@ import { toSolrLogin } from './solr-login.js';
 const SOLR_KEY = /^[ \t]*zkDigest(Readonly)?(Username|Password)\b/m;
 const CLIENT_KEY = /^[ \t]*zookeeper\.[\w.]+[ \t]*[=:]/m;
 const JAAS_SECTION = /^[ \t]*\w+\s*\{/m;
+const BINARY_FILE_HINT = 'Pass a key store with --tls-cert. For a ticket cache, set KRB5CCNAME and ZKD_AUTH=kerberos';
 
 export interface LoginFileOptions {
   /** The settings that select the section of a JAAS file, or turn its login off. */
@@ -27,6 +28,7 @@ export async function readJavaLogin(
 ): Promise<Credential[] | undefined> {
   if (isKeytab(bytes)) return [await toKeytabLogin(bytes, file)];
   const text = splitLines(decodeText(bytes) ?? bytes.toString('latin1')).join('\n');
+  if (text.includes('\0')) throw fileError(file, 'is a binary file, but not a keytab', BINARY_FILE_HINT);
   if (SOLR_KEY.test(text)) return [toSolrLogin(readProperties(text, file, warn), file)];
   const hasSection = JAAS_SECTION.test(text);
   if (!hasSection && CLIENT_KEY.test(text))

@@ -141,6 +141,7 @@ Client { // The section for ZooKeeper
     [`Client { ${KERBEROS} useKeyTab=true keyTab="${save('s3cret')}"; };`, 'is not a keytab'],
     [`Client { ${KERBEROS} useKeyTab=true keyTab="${save(keytabOf('b@R'))}" principal=a; };`, 'has no key for a'],
     [`Client { ${DIGEST} password="${'s3cret'.repeat(11_000)}"; };`, 'the size limit is'],
+    [Buffer.from('\xfe\xed\xfe\xed\0\0\0\x02s3cret', 'latin1'), 'is a binary file, but not a keytab'],
     ['zookeeper.ssl.keyStore.password=s3cret', 'has the properties of a client'],
   ])('that cannot be used names the cause, but no secret: %#', async (content, cause) => {
     const { code, message, suggestions, details } = await failureOf(read(content));
