@@ -38,7 +38,7 @@ export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.
  */
 export function explainRemoteCredentials(error: ZkdError, { first, second, hasSecondSide }: Sides): ZkdError {
   const original = error.suggestions.filter(isAboutCredentials);
-  if (original.length === 0 || !(first ?? second)) return error;
+  if (original.length === 0 || (!first && !hasSecondSide)) return error;
   const fixes = first ? [describeCredentials(first, '')] : original;
   if (second) fixes.push(describeCredentials(second, 'to-'));
   else if (hasSecondSide) fixes.push('If the second ZooKeeper denied the request, pass --to-auth-file FILE');

@@ -141,6 +141,7 @@ describe('a remote', () => {
     ],
     ['--cluster zk --to-cluster prod', /ZKD_AUTH\n.*"prod" in .* --to-auth-file FILE/],
     ['--cluster prod --to-connect zk2', /"prod" in .* --auth-file FILE\n.* --to-auth-file FILE/],
+    ['--cluster zk --to-connect zk2', /ZKD_AUTH\n.* --to-auth-file FILE/],
   ])('is not blamed alone for a denial with %s', async (line, expected) => {
     const { run, znodes } = await worldWith('prod --connect zk1 --auth-file auth', 'open --connect zk2');
     znodes.put('/secret', { acl: [{ scheme: 'digest', id: 'owner:hash', permissions: ['read'] }] });
