@@ -49,7 +49,7 @@ export async function makeMembersPlan(
   const upgrade = await checkImageChange(request, { imageId, view: roll?.view }, observed, context);
   const plan = planEnsemble({ ...planInput, ...(roll && { health: roll.health, upgrade }) }, observed);
   // A dry run has no image if it would have to pull one.
-  if (plan.operations.length > 0 && imageId !== '') await checkHostFiles(context.engine, plan.record);
+  if (plan.operations.length > 0 && imageId !== '') await checkHostFiles(context.engine, plan.record, observed);
   return plan;
 }
 

@@ -1,6 +1,6 @@
 // @module-tag linux
 /** A zoo.cfg and a JAAS file from a compose project work with the stock image. */
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
@@ -23,6 +23,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-own-files-'));
   ensembles.defer(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, 'zoo.cfg'), ZOO_CFG);
+  await chmod(join(folder, 'zoo.cfg'), 0o644);
   await writeFile(join(folder, 'zkd.yaml'), SPEC);
   await writeFile(join(folder, 'jaas.conf'), JAAS);
   await chmod(join(folder, 'jaas.conf'), 0o644);
@@ -68,4 +69,18 @@ it('a file that the servers could not read is reported before anything is create
     stderr: expect.stringContaining('may not read') as string,
   });
   await expectNothingLeft(name);
+});
+
+it('a path that cannot be mounted at its target is rejected before a member is replaced', async () => {
+  const name = ensembles.name();
+  const subfolder = join(folder, 'folder');
+  await mkdir(subfolder, { mode: 0o755 });
+  await up(name, ...SINGLE, '-v', `${subfolder}:/conf/a:ro`);
+  const readState = () => docker('inspect', '--format', '{{.Id}} {{.State.Status}}', `zkd-${name}-1`);
+  const before = await readState();
+  for (const volume of [`${folder}/zoo.cfg:/conf/a:ro`, `${subfolder}:/etc/passwd:ro`]) {
+    const { exitCode, stderr } = await zkd(['cluster', 'up', name, '--yes', '-v', volume]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('in the members')]);
+  }
+  expect(await readState()).toBe(before);
 });
