@@ -23,9 +23,12 @@ export interface ReconfigFailure {
   readonly reason: string;
   /** Whether the servers rejected the super user's credential. */
   readonly isCredentialRejected: boolean;
+  /** Whether the servers accept only sessions with another login than the super user's, such as SASL. */
+  readonly isLoginRequired?: boolean;
 }
 
 const AUTH_FAILURE = /insufficient permission|not authenticated|authentication is not valid|NoAuth|AuthFailed/i;
+const LOGIN_REQUIRED = /Session closed because client failed to authenticate/;
 const OTHER_FAILURE = /exception|error|denied|quorum|progress/i;
 
 /**
@@ -45,6 +48,12 @@ export async function reconfigure(
   const output = `${stdout.toString('utf8')}\n${stderr.toString('utf8')}`;
   const isListed = !isAddition || entries.every((line) => output.includes(line));
   if (isListed && /Committed new configuration/i.test(output)) return undefined;
+  if (LOGIN_REQUIRED.test(output))
+    return {
+      reason: "SASL is required, and zkd's super user has no SASL login",
+      isCredentialRejected: false,
+      isLoginRequired: true,
+    };
   const errorLines = output
     .split('\n')
     .filter((line) => AUTH_FAILURE.test(line) || OTHER_FAILURE.test(line))

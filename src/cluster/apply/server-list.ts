@@ -6,6 +6,7 @@ import type { Secrets } from '../member/secrets.js';
 import { omitsClientParts } from '../model/alias.js';
 import { internalPortOf, serverName, type DesiredMember } from '../model/members.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { findLeader } from '../../servers/health/index.js';
 import type { ObservedMember } from '../observe/observe.js';
@@ -78,6 +79,7 @@ export async function announcePort(
   const failure = await reconfigureThrough(peer, { action: 'add', members: [member] }, context);
   if (failure)
     throw new ZkdError('failure', `Cannot change the address of member ${member.id}: ${failure.reason}`, {
+      suggestions: suggestOptionalLogin(failure, context.record),
       details: { member: member.id },
     });
 }
@@ -101,7 +103,7 @@ export async function dropClientParts(
   const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
   if (failure)
     throw new ZkdError('failure', `Cannot remove the client addresses from the server list: ${failure.reason}`, {
-      suggestions: ['Run the same command again'],
+      suggestions: [...suggestOptionalLogin(failure, context.record), 'Run the same command again'],
       details: { member: member.id },
     });
 }
@@ -161,11 +163,12 @@ async function commitChange(change: PendingChange, context: ServerListContext, w
   let isConfirmed = !change.isOverriding;
   for (let attempt = 0; !isConfirmed || !(await isActive()); attempt += 1) {
     const failure = await sendChange(change, attempt, context, waits, isConfirmed ? awaitEither : undefined);
+    if (failure?.isLoginRequired) throw changeFailedError(change, failure, context.record);
     isConfirmed ||= failure === undefined;
     // The servers reject a change while another one is in flight, or while too few of the new members are in sync.
     const isDone = async (): Promise<boolean> => isConfirmed && isActive();
     if (await waitUntil(isDone, { timeoutMs: ACTIVATION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal })) return;
-    if (performance.now() > deadline) throw changeTimeoutError(change, failure);
+    if (performance.now() > deadline) throw changeFailedError(change, failure, context.record);
   }
 }
 
@@ -246,10 +249,33 @@ function latestVersion(members: readonly MemberView[]): string | null {
 
 const NO_SERVING_MEMBER: ReconfigFailure = { reason: 'no member is serving clients', isCredentialRejected: false };
 
-function changeTimeoutError({ action, members }: ServerChange, failure: ReconfigFailure | undefined): ZkdError {
+function changeFailedError(
+  { action, members }: ServerChange,
+  failure: ReconfigFailure | undefined,
+  record: EnsembleRecord,
+): ZkdError {
   const ids = members.map(({ id }) => id);
   const reason = failure?.reason ?? 'they have not applied the change';
   return new ZkdError('timeout', `The servers did not ${action} ${formatMemberIds(ids)}: ${reason}`, {
+    suggestions: suggestOptionalLogin(failure, record),
     details: { members: ids },
   });
+}
+
+const LOGIN_SETTINGS = ['sessionRequireClientSASLAuth', 'enforce.auth.enabled'];
+
+/** Suggests how to finish a change that has failed because the servers require a login. */
+function suggestOptionalLogin(
+  failure: ReconfigFailure | undefined,
+  { cluster, settings }: EnsembleRecord,
+): Suggestion[] {
+  if (!failure?.isLoginRequired) return [];
+  const keys = LOGIN_SETTINGS.filter((key) => key in settings.set);
+  if (keys.length === 0) return ['Make the login optional in --java-options or the image until the change is finished'];
+  const removal = keys.flatMap((key) => ['--set', `${key}=`]);
+  const restoration = keys.flatMap((key) => ['--set', `${key}=${settings.set[key]}`]);
+  return [
+    advice`To finish the change, accept clients without a login for now: ${cmd`zkd cluster up ${cluster} ${removal}`}`,
+    advice`Then require the login again: ${cmd`zkd cluster up ${cluster} ${restoration}`}`,
+  ];
 }

@@ -84,3 +84,14 @@ it('a path that cannot be mounted at its target is rejected before a member is r
   }
   expect(await readState()).toBe(before);
 });
+
+it('a resize of servers that require SASL fails with a command that finishes it', async () => {
+  const name = ensembles.name();
+  const provider = 'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
+  await up(name, ...SINGLE, '--growable', '--set', provider, '--set', 'sessionRequireClientSASLAuth=true');
+  const { exitCode, stderr } = await zkd(['cluster', 'up', name, '--observers', '1']);
+  const fix = `zkd cluster up ${name} --set sessionRequireClientSASLAuth=\n`;
+  expect([exitCode, stderr]).toEqual([7, expect.stringContaining(fix)]);
+  await up(name, '--set', 'sessionRequireClientSASLAuth=', '--yes');
+  expect((await zkd(['cluster', 'status', name])).exitCode).toBe(0);
+});
