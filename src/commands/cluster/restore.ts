@@ -164,7 +164,8 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         pull: flags.pull,
         wait: flags.wait,
         timeoutMs: flags.timeout,
-        keepOnFailure: flags['keep-on-failure'],
+        // The parser leaves the flag undefined, which would mean that this command does not have it.
+        keepOnFailure: Boolean(flags['keep-on-failure']),
       },
       await this.upContext(flags),
     );

@@ -253,3 +253,11 @@ describe('--member', () => {
     expect((await runCommand('cluster:backup', ['--dir', folder, '--member', '4'], world)).exitCode).toBe(3);
   });
 });
+
+it('a failed restore does not suggest "cluster up", which would create the ensemble without its data', async () => {
+  world.zooKeeper.setMisbehaviour('zkd-copy-2', { probeFailure: 'port-closed' });
+  const args = [inFolder('current.tar.gz'), 'copy', '--timeout', '5s'];
+  const { exitCode, stderr } = await runCommand('cluster:restore', args, world);
+  expect([exitCode, stderr]).toEqual([7, expect.stringContaining('Run the same command with --keep-on-failure')]);
+  expect(stderr).not.toContain('zkd cluster up');
+});
