@@ -124,6 +124,7 @@ describe('a command line', () => {
     ['service update web --env-add A=1', 'containers rollout web --env A=1'],
     ['service expose web --port 8080', 'lb up web --publish 8080'],
     ['up -e ZOO_MAX_CLIENT_CNXNS=200 -e ALLOW_ANONYMOUS_LOGIN=yes', 'cluster up --set=maxClientCnxns=200'],
+    ['up -e KAFKA_OPTS=-Da=b', 'cluster up --java-options=-Da=b'],
     ['up -e JVMFLAGS=-Xmx1g', 'cluster up --heap=1g --java-options=none'],
     ['up --env=JVMFLAGS=-Xmx1g\t-Da=b', 'cluster up --heap=1g --java-options=-Da=b'],
     ['up -e ZOO_CFG_EXTRA=a=1\tb=2 -e ZK_SERVER_HEAP=512', 'cluster up --set=a=1 --set=b=2 --heap=512m'],

@@ -26,7 +26,7 @@ const toJavaFlags: Translation = (value) => {
 
 /** The names of several variables with the same meaning are separated by spaces. */
 const TRANSLATIONS: Readonly<Record<string, Translation>> = {
-  'JVMFLAGS SERVER_JVMFLAGS': toJavaFlags,
+  'JVMFLAGS SERVER_JVMFLAGS KAFKA_OPTS': toJavaFlags,
   'ZK_SERVER_HEAP ZOO_HEAP_SIZE': toHeap,
   ZOO_CFG_EXTRA: toSettings,
   'ZOO_LOG_LEVEL ZOOKEEPER_LOG4J_ROOT_LOGLEVEL': toFlag('--log-level'),
