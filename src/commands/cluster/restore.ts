@@ -164,8 +164,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         pull: flags.pull,
         wait: flags.wait,
         timeoutMs: flags.timeout,
-        // The parser leaves the flag undefined, which would mean that this command does not have it.
-        keepOnFailure: Boolean(flags['keep-on-failure']),
+        keepOnFailure: flags['keep-on-failure'],
       },
       await this.upContext(flags),
     );

@@ -46,7 +46,7 @@ export interface RestorePlan {
  * Returns the request for the `up` that creates the members. The user has confirmed the restore before that `up` runs.
  */
 export const toUpRequest = (
-  { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
+  { name, pull, wait, timeoutMs, keepOnFailure = false }: RestoreRequest & { readonly name: string },
   { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
 ) => ({
   name,

@@ -33,7 +33,7 @@ export interface RestoreRequest {
   readonly pull: PullPolicy;
   readonly wait: boolean;
   readonly timeoutMs: number;
-  readonly keepOnFailure: boolean;
+  readonly keepOnFailure?: boolean;
 }
 
 export type NamedRequest = RestoreRequest & { readonly name: string };
