@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { COMPOSE } from '../../support/machines/machine.js';
 import { registryScenario } from '../../support/scenarios/registry.js';
@@ -89,6 +89,24 @@ it('connects through ssh as a user that the image does not know', { tags: ['sshd
   ];
   const target = ['--connect', cluster.connect, '--via', `ssh://root@${sshd.address}:${sshd.port}`];
   expect(await docker('run', '--rm', ...options, image, 'znode', 'ls', '/', ...target)).toContain('zookeeper');
+});
+
+it('the build gives apt a network for the official base, and shows why apt has failed', async () => {
+  const base = `${image}-base`;
+  const apt = 'case "$*" in *unknown*) echo no such package; exit 100;; esac; ls /sys/class/net >/networks';
+  const input = `FROM ${image}\nRUN echo '${apt}' >/usr/bin/apt-get && chmod +x /usr/bin/apt-get`;
+  await execa('docker', ['build', '--tag', base, '-'], { input });
+  onTestFinished(async () => void (await docker('rmi', base)));
+  const install = (packages: string) =>
+    execa(process.execPath, [join(root, 'bin/lib/release/image-base.js'), base, packages], { reject: false });
+
+  const { stdout: id } = await install('openssh-client');
+  onTestFinished(async () => void (await docker('rmi', id)));
+  expect(await docker('run', '--rm', '--entrypoint=cat', id, '/networks')).toContain('eth0');
+  expect(await install('unknown')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/^no such package/m) as string,
+  });
 });
 
 it('the build prints its help, and rejects an unknown flag, without an engine', async () => {
