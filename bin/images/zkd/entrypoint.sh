@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/bin/bash
 # Runs zkd as an ordinary user. If the engine's socket is mounted, the user gets the socket's group; zkd stays root only
 # if the socket is for root alone.
 set -eu
@@ -11,5 +11,5 @@ if [ -S "$socket" ]; then
   esac
 fi
 if [ "$(id -u)" != 0 ]; then exec zkd "$@"; fi
-export HOME=/tmp
+if [ "${HOME:-/root}" = /root ]; then export HOME=/tmp; fi
 exec setpriv --reuid=1000 --regid=1000 "$groups" --inh-caps=-all --bounding-set=-all --no-new-privs zkd "$@"

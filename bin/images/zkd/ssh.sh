@@ -1,9 +1,10 @@
 #!/bin/sh
-# ssh does not run for a user id that is missing in /etc/passwd, so this gives it such an entry through nss_wrapper.
+# ssh takes the home folder from /etc/passwd, and does not run for a user id that is missing there. This gives it an
+# entry with $HOME through nss_wrapper, so that it finds ~/.ssh under any user id.
 set -eu
-if id -un >/dev/null 2>&1; then exec /usr/bin/ssh "$@"; fi
+name=$(id -un 2>/dev/null) || name=zkd
 # This folder is also writable in a read-only container.
 passwd=/dev/shm/zkd-passwd-$(id -u)
-printf 'zkd:x:%s:%s::%s:/bin/sh\n' "$(id -u)" "$(id -g)" "${HOME:-/tmp}" >"$passwd.$$"
+printf '%s:x:%s:%s::%s:/bin/sh\n' "$name" "$(id -u)" "$(id -g)" "${HOME:-/tmp}" >"$passwd.$$"
 mv -f "$passwd.$$" "$passwd"
 LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=$passwd NSS_WRAPPER_GROUP=/etc/group exec /usr/bin/ssh "$@"

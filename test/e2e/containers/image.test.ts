@@ -61,6 +61,24 @@ it('runs for a user that the image does not know, and without an engine', async 
   expect(await docker('run', '--rm', image, '--version')).toMatch(/^zkd\//);
 });
 
+it.each(['0', '1000', '65534', '4711'])('has a home folder for zkd and ssh under the user id %s', async (user) => {
+  const run = (...args: string[]) => docker('run', '--rm', `--user=${user}`, ...args);
+  await run(image, 'remote', 'add', 'prod', '--connect', '127.0.0.1:1');
+  expect(await run('--env=HOME=/opt', '--entrypoint=ssh', image, '-G', 'server')).toContain('/opt/.ssh/known_hosts');
+});
+
+it('passes HOME and variables with dots to a command', async () => {
+  const { cluster } = await ensembles.share();
+  const options = ['--network=host', '--env=HOME=/opt', '--env=db.url=pg'];
+  const command = ['lock', 'run', '/image', '--connect', cluster.connect, '--', 'printenv', 'HOME', 'db.url'];
+  expect(await docker('run', '--rm', ...options, image, ...command)).toBe('/opt\npg');
+});
+
+it('has the public CAs for kubectl', async () => {
+  const bundle = await docker('run', '--rm', '--entrypoint=cat', image, '/etc/ssl/certs/ca-certificates.crt');
+  expect(bundle.match(/^-----BEGIN CERTIFICATE-----$/gm)?.length).toBeGreaterThan(50);
+});
+
 it('has zkd, kubectl and GSSAPI for a command that replaces the entry point', async () => {
   const script = 'zkd --version; kubectl version --client; ls /usr/lib/*/libgssapi_krb5.so.2';
   const output = await docker('run', '--rm', '--user=4711', '--read-only', '--entrypoint=sh', image, '-ec', script);
