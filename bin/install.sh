@@ -30,6 +30,12 @@ has() { command -v "$1" >/dev/null; }
 read_arguments() {
   while [ $# -gt 0 ]; do
     case $1 in
+      --from=* | --prefix=*)
+        argument=$1
+        shift
+        set -- "${argument%%=*}" "${argument#*=}" "$@"
+        continue
+        ;;
       --from | --prefix) [ -n "${2:-}" ] || fail "$1 needs a value" 2 ;;
       -h | --help) usage && exit 0 ;;
       *) fail "unknown argument $1; see --help" 2 ;;
@@ -40,6 +46,8 @@ read_arguments() {
   [ -n "$from" ] || from=$(dirname -- "$0")
   [ -n "$prefix" ] || prefix=$(default_prefix)
   case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
+  from=${from%/}
+  prefix=${prefix%/}
 }
 
 default_prefix() {
@@ -62,9 +70,10 @@ download() {
   case $from in
     *://*)
       if has curl; then
-        curl --fail --silent --show-error --location --retry 2 --output "$work/$1" "$from/$1"
+        curl --fail --silent --show-error --location --retry 2 --connect-timeout 30 --speed-time 30 \
+          --output "$work/$1" "$from/$1"
       elif has wget; then
-        wget -q -O "$work/$1" "$from/$1"
+        wget -q -T 30 -O "$work/$1" "$from/$1"
       else
         fail 'neither curl nor wget is installed'
       fi
@@ -110,6 +119,8 @@ main() {
     fail "cannot write to $prefix; pass another folder to --prefix"
   fi
   [ ! -d "$prefix/bin/zkd" ] || fail "$prefix/bin/zkd is a folder"
+  # A killed installer leaves its work folder. One from today may belong to a running installer.
+  find "$prefix/lib/zkd/." -maxdepth 1 -name '.install.*' -mtime +0 -exec rm -rf {} + || true
   work=$(mktemp -d "$prefix/lib/zkd/.install.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   trap 'exit 130' INT
@@ -128,8 +139,9 @@ main() {
   found=$(command -v zkd || true)
   [ "$found" != "$prefix/bin/zkd" ] || return 0
   [ -z "$found" ] || printf 'Your PATH selects another zkd: %s\n' "$found"
+  quoted=$(printf '%s\n' "$prefix/bin" | sed 's/["$`\\]/\\&/g')
   # shellcheck disable=SC2016 # the user's shell expands it
-  printf 'To use it, run this line, and add it to the profile of your shell:\n  export PATH="%s:$PATH"\n' "$prefix/bin"
+  printf 'To use it, run this line, and add it to the profile of your shell:\n  export PATH="%s:$PATH"\n' "$quoted"
 }
 
 # This call comes last, so that a truncated download of this script does nothing.

@@ -1,7 +1,7 @@
 /** Builds the archive with this machine's Node, installs it as an ordinary user, and uses it where there is no Node. */
 // @module-tag root
 import { createHash } from 'node:crypto';
-import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -92,6 +92,23 @@ describe('the installer', () => {
     const programs = await makeFolder('programs');
     await writeFile(join(programs, 'uname'), '#!/bin/sh\necho Plan9\n', { mode: 0o755 });
     await expectRejected(release, 'no archive for Plan9', { PATH: `${programs}:/usr/bin:/bin` });
+  });
+
+  it('prints a line for the PATH that works with any prefix, and omits it if the PATH has that zkd', async () => {
+    const prefix = await makeFolder('$a "b" `c` \\');
+    const args = [join(release, 'install.sh'), `--from=${await makeRelease('echo new')}/`, `--prefix=${prefix}/`];
+    const line = (await execa('sh', args)).stdout.split('\n').at(-1);
+    expect((await execa('sh', ['-c', `${line}; command -v zkd`])).stdout).toBe(`${prefix}/bin/zkd`);
+    expect((await execa('sh', args, { env: { PATH: `${prefix}/bin:/usr/bin:/bin` } })).stdout).not.toContain('PATH');
+  });
+
+  it('removes the work folder of a killed installer, but not that of a running one', async () => {
+    const prefix = await makeFolder('prefix');
+    const versions = join(prefix, 'lib/zkd');
+    for (const name of ['.install.killed', '.install.running']) await mkdir(join(versions, name), { recursive: true });
+    await utimes(join(versions, '.install.killed'), 0, 0);
+    await execa('sh', [join(release, 'install.sh'), '--from', await makeRelease('echo new'), '--prefix', prefix]);
+    expect((await readdir(versions)).filter((name) => name.startsWith('.'))).toEqual(['.install.running']);
   });
 
   it('upgrades and downgrades without changing the files of a running version', async () => {
