@@ -10,6 +10,8 @@ spec:
   securityContext:
     runAsNonRoot: true
     runAsUser: 10001
+    # Without the job's group, kubectl cp cannot read the folder lost+found of an ext4 volume.
+    runAsGroup: 10001
     seccompProfile: { type: RuntimeDefault }
   containers:
     - name: zkd
