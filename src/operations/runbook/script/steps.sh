@@ -115,8 +115,8 @@ cancel() {
 ## A StatefulSet starts all of its pods anyway.
 start_previous_servers() (
   grep -q . "$WORK/were-running" || exit 0
-  for index in "${!SERVERS[@]}"; do
-    grep -qxF -e "${SERVERS[index]}" -e "/${SERVERS[index]}" "$WORK/were-running" || unset 'SERVERS[index]'
+  for each in "${!SERVERS[@]}"; do
+    grep -qxF -e "${SERVERS[each]}" -e "/${SERVERS[each]}" "$WORK/were-running" || unset 'SERVERS[each]'
   done
   start_servers
 )

@@ -197,7 +197,7 @@ describe('a server without a quorum', () => {
 });
 
 describe('a runbook', () => {
-  it('warns about a full disk before the stop, and uploads nothing to it', async () => {
+  it('warns about a full disk before the stop, and uploads nothing to it', { tags: ['linux'] }, async () => {
     const survey = await surveyOf([STOPPED], tmpdir());
     const withFreeKib = (free: number, code: string): Promise<string> =>
       evaluate(
@@ -228,18 +228,22 @@ describe('a runbook', () => {
     expect(await run('rm ./*.up; record verified; main <<<yes')).not.toContain('started zk-');
   });
 
-  it('warns about snapshots and logs that are not in the folders that it copies', async () => {
+  it('warns about snapshots and logs that are not in the folders that it copies', { tags: ['linux'] }, async () => {
     const run = await simulateHosts();
     await run('mkdir -p {.,zk/data,zk/logs,empty}/version-2; touch {.,zk/data,zk/logs}/version-2/log.1');
     const output = await run('VOLUMES=("$BASE") LOG_DIRS[0]=$BASE/zk/logs; each_folder warn_about_other_files');
     expect(output.match(/^Warning: zk-0 .*/gm)).toEqual([expect.stringContaining('/zk/data.')]);
   });
 
-  it('starts no program for each process of a host when it checks whether a server runs', async () => {
-    const survey = await surveyOf([STOPPED], '/missing');
-    const code = 'cat() { echo cat >&3; }; folder=/missing server=zk-0 print_if_running 0 /missing 3>&1';
-    expect(await evaluate(survey, describeHosts(survey, 'env'), code)).toBe('');
-  });
+  it(
+    'starts no program for each process of a host when it checks whether a server runs',
+    { tags: ['linux'] },
+    async () => {
+      const survey = await surveyOf([STOPPED], '/missing');
+      const code = 'cat() { echo cat >&3; }; folder=/missing server=zk-0 print_if_running 0 /missing 3>&1';
+      expect(await evaluate(survey, describeHosts(survey, 'env'), code)).toBe('');
+    },
+  );
 
   it('keeps names and paths as text, also on their way to a server', async () => {
     const folder = `/missing/${HOSTILE}`;
