@@ -98,13 +98,16 @@ find_archive() {
   fail "$from has no archive for $platform"
 }
 
+# is_working FOLDER: zkd caches only the code that its first start has used, so this start gets a cache of its own.
+is_working() { XDG_CACHE_HOME=$work/cache "$1/bin/zkd" --version >/dev/null; }
+
 # unpack FOLDER: creates the folder of a version, but only if that version is intact and runs here.
 unpack() {
   download "$archive" || fail "cannot get $archive from $from"
   [ "$(checksum_of "$work/$archive")" = "$checksum" ] ||
     fail "$archive is damaged: its checksum differs from that in SHA256SUMS. Nothing was changed"
   tar -x -z -o -f "$work/$archive" -C "$work" || fail "cannot unpack $archive. Nothing was changed"
-  "$work/$name/bin/zkd" --version >/dev/null ||
+  is_working "$work/$name" ||
     fail 'zkd does not run here. It needs Linux with glibc 2.28 and libstdc++, or macOS 13.5. Nothing was changed'
   # Another installer may have been faster.
   [ -d "$1" ] || mv "$work/$name" "$1"
@@ -131,7 +134,7 @@ main() {
   # A running zkd loads more files later, so a folder is never overwritten, not even by another build of its version.
   folder=$prefix/lib/zkd/$name-$(printf '%.8s' "$checksum")
   [ -d "$folder" ] || unpack "$folder"
-  "$folder/bin/zkd" --version >/dev/null || fail "$folder is damaged. Remove it, and run this script again"
+  is_working "$folder" || fail "$folder is damaged. Remove it, and run this script again"
   ln -s "$folder/bin/zkd" "$work/zkd"
   mv -f "$work/zkd" "$prefix/bin/zkd"
 

@@ -59,6 +59,7 @@ beforeAll(async () => {
   program = join(home, '.local/bin/zkd');
   const { exitCode, stdout, stderr } = await install(`file://${release}`);
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+  expect(await readdir(home), 'the installer writes no code cache').toEqual(['.local']);
   expect(stdout).toContain(`export PATH="${home}/.local/bin:$PATH"`);
 }, 300_000);
 
