@@ -101,6 +101,15 @@ find_archive() {
 # is_working FOLDER: zkd caches only the code that its first start has used, so this start gets a cache of its own.
 is_working() { XDG_CACHE_HOME=$work/cache "$1/bin/zkd" --version >/dev/null; }
 
+# Prints a text for use between double quotes.
+escape() { printf '%s\n' "$1" | sed 's/["$`\\]/\\&/g'; }
+
+# write_command FOLDER: prints a script that starts this version. It is faster than a link, which the launcher follows.
+write_command() {
+  libexec=$(escape "$1/libexec")
+  printf '#!/bin/sh\nexec "%s/node" -- "%s/zkd/bin/run.js" "$@"\n' "$libexec" "$libexec"
+}
+
 # unpack FOLDER: creates the folder of a version, but only if that version is intact and runs here.
 unpack() {
   download "$archive" || fail "cannot get $archive from $from"
@@ -135,14 +144,15 @@ main() {
   folder=$prefix/lib/zkd/$name-$(printf '%.8s' "$checksum")
   [ -d "$folder" ] || unpack "$folder"
   is_working "$folder" || fail "$folder is damaged. Remove it, and run this script again"
-  ln -s "$folder/bin/zkd" "$work/zkd"
+  write_command "$folder" >"$work/zkd"
+  chmod 755 "$work/zkd"
   mv -f "$work/zkd" "$prefix/bin/zkd"
 
   printf 'Installed %s as %s\n' "$name" "$prefix/bin/zkd"
   found=$(command -v zkd || true)
   [ "$found" != "$prefix/bin/zkd" ] || return 0
   [ -z "$found" ] || printf 'Your PATH selects another zkd: %s\n' "$found"
-  quoted=$(printf '%s\n' "$prefix/bin" | sed 's/["$`\\]/\\&/g')
+  quoted=$(escape "$prefix/bin")
   # shellcheck disable=SC2016 # the user's shell expands it
   printf 'To use it, run this line, and add it to the profile of your shell:\n  export PATH="%s:$PATH"\n' "$quoted"
 }

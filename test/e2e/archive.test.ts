@@ -1,7 +1,7 @@
 /** Builds the archive with this machine's Node, installs it as an ordinary user, and uses it where there is no Node. */
 // @module-tag root
 import { createHash } from 'node:crypto';
-import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,6 +23,8 @@ let folder: string;
 let release: string;
 let home: string;
 let program: string;
+/** The folder of the installed version. */
+let installed: string;
 
 async function makeFolder(name: string): Promise<string> {
   const path = await mkdtemp(join(folder, `${name} `));
@@ -42,8 +44,10 @@ async function install(from: string, env: Readonly<Record<string, string>> = {})
 async function makeRelease(script: string): Promise<string> {
   const other = await makeFolder('other');
   const name = `zkd-99.0.0-${PLATFORM}`;
-  await mkdir(join(other, name, 'bin'), { recursive: true });
-  await writeFile(join(other, name, 'bin/zkd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  for (const file of ['bin/zkd', 'libexec/node']) {
+    await mkdir(dirname(join(other, name, file)), { recursive: true });
+    await writeFile(join(other, name, file), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
   await execa('tar', ['-czf', `${name}.tar.gz`, name], { cwd: other });
   await execa('sha256sum', [`${name}.tar.gz`], { cwd: other, stdout: { file: join(other, 'SHA256SUMS') } });
   return other;
@@ -59,18 +63,26 @@ beforeAll(async () => {
   program = join(home, '.local/bin/zkd');
   const { exitCode, stdout, stderr } = await install(`file://${release}`);
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+  installed = join(home, '.local/lib/zkd', ...(await readdir(join(home, '.local/lib/zkd'))));
   expect(await readdir(home), 'the installer writes no code cache').toEqual(['.local']);
   expect(stdout).toContain(`export PATH="${home}/.local/bin:$PATH"`);
 }, 300_000);
 
 it('the archive has an unchanged Node with its licence', async () => {
-  const libexec = join(dirname(await realpath(program)), '../libexec');
+  const libexec = join(installed, 'libexec');
   const digestOf = async (path: string) =>
     createHash('sha256')
       .update(await readFile(path))
       .digest('hex');
   expect(await digestOf(join(libexec, 'node'))).toBe(await digestOf(process.execPath));
   expect(await readFile(join(libexec, 'node.LICENSE'), 'utf8')).toContain('Node.js is licensed for use as follows');
+});
+
+it('the launcher of an unpacked archive works through a relative link to a link', async () => {
+  const links = await makeFolder('links');
+  await symlink(join(installed, 'bin/zkd'), join(links, 'first'));
+  await symlink('first', join(links, 'zkd'));
+  expect((await execa(join(links, 'zkd'), ['--version'])).stdout).toMatch(/^zkd\//);
 });
 
 describe('the installer', () => {
@@ -113,13 +125,14 @@ describe('the installer', () => {
   });
 
   it('upgrades and downgrades without changing the files of a running version', async () => {
-    const running = await realpath(program);
+    const running = join(installed, 'bin/zkd');
     const { ino } = await stat(running);
     expect((await install(await makeRelease('echo new'))).exitCode).toBe(0);
     expect((await execa(program, ['--version'])).stdout).toBe('new');
     expect((await execa(running, ['cluster', '--help'])).stdout).toContain('cluster up');
     expect((await install(release)).exitCode).toBe(0);
-    expect([await realpath(program), (await stat(running)).ino]).toEqual([running, ino]);
+    expect((await execa(program, ['--version'])).stdout).toMatch(/^zkd\//);
+    expect((await stat(running)).ino).toBe(ino);
   });
 });
 
