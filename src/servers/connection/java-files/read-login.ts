@@ -20,7 +20,7 @@ export interface LoginFileOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Returns the credentials in a keytab, a JAAS file or Solr's file, or undefined if the file is none of these. */
+/** Returns the credentials in a keytab, a JAAS file or Solr's file, or undefined for any other file. */
 export async function readJavaLogin(
   bytes: Buffer,
   file: string,

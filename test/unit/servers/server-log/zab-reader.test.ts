@@ -41,3 +41,7 @@ it('ignores the duration of an election that never started', () => {
 it("does not mistake a client's text for an event", () => {
   expect(read('Invalid path /a] - Peer state changed: leading - broadcast')).toEqual([]);
 });
+
+it.each(['', 'sid:2 '])('reads the address of a lost member after "GOODBYE %s"', (id) => {
+  expect(read(`******* GOODBYE ${id}/10.0.0.2:4711 ********`)).toEqual(['lost the member at 10.0.0.2:4711']);
+});
