@@ -55,7 +55,7 @@ async function deployAndUse(layout: NonNullable<ZooKeeperOptions['layout']>): Pr
   });
   const zooKeeper = await deployZooKeeper(node, { namespace: layout, layout, hasSidecar: true });
   const [service] = zooKeeper.connect.split('.');
-  await expect.poll(() => readStatus(layout), POLL).toMatchObject({ healthy: true, cluster: { size: 3 } });
+  await expect.poll(() => readStatus(layout), POLL).toMatchObject({ healthy: true, causes: [], cluster: { size: 3 } });
   await succeed(`znode create /app kept --kube ${layout}/${service}`);
   await succeed(`znode rm /app --kube ${layout}`);
   const [, zxid] = /(0x\w+) deleted/.exec(await succeed(`znode history /app --kube ${layout}`)) ?? [];

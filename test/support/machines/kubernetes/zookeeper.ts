@@ -49,7 +49,7 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
   ]);
   const tlsFolder = join(node.folder, tlsFolderNameOf(chart));
   const secrets = hasTls(chart) ? [createSecret(chart, tlsFolder)] : [];
-  await node.apply(...secrets, ...renderManifests(chart));
+  await applyPodsLast(node, namespace, [...secrets, ...renderManifests(chart)]);
   return {
     namespace,
     name: layout.name,
@@ -67,6 +67,16 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
       for (const pod of selected) await node.retry(() => checkServing(node, chart, pod));
     },
   };
+}
+
+/** The scheduler may miss that a claim was bound just after it has tried a pod, and then waits for minutes. */
+async function applyPodsLast(node: KubernetesNode, namespace: string, objects: readonly object[]): Promise<void> {
+  const pods = objects.filter((object) => 'kind' in object && object.kind === 'Pod');
+  await node.apply(...objects.filter((object) => !pods.includes(object)));
+  if (pods.length === 0) return;
+  const isBound = '--for=jsonpath={.status.phase}=Bound';
+  await node.retry(() => node.kubectl('wait', '--namespace', namespace, 'pvc', '--all', isBound, '--timeout=10s'));
+  await node.apply(...pods);
 }
 
 const tlsFolderNameOf = ({ namespace, layout }: Chart): string => `tls-${namespace}-${layout.name}`;
