@@ -243,6 +243,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   SIZE: '1g',
   TO: '/b',
   WORD: 'mntr',
+  MOUNT: './a:/etc/a:ro',
 };
 const withSamples = (text: string): string =>
   text.replace(/\b[A-Z]+\b/g, (placeholder) => SAMPLES[placeholder] ?? placeholder.toLowerCase());

@@ -83,6 +83,7 @@ describe('a setting', () => {
       tickTimeMs: 500,
       set: { snapCount: '1000', maxSessionTimeout: '60000' },
       javaOptions: '-Xss1m -Da=b',
+      volume: [],
       restart: 'no',
       growable: true,
       ephemeral: true,

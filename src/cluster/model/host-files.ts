@@ -2,6 +2,7 @@
 import { posix, resolve } from 'node:path';
 import type { VolumeMount } from '../../engine/index.js';
 import { InvalidValueError, invalidValue } from '../../errors.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { TLS_FILE } from './names.js';
 import type { ValueKind } from './setting-values.js';
 
@@ -16,8 +17,7 @@ const ALLOWED = 'HOST:CONTAINER:ro, such as ./jaas.conf:/conf/jaas.conf:ro, or n
 const SEPARATOR = /\n|(?<=:ro),(?=[./])/;
 /** Matches the data folders of the official, Confluent and Bitnami images. */
 const DATA_FOLDER = /^\/(data|datalog|var\/lib\/zookeeper|bitnami\/zookeeper)(\/|$)/;
-const DATA_HINT =
-  'zkd creates named volumes for the data. To start with existing data: zkd cluster restore NAME --from-volume VOLUME';
+const DATA_HINT = advice`zkd creates named volumes for the data. To start with existing data: ${cmd`zkd cluster restore NAME --from-volume VOLUME`}`;
 
 /** The targets that zkd or the server writes, and what to do instead. */
 const MANAGED_TARGETS: readonly (readonly [RegExp, string])[] = [
@@ -27,7 +27,7 @@ const MANAGED_TARGETS: readonly (readonly [RegExp, string])[] = [
   [/^\/conf\/(zkd-|zoo\.cfg\.|java\.security$)/, 'Mount it at another path'],
 ];
 
-function findAlternative(target: string): string | undefined {
+function findAlternative(target: string): Suggestion | undefined {
   if (DATA_FOLDER.test(target)) return DATA_HINT;
   if (Object.values<string>(TLS_FILE).includes(target)) return 'Mount it at another path';
   return MANAGED_TARGETS.find(([pattern]) => pattern.test(target))?.[1];

@@ -114,12 +114,16 @@ it('the build gives apt a network for the official base, and shows why apt has f
   const apt = 'case "$*" in *unknown*) echo no such package; exit 100;; esac; ls /sys/class/net >/networks';
   const input = `FROM ${image}\nRUN echo '${apt}' >/usr/bin/apt-get && chmod +x /usr/bin/apt-get`;
   await execa('docker', ['build', '--tag', base, '-'], { input });
-  onTestFinished(async () => void (await docker('rmi', base)));
+  onTestFinished(async () => {
+    await docker('rmi', base);
+  });
   const install = (packages: string) =>
     execa(process.execPath, [join(root, 'bin/lib/release/image-base.js'), base, packages], { reject: false });
 
   const { stdout: id } = await install('openssh-client');
-  onTestFinished(async () => void (await docker('rmi', id)));
+  onTestFinished(async () => {
+    await docker('rmi', id);
+  });
   expect(await docker('run', '--rm', '--entrypoint=cat', id, '/networks')).toContain('eth0');
   expect(await install('unknown')).toMatchObject({
     exitCode: 1,

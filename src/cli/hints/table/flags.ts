@@ -174,7 +174,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead(
     '--mount',
     createsEnsemble,
-    'use --volume ./jaas.conf:/conf/jaas.conf:ro for a file. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
+    'use --volume MOUNT for a file, such as ./jaas.conf:/conf/jaas.conf:ro. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
   ),
   instead('--hostname', hasFlag('alias'), 'use --alias NAME'),
   instead('--version --tag', createsEnsemble, 'use --image REFERENCE, such as zookeeper:3.9'),
