@@ -49,8 +49,8 @@ describe('a command in a member', () => {
       exitCode: 0,
       stdout: expect.stringContaining('[config, quota]') as string,
     });
-    const { stderr } = await zkd(['cluster', 'exec', name, '--member', '2', '--', 'echo', 'localhost:2181']);
-    expect(stderr).toContain(`Member 2 listens on zkd-${name}-2:`);
+    const { stderr } = await zkd(argv('echo', 'localhost:2181'));
+    expect(stderr).toContain(`Member 1 listens on ${container}:`);
   });
 
   it('gets its arguments unchanged, including --json and --', async () => {
