@@ -6,6 +6,7 @@ import {
   startKubernetes,
   type KubernetesNode,
 } from '../support/machines/kubernetes/index.js';
+import { createKubeHome, KUBERC } from '../support/machines/kubernetes/kuberc.js';
 import { useEnsembles } from '../support/scenario.js';
 import { damageLogsIn, KILL_POINTS, Ledger, Operator } from '../support/scenarios/outage.js';
 
@@ -33,7 +34,9 @@ async function deploy(layout: 'bitnami' | 'pravega', config: readonly string[] =
     await ledger.check();
     expect(await kubectl('get', 'pods', '--output=jsonpath={.items[*].metadata.name}')).toBe(zooKeeper.pods.join(' '));
   }
-  const operator = new Operator(['--kube', `${namespace}/${zooKeeper.name}`], node.env);
+  const { HOME } = createKubeHome(JSON.stringify(KUBERC));
+  const env = { ...node.env, HOME, KUBERC: '' };
+  const operator = new Operator(['--kube', `${namespace}/${zooKeeper.name}`], env);
   return { ...zooKeeper, kubectl, ledger, operator, expectRecovered };
 }
 

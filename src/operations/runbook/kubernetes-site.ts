@@ -15,7 +15,7 @@ import {
 } from './stateful-set.js';
 import type { Survey } from './survey.js';
 
-type Reader = Pick<Kubectl, 'get' | 'suggest' | 'scope'>;
+type Reader = Pick<Kubectl, 'get' | 'suggest' | 'scope' | 'kuberc'>;
 
 const RETAIN_PATCH = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}';
 
@@ -34,6 +34,8 @@ export async function describeKubernetes(survey: Survey, kubectl: Reader, contai
     preparations: controllers.map((controller) => `Pause ${controller}, which would start the pods again`),
     variables: [
       assign('KUBECTL', ['kubectl', ...scopeOptions(kubectl.scope)]),
+      '# kubectl gets this in place of your kuberc, whose defaults would change what the commands below do.',
+      assign('KUBERC_TEXT', kubectl.kuberc),
       assign('STATEFULSET', set.metadata.name),
       assign('STATEFULSET_UID', set.metadata.uid),
       assign('REPLICAS', String(set.spec.replicas)),

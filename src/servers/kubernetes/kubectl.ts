@@ -1,4 +1,7 @@
 /** Runs the user's own kubectl, so that its configuration and login plugins apply. It always ends with zkd. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -7,6 +10,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { lastLineOf } from '../../runtime/text/lines.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 import { toKubectlError, unreachableError, type KubectlExit } from './failures.js';
+import { chooseKuberc } from './kuberc.js';
 import { scopeOptions, suggestKubectl, type KubeScope } from './scope.js';
 
 export interface KubectlEnvironment {
@@ -20,14 +24,26 @@ export interface KubectlEnvironment {
 const TIMEOUT_MS = 30_000;
 
 export class Kubectl {
+  /** The kuberc that kubectl gets in place of the user's. It is empty if kubectl needs none. */
+  readonly kuberc: string;
+
   constructor(
     readonly scope: KubeScope,
     private readonly environment: KubectlEnvironment,
-  ) {}
+  ) {
+    this.kuberc = chooseKuberc(environment.env);
+  }
 
   /** Starts kubectl. The caller must stop it. */
   start(args: readonly string[]): GuardedProcess {
-    return new GuardedProcess(['kubectl', ...scopeOptions(this.scope), ...args], { env: this.environment.env });
+    const scopedArgs = [...scopeOptions(this.scope), ...args];
+    const { env } = this.environment;
+    if (this.kuberc === '') return new GuardedProcess(['kubectl', ...scopedArgs], { env: { ...env, KUBERC: 'off' } });
+    const folder = mkdtempSync(join(tmpdir(), 'zkd-kuberc-'));
+    const file = join(folder, 'kuberc');
+    writeFileSync(file, this.kuberc);
+    // kubectl 1.34 ignores a path in KUBERC.
+    return new GuardedProcess(['kubectl', `--kuberc=${file}`, ...scopedArgs], { env, folder });
   }
 
   /** Returns the output of kubectl. Rejects with an error from {@link toKubectlError}. */

@@ -14,10 +14,12 @@ import type { Site } from '../../../../src/operations/runbook/site.js';
 import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
 import { findLostHistory, type ServerCopy } from '../../../../src/servers/copies/index.js';
+import { Kubectl } from '../../../../src/servers/kubernetes/kubectl.js';
 import { cmd } from '../../../../src/runtime/text/suggestion.js';
 import { readInventory, Stock } from '../../../../src/zookeeper/files/index.js';
 import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
 import { parseServerConfiguration, type ServerStatus } from '../../../../src/zookeeper/index.js';
+import { createKubeHome, KUBERC, PLUGIN_POLICY, PRINT_KUBERC } from '../../../support/machines/kubernetes/kuberc.js';
 import { logOf, snapshotOf, stepsOf, type Files } from '../../../support/data-files.js';
 
 const FIRST = 0x1_0000_0001n;
@@ -70,9 +72,11 @@ interface Objects {
   readonly metadata?: object;
   readonly spec?: object;
   readonly claim?: object;
+  /** The environment of the user who writes the runbook. */
+  readonly env?: NodeJS.ProcessEnv;
 }
 
-function onKubernetes(survey: Survey, { metadata, spec, claim }: Objects = {}): Promise<Site> {
+function onKubernetes(survey: Survey, { metadata, spec, claim, env = { KUBERC: 'off' } }: Objects = {}): Promise<Site> {
   const volumeMounts = [
     { name: 'data', mountPath: '/data' },
     { name: 'scratch', mountPath: '/data/scratch' },
@@ -91,8 +95,10 @@ function onKubernetes(survey: Survey, { metadata, spec, claim }: Objects = {}): 
     },
   };
   const claims = survey.servers.map(({ name }) => ({ metadata: { name: `data-${name}`, ...claim } }));
+  const scope = { context: HOSTILE, namespace: 'prod' };
   const kubectl = {
-    scope: { context: HOSTILE, namespace: 'prod' },
+    scope,
+    kuberc: new Kubectl(scope, { env, signal: new AbortController().signal }).kuberc,
     get: async <T>([resource]: readonly string[]) =>
       ({ items: resource === 'persistentvolumeclaims' ? claims : [set] }) as T,
     suggest: (args: readonly string[]) => cmd`kubectl ${args}`,
@@ -281,5 +287,28 @@ describe('a runbook', () => {
         volumes: [{ persistentVolumeClaim: { claimName: 'data-zk-0' } }],
       },
     });
+  });
+});
+
+describe('a runbook of a user with a kuberc', () => {
+  /** Runs code after the first call of kubectl, as the steps do. */
+  async function evaluateAs(env: Readonly<Record<string, string>>, code: string): Promise<string> {
+    const survey = await surveyOf([STOPPED]);
+    const variables = Object.entries(env).map(([name, value]) => `${name}='${value}'`);
+    const setup = `unset KUBERC; export ${variables.join(' ')}; WORK=$HOME/work; read_field() { echo 1; }`;
+    return evaluate(survey, await onKubernetes(survey, { env }), `${setup}; check_access; ${code}`);
+  }
+
+  it('runs kubectl without its defaults', { tags: ['kubernetes'] }, async () => {
+    for (const kuberc of [KUBERC, { ...KUBERC, ...PLUGIN_POLICY }]) {
+      const output = await evaluateAs(createKubeHome(JSON.stringify(kuberc)), 'kube config view');
+      expect(output).toContain('kind: Config');
+    }
+  });
+
+  it('keeps its credential plugin policy', async () => {
+    const env = createKubeHome(JSON.stringify({ ...KUBERC, ...PLUGIN_POLICY }), PRINT_KUBERC);
+    const { apiVersion, kind } = KUBERC;
+    expect(parse(await evaluateAs(env, 'server=zk-0 file_shell'))).toEqual({ apiVersion, kind, ...PLUGIN_POLICY });
   });
 });
