@@ -10,7 +10,7 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ZKD } from '../support/machines/machine.js';
 import { startSecuredServer } from '../support/machines/secured-server.js';
-import { startSshd, type Sshd } from '../support/machines/sshd.js';
+import { INTERACTIVE_SETTINGS, startSshd, type Sshd } from '../support/machines/sshd.js';
 import { itInSoak } from '../support/run/long-forms.js';
 import { docker, succeed, useEnsembles, type Cluster, type StatusDocument } from '../support/scenario.js';
 import { startZkd, zkd } from '../support/zkd.js';
@@ -91,9 +91,8 @@ describe('--via', () => {
       'ControlMaster auto',
       `ControlPath ${folder}/shared`,
       'ControlPersist 60',
-      'RemoteCommand false',
+      ...INTERACTIVE_SETTINGS,
       `LocalForward ${sshd.port} 127.0.0.1:${sshd.port}`,
-      'ExitOnForwardFailure yes',
       'ForkAfterAuthentication yes',
     ];
     const result = await zkd(['znode', 'ls', '/', ...viaSsh], withSsh({ config: settings.join('\n') }));
@@ -180,6 +179,13 @@ describe('--via-command', () => {
     const status = await succeed<StatusDocument>(['cluster', 'status', ...viaDocker], withSsh());
     expect(status.cluster.members.map(({ address }) => address)).toEqual(cluster.internalConnect.split(','));
     expect(await listRelays()).toEqual([]);
+  });
+
+  it("works with ssh although the user's configuration is for interactive logins", async () => {
+    const via = ['--via-command', `ssh -p ${sshd.port} -W %h:%p 127.0.0.1`];
+    const client = withSsh({ config: INTERACTIVE_SETTINGS.join('\n') });
+    const result = await zkd(['znode', 'ls', '/zookeeper', '--connect', cluster.connect, ...via], client);
+    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('quota') as string });
   });
 
   it('reaches the second side of a command as --to-via-command', async () => {

@@ -1,4 +1,5 @@
 /** The runbook for servers that `--exec-via` reaches. Pure. */
+import { SSH_PIPE_OPTIONS } from '../../runtime/process/ssh.js';
 import { expandCommand } from '../../servers/connection/index.js';
 import { manualRecoveryError } from './no-runbook.js';
 import FUNCTIONS from './script/hosts.sh';
@@ -26,6 +27,7 @@ export function describeHosts({ servers }: Survey, execVia: string): Site {
     variables: [
       ...COMMAND_VARIABLES,
       '',
+      assign('SSH_OPTIONS', SSH_PIPE_OPTIONS),
       assign('HOSTS', hosts),
       column('PORTS', ({ address }) => String(address.port)),
       column('SHELLS', ({ address }) => expandCommand(execVia, address)),

@@ -10,7 +10,7 @@ import { Unavailable } from './unavailable.js';
 const FIRST_COMMAND = 'export LC_ALL=C';
 /** Only a terminal echoes a command. */
 const HAS_TERMINAL = new Unavailable('its shell has a terminal, which would alter the data', {
-  fix: 'Remove -t from the command of --exec-via',
+  fix: 'Remove -t from the command of --exec-via. If another program starts ssh, pass -T to ssh',
 });
 
 export interface ShellProgram {

@@ -21,7 +21,7 @@ import {
   useEnsembles,
 } from '../../support/scenario.js';
 import type { StatusDocument, UpDocument } from '../../support/scenario.js';
-import { startSshd, type Sshd } from '../../support/machines/sshd.js';
+import { INTERACTIVE_SETTINGS, startSshd, type Sshd } from '../../support/machines/sshd.js';
 import { startZkdThrough, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -85,6 +85,11 @@ describe('an engine over ssh', () => {
     const { cluster } = await succeed<UpDocument>(upArgs(name, '--size', '1', '--bind', remote.address), { env });
     expect(cluster?.connect).toMatch(new RegExp(`^${remote.address.replaceAll('.', '\\.')}:\\d+$`));
     await succeed(['cluster', 'down', name, '--volumes'], { env });
+  });
+
+  it("works although the user's configuration is for interactive logins", async () => {
+    const path = local.path({ config: INTERACTIVE_SETTINGS.join('\n') });
+    await succeed(['cluster', 'ls'], { env: { PATH: path, DOCKER_HOST: `ssh://127.0.0.1:${local.port}` } });
   });
 
   it('can be selected through a docker context', async () => {

@@ -9,6 +9,15 @@ import { freePort } from '../free-port.js';
 
 const SSHD = '/usr/sbin/sshd';
 
+/** Settings for interactive logins, each of which breaks a program that uses ssh as a pipe. */
+export const INTERACTIVE_SETTINGS = [
+  'RequestTTY force',
+  'RemoteCommand tmux new -A',
+  'PermitLocalCommand yes\nLocalCommand echo Connected',
+  'ExitOnForwardFailure yes\nLocalForward /missing/socket 127.0.0.1:1',
+  'StdinNull yes',
+];
+
 export interface Sshd {
   readonly address: string;
   readonly port: number;

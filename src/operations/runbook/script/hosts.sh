@@ -24,6 +24,7 @@ control() {
     server=${SERVERS[index]}
     line=${1//\%h/${HOSTS[index]}}
     line=${line//\%p/${PORTS[index]}}
+    line=${line/#ssh /ssh $SSH_OPTIONS }
     if [[ $2 == stop ]]; then
       sh -c "$line" </dev/null || echo "STOP_COMMAND has failed for $server" >&2
     elif [[ -z $(probe) ]]; then
