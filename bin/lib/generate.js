@@ -28,7 +28,9 @@ async function manifest() {
   });
   await plugin.load();
   // oclif reads the folders concurrently, so the order of its commands varies.
-  const commands = Object.fromEntries(Object.entries(plugin.manifest.commands).sort(([a], [b]) => a.localeCompare(b)));
+  const commands = Object.fromEntries(
+    Object.entries(plugin.manifest.commands).sort(([a], [b]) => a.localeCompare(b, 'en')),
+  );
   return `${JSON.stringify({ ...plugin.manifest, commands }, null, 2)}\n`;
 }
 

@@ -27,7 +27,8 @@ export class GuardedProcess {
     this.child = spawn('/bin/sh', ['-c', GUARD_SCRIPT, 'sh', folder, ...command], {
       stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
-      env,
+      // zkd reads the messages of these programs, and ssh also sends the locale to the server.
+      env: { ...env, LC_ALL: 'C' },
     });
     this.#guard = this.child.stdio[3] as Duplex;
     this.#guard.on('error', ignoreError('The guard has already exited')).resume();
