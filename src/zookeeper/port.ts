@@ -202,7 +202,7 @@ export interface ServerAddress {
 
 /** Options for servers that require TLS. Certificates and keys are in PEM format. */
 export interface TlsOptions {
-  /** The CA that signed the servers' certificates. Default: the system's CAs. */
+  /** The CA that signed the servers' certificates. Default: the CAs that Node.js includes. */
   readonly ca?: Buffer;
   /** The client's certificate, for servers that require one. */
   readonly cert?: Buffer;

@@ -45,8 +45,6 @@ interface ReadContext {
   readonly warn: Warn;
 }
 
-const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
-
 /** Returns the first setting that asks for TLS. A passphrase alone does not. */
 const findTlsSetting = (settings: AccessSettings): string | undefined =>
   (['tls-ca', 'tls-cert', 'tls-key', 'tls-server-name'] as const).find((name) => settings[name] !== undefined);
@@ -92,17 +90,18 @@ export async function loadTls(source: TlsSource, env: NodeJS.ProcessEnv): Promis
   const { 'tls-key': key, 'tls-passphrase-file': passphraseFile, 'tls-server-name': serverName } = files;
   const trustStore = files['tls-ca'] === undefined ? config?.trustStore : undefined;
   const keyStore = files['tls-cert'] === undefined ? config?.keyStore : undefined;
-  // Without a trust store, Java trusts the CAs of the system.
-  const ca = files['tls-ca'] ?? trustStore?.file ?? (config?.isSecure ? SYSTEM_CAS : undefined);
+  const ca = files['tls-ca'] ?? trustStore?.file;
   const cert = files['tls-cert'] ?? keyStore?.file;
-  if (ca === undefined) {
+  const { findSystemBundle, readTlsFiles } = await loadTlsFiles();
+  // Without a trust store, Java trusts the CAs of the system.
+  if (ca === undefined && !config?.isSecure) {
+    const bundle = findSystemBundle();
     const flag = `--${side}${findTlsSetting(files)}`;
     throw new ZkdError('usage', `${flag} requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
-      suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for the CAs that this system trusts`],
+      suggestions: bundle === undefined ? [] : [`--${prefix}-ca ${bundle}, for the CAs that this system trusts`],
     });
   }
   if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);
-  const { readTlsFiles } = await loadTlsFiles();
   try {
     const passphrases = [
       ...(await readPassphrases(source, env)),

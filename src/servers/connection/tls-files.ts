@@ -10,9 +10,13 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import { secureContextOf, type TlsOptions } from '../../zookeeper/index.js';
 import { isJks, parseJks, unprotectKey } from './jks.js';
+import { readSystemCas } from './system-cas.js';
+
+export { findSystemBundle } from './system-cas.js';
 
 export interface TlsFiles {
-  readonly ca: string;
+  /** Undefined selects the CAs of the system. */
+  readonly ca: string | undefined;
   readonly cert: string | undefined;
   /** The file with the private key. It defaults to the file of the certificate. */
   readonly key: string | undefined;
@@ -51,7 +55,7 @@ function tryParse<T>(parse: () => T): T[] {
 }
 
 export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
-  const { ca, cert, prefix } = files;
+  const { cert, prefix } = files;
   // Each file is read only once, because it may be a pipe.
   const contents = new Map<string, Content>();
   const read = async (file: string, label: string): Promise<Content> => {
@@ -63,10 +67,13 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     contents.set(file, content);
     return content;
   };
-  const caCertificates = (await read(ca, 'The CA certificates')).certificates;
-  if (caCertificates.length === 0)
-    throw fileError(ca, `has no certificate: --${prefix}-ca requires the certificates of the CAs`);
-  if (cert === undefined) return { ca: asPem(caCertificates) };
+  const readCas = async (file: string): Promise<Buffer> => {
+    const { certificates } = await read(file, 'The CA certificates');
+    if (certificates.length > 0) return asPem(certificates);
+    throw fileError(file, `has no certificate: --${prefix}-ca requires the certificates of the CAs`);
+  };
+  const ca = files.ca === undefined ? readSystemCas() : await readCas(files.ca);
+  if (cert === undefined) return { ca };
   const { key: keyFile = cert } = files;
   const certContent = await read(cert, 'The client certificate');
   const keyContent = await read(keyFile, 'The private key');
@@ -80,7 +87,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     const first = certContent.certificates.find((certificate) => certificate.checkPrivateKey(key));
     if (!first) continue;
     const tls = {
-      ca: asPem(caCertificates),
+      ca,
       cert: asPem([first, ...certContent.certificates.filter((certificate) => certificate !== first)]),
       key: Buffer.from(key.export({ type: 'pkcs8', format: 'pem' })),
     };
