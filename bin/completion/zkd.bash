@@ -1,4 +1,4 @@
-# Completion of zkd for bash 3.2 and newer. Load it with: source <(zkd completion bash)
+# Completion of zkd for bash 3.2 and newer. Load it with: eval "$(zkd completion bash)"
 # zkd computes the candidates. Neither they nor any text from an engine or from ZooKeeper is ever evaluated.
 _zkd() {
   local rest=${COMP_LINE:0:COMP_POINT} stripped word kind value index

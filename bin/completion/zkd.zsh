@@ -1,5 +1,5 @@
 #compdef zkd
-# Completion of zkd for zsh. Load it with: source <(zkd completion zsh), or save it as _zkd in a folder of $fpath.
+# Completion of zkd for zsh. Load it with: eval "$(zkd completion zsh)", or save it as _zkd in a folder of $fpath.
 # zkd computes the candidates. Neither they nor any text from an engine or from ZooKeeper is ever evaluated.
 _zkd() {
   local -a request lines candidates leaves parents names

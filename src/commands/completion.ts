@@ -14,7 +14,7 @@ export default class Completion extends ZkdCommand<CompletionResult> {
   static override examples = [
     {
       description: 'Enable completion in bash (add this line to ~/.bashrc)',
-      command: 'source <(<%= config.bin %> completion bash)',
+      command: 'eval "$(<%= config.bin %> completion bash)"',
     },
     {
       description: 'Install it for zsh (run this in a folder of $fpath)',

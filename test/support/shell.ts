@@ -24,7 +24,7 @@ const PROMPT = 'ready> ';
  */
 const SETTINGS: Readonly<Record<ShellName, (answers: string) => string>> = {
   bash: (answers) => `PS1='${PROMPT}'; set +o history
-source <(zkd completion bash)
+eval "$(zkd completion bash)"
 bind '"\\C-xa": insert-completions'
 tell() { printf '%s\\n' "$READLINE_LINE" >>'${answers}'; }
 words() { printf '<%s>' "$@" >>'${answers}'; echo >>'${answers}'; }
@@ -33,7 +33,7 @@ bind '"\\C-u": kill-whole-line'
 `,
   zsh: (answers) => `PS1='${PROMPT}'; unset zle_bracketed_paste
 autoload -Uz compinit && compinit -D -u
-source <(zkd completion zsh)
+eval "$(zkd completion zsh)"
 bindkey -e
 zle -C all-matches complete-word _generic
 zstyle ':completion:all-matches:*' completer _all_matches _complete
