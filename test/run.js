@@ -1,4 +1,5 @@
 // npm test [-- PATH...]: runs all tests and, in parallel, the static checks; or only the tests of some paths.
+// npm test -- --shard=1/4: runs the first quarter of the test files, without the static checks.
 // npm run test:changed [-- REF]: runs the tests that the changes since a commit (HEAD by default) can affect.
 import { execFileSync, spawn } from 'node:child_process';
 import { constants, setPriority } from 'node:os';

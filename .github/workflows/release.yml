@@ -7,6 +7,9 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   build:
     runs-on: ubuntu-24.04
     steps:
@@ -38,9 +41,16 @@ jobs:
         with:
           from: release
       - run: zkd cluster --help
+      # The helper loads koffi and the system's GSSAPI before it reads a request. It prints nothing unless that fails.
+      - name: Load koffi
+        run: |
+          cd "$RUNNER_TEMP"/zkd/lib/zkd/zkd-*/libexec
+          failure=$(./node zkd/dist/kerberos-helper.js </dev/null)
+          echo "$failure"
+          test -z "$failure"
 
   image:
-    needs: start
+    needs: [test, start]
     runs-on: ${{ matrix.runner }}
     permissions:
       contents: read

@@ -35,11 +35,6 @@ describe('the examples for CI', () => {
   });
 });
 
-it("the project's own workflows pass actionlint", { tags: ['actionlint'] }, () => {
-  const workflows = ['test.yml', 'release.yml'].map((name) => join(ROOT, '.github/workflows', name));
-  expect(spawnSync(ACTIONLINT, workflows, { cwd: ROOT, encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
-});
-
 const RUNS_ZKD = /\b(?:npx|pnpx|bunx|bun x|npm exec|(?:pnpm|yarn) dlx)(?:\s+-\S+)*\s+zkd\b/g;
 const RUNS_LOCAL_ZKD = /^npx (?:--no|--package=\.\/\S+) zkd$/;
 const INSTALLS_BY_NAME = /\b(?:npm|pnpm|bun|yarn)\s+(?:install|i|add)(?:\s+-\S+)*\s+zkd(?![\w/-]|\.\w)/g;

@@ -12,6 +12,7 @@ import { startRealm } from '../support/machines/kerberos-realm.js';
 import { startKerberosServers } from '../support/machines/kerberos-servers.js';
 import { DEFAULT_SOCKET, ENGINE_SOCKET } from '../support/machines/machine.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
+import { readWorkflow } from '../support/workflows.js';
 import { zkd } from '../support/zkd.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -145,6 +146,19 @@ it("the Action's script installs the release of its own version, and extends the
   const runner = { GITHUB_ACTION_PATH: root, GITHUB_PATH: paths, RUNNER_TEMP: repository };
   await execa('sh', ['-ec', runs.steps[0].run], { env: { ...runner, FROM: '', REPOSITORY: `file://${repository}` } });
   expect((await execa(join((await readFile(paths, 'utf8')).trim(), 'zkd'))).stdout).toBe('installed');
+});
+
+it("the release workflow's step loads koffi from the installed archive, and fails without it", async () => {
+  const step = readWorkflow('release.yml').jobs['start']?.steps?.find(({ name }) => name === 'Load koffi');
+  const temporary = await makeFolder('runner');
+  const prefix = join(temporary, 'zkd');
+  await execa('sh', [join(release, 'install.sh'), '--from', release, '--prefix', prefix]);
+  const runStep = () => execa('bash', ['-ec', step?.run ?? ''], { env: { RUNNER_TEMP: temporary }, reject: false });
+  expect(await runStep()).toMatchObject({ exitCode: 0 });
+
+  const [version = ''] = await readdir(join(prefix, 'lib/zkd'));
+  await rm(join(prefix, 'lib/zkd', version, 'libexec/zkd/dist/node_modules'), { recursive: true });
+  expect(await runStep()).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('no-binding') as string });
 });
 
 describe('in a read-only container without Node, an ordinary user', () => {
