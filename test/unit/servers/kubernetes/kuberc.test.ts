@@ -29,7 +29,7 @@ describe("the defaults in the user's kuberc", { tags: ['kubernetes'] }, () => {
 describe("the credential plugin policy in the user's kuberc", () => {
   const expected = { apiVersion: KUBERC.apiVersion, kind: KUBERC.kind, ...PLUGIN_POLICY };
   const receiveKuberc = (env: NodeJS.ProcessEnv): Promise<string> => new Kubectl(SCOPE, { env, signal }).read([]);
-  const parseAll = (text: string): unknown[] => parseAllDocuments(text).map((document): unknown => document.toJS());
+  const parseAll = (text: string): unknown[] => parseAllDocuments(text).map((document) => document.toJS() as unknown);
 
   it('reaches kubectl in a file that ends with it', async () => {
     const text = await receiveKuberc(createKubeHome(`# Mine\n---\n${WITH_POLICY}\n---\n${WITH_POLICY}`, PRINT_KUBERC));
