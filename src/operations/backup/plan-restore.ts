@@ -228,7 +228,7 @@ async function verifyInServer(
 
 /** A backup must not decide which files of this host a container can read, but the restored settings may need them. */
 function warnAboutHostFiles({ settings }: EnsembleFacts, observer: ActionContext['observer']): void {
-  const { volume } = { ...DEFAULT_SETTINGS, ...settings };
+  const { volume } = settings;
   if (volume.length === 0) return;
   const flags = volume.map((file) => `--volume ${formatHostFile(file)}`).join(' ');
   observer.warn(`A restore takes no host paths from a backup. If the servers need their files, add: ${flags}`);
@@ -245,7 +245,6 @@ function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string
   const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
   // Applications that connect to the original ensemble must not write to this one.
   if (name !== cluster) return { ...restored, clientPort: 'auto' };
-  // Backups of earlier releases have no aliases.
-  const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
+  const { clientPort, alias } = settings;
   return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
 }

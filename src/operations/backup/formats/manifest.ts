@@ -1,5 +1,5 @@
 /** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
-import type { Settings, UnacceptedLoss } from '../../../cluster/index.js';
+import { DEFAULT_SETTINGS, type Settings, type UnacceptedLoss } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 
@@ -105,7 +105,9 @@ export function parseManifest(text: Uint8Array, file: string): BackupManifest {
     fields && newerFormatError(`Backup "${file}"`, { version: fields['version'], known: FORMAT_VERSION });
   if (versionError) throw versionError;
   if (typeof fields?.['cluster'] !== 'string' || !Array.isArray(fields['files'])) throw notABackupError(file);
-  return fields as unknown as BackupManifest;
+  const manifest = fields as unknown as BackupManifest;
+  // A backup of an earlier release does not have the settings that were added since.
+  return { ...manifest, settings: { ...DEFAULT_SETTINGS, ...manifest.settings } };
 }
 
 export const notABackupError = (file: string): ZkdError =>
