@@ -1,7 +1,7 @@
 // Creates the samples of a released commit: builds it, has it store something of every kind, and records what it
 // stored. Usage, as root: node test/released/capture.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. Needs the images of `bin/setup`.
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import {
@@ -15,10 +15,12 @@ import {
   killMove,
   startContainers,
 } from './capture/data.mjs';
+import { captureRejections, REJECTING_CONTAINERS } from './capture/deliveries.mjs';
 import {
   captureAdmin,
   captureAliased,
   captureExternalBackup,
+  captureMounted,
   captureOne,
   captureRestore,
   captureThree,
@@ -33,15 +35,15 @@ import {
   buildRelease,
   children,
   CONTAINERS,
-  docker,
   EXTERNAL,
   formatSamples,
-  IMAGE,
+  MOUNTED,
   ONE,
   out,
   RECOVERED,
+  REJECTED,
   releaseFolder,
-  replaced,
+  replaceMachineValues,
   RESTORED,
   SECURE,
   start,
@@ -55,16 +57,15 @@ import { captureSwarm } from './capture/swarm.mjs';
 try {
   if (existsSync(join(releaseFolder, 'ensemble.json'))) throw new Error(`${releaseFolder} has its samples already`);
   await buildRelease(LONG_LIFETIMES);
-  replaced.set(await docker('info', '--format', '{{.ID}}'), '00000000-0000-4000-8000-000000000001');
-  replaced.set(await docker('image', 'inspect', '--format', '{{.Id}}', IMAGE), `sha256:${'0'.repeat(64)}`);
-  replaced.set(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), 'id-of-the-boot');
-  replaced.set(out, '/folder-of-the-samples');
+  await replaceMachineValues();
   await captureRemotes();
   await captureAdmin();
   await captureAdoption();
   await captureRecovery();
   await captureExternalBackup();
   await captureAliased();
+  await captureMounted();
+  await captureRejections();
   await captureSwarm('swarm.json');
   await captureSwarm('secure-swarm.json', { isSecure: true });
   await captureSecure();
@@ -90,10 +91,9 @@ try {
 } finally {
   for (const child of children) child.kill('SIGKILL');
   await Promise.all(children);
-  await execa('docker', ['rm', '--force', '--volumes', BALANCER, EXTERNAL, ...CONTAINERS, ...SERVICE_CONTAINERS], {
-    reject: false,
-  });
-  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED, ADMIN, RECOVERED])
+  const containers = [BALANCER, EXTERNAL, ...CONTAINERS, ...SERVICE_CONTAINERS, ...REJECTING_CONTAINERS];
+  await execa('docker', ['rm', '--force', '--volumes', ...containers], { reject: false });
+  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED, ADMIN, RECOVERED, MOUNTED, REJECTED])
     await start(['cluster', 'down', name, '--volumes']);
   rmSync(work, { recursive: true, force: true });
 }

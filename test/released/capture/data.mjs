@@ -126,7 +126,7 @@ export async function captureFiles() {
   write('delivered.json', toJson(await describeContainer(container, ['/srv'])));
 }
 
-/** Records both remotes files with every setting. */
+/** Records all remotes files with every setting. */
 export async function captureRemotes() {
   const folder = join(files, 'remotes');
   mkdirSync(folder);
@@ -148,9 +148,22 @@ export async function captureRemotes() {
   await add('pod', '--connect', 'zk.example:2181', '--via-command', 'nc %h %p');
   const pods = ['--kube-context', 'us-2', '--kube-container', 'zookeeper', '--kube-port', 'client'];
   await add('kafka', '--kube', 'prod/zk', ...pods, '--chroot', '/app', '--auth-file', file('auth'), '--protect');
-  await add('vms', '--connect', 'zk1.example:2181', '--exec-via', 'ssh %h sudo -n -u zookeeper');
+  const shell = ['--exec-via', 'ssh %h sudo -n -u zookeeper', '--server-config', '/etc/zookeeper/%p.cfg'];
+  await add('vms', '--connect', 'zk1.example:2181', ...shell);
+  writeFileSync(file('client.properties'), 'zookeeper.server.principal=zk/from-file\n');
+  await add('hadoop', '--connect', '127.0.0.1:28121', '--kerberos', '--server-principal', 'zk/%h@EXAMPLE.COM');
+  await add(
+    'solr',
+    '--connect',
+    '127.0.0.1:28121',
+    '--kerberos',
+    '--client-config',
+    'remotes/client.properties',
+    '--protect',
+  );
   replaced.set(folder, '/folder-of-the-remotes');
-  for (const name of ['remotes.json', 'platform-remotes.json']) write(name, readFileSync(file(`zkd/${name}`), 'utf8'));
+  for (const name of ['remotes.json', 'platform-remotes.json', 'login-remotes.json'])
+    write(name, readFileSync(file(`zkd/${name}`), 'utf8'));
 }
 
 /** Kills a move that is too large for one transaction, once it has started to copy. */

@@ -36,6 +36,11 @@ export async function describeContainer(name, folders) {
   const [{ Config, HostConfig, Mounts, State }] = JSON.parse(await docker('inspect', name));
   const [image] = JSON.parse(await docker('image', 'inspect', Config.Image));
   const network = HostConfig.NetworkMode;
+  const binds = Mounts.filter(({ Type }) => Type === 'bind').map(({ Source, Destination, RW }) => ({
+    hostPath: Source,
+    target: Destination,
+    readOnly: !RW,
+  }));
   return {
     name,
     image: image.RepoTags[0],
@@ -53,6 +58,7 @@ export async function describeContainer(name, folders) {
     volumes: Object.fromEntries(
       Mounts.filter(({ Type }) => Type === 'volume').map(({ Name, Destination }) => [Destination, Name]),
     ),
+    ...(binds.length > 0 && { binds }),
     tmpfs: HostConfig.Tmpfs ?? {},
     restart: HostConfig.RestartPolicy.Name,
     memory: HostConfig.Memory,

@@ -1,5 +1,5 @@
 // Samples of ensembles on one engine, and of their backups.
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeEnsemble } from './describe.mjs';
 import { captureDrill, captureLogs, capturePartition } from './faults.mjs';
@@ -10,10 +10,12 @@ import {
   EXTERNAL,
   files,
   IMAGE,
+  MOUNTED,
   ONE,
   openSession,
   out,
   replaceCredential,
+  replaced,
   RESTORED,
   start,
   THREE,
@@ -99,6 +101,21 @@ export async function captureAdmin() {
   await replaceCredential(`zkd-${ADMIN}-1`);
   write('admin-ensemble.json', toJson(await describeEnsemble(ADMIN)));
   write('file-checks.json', readFileSync(join(state, 'zkd/file-checks-v1'), 'utf8'));
+}
+
+/** Records an ensemble whose member has a file of the host. */
+export async function captureMounted() {
+  const folder = join(files, 'mounts');
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'notes.txt'), 'from the host\n', { mode: 0o644 });
+  replaced.set(folder, '/folder-of-the-mounts');
+  const settings = ['--size', '1', '--client-port', '28231', '--heap', '64m', '--tick-time', '500ms'];
+  const volume = `${folder}/notes.txt:/etc/notes.txt:ro`;
+  await zkd(['cluster', 'up', MOUNTED, '--volume', volume, '--image', IMAGE, ...settings]);
+  await zkd(['znode', 'create', '/kept', 'with a mounted file', '--cluster', MOUNTED]);
+  await replaceCredential(`zkd-${MOUNTED}-1`);
+  write('volume-ensemble.json', toJson(await describeEnsemble(MOUNTED)));
+  await zkd(['cluster', 'down', MOUNTED, '--volumes']);
 }
 
 /** Records a backup of a server that was started with `docker run`, under the name that zkd gives it. */

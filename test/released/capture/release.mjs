@@ -34,13 +34,15 @@ export const ALIASED = 'oldaliased';
 export const ABANDONED = 'oldrun';
 export const ADMIN = 'oldadmin';
 export const RECOVERED = 'oldrecovered';
+export const MOUNTED = 'oldmounted';
+export const REJECTED = 'oldrejected';
 export const EXTERNAL = 'oldexternal';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);
 export const BALANCER = `${ONE}-lb`;
 const SUPER = 'super:not-a-secret';
 export const ALICE = 'digest:alice:not-a-secret';
 
-const CLEAN = Object.fromEntries(
+export const CLEAN = Object.fromEntries(
   Object.keys(process.env).flatMap((name) => (/^(ZKD_|CI$|GITHUB_)/.test(name) ? [[name, undefined]] : [])),
 );
 export const docker = async (...args) => (await execa('docker', args)).stdout;
@@ -89,6 +91,21 @@ export async function until(isSo, what) {
 
 /** What belongs to this machine, and what is secret: made-up words stand for it. */
 export const replaced = new Map();
+
+/** Adds the replacements that every sample needs. */
+export async function replaceMachineValues() {
+  replaced.set(await docker('info', '--format', '{{.ID}}'), '00000000-0000-4000-8000-000000000001');
+  replaced.set(await docker('image', 'inspect', '--format', '{{.Id}}', IMAGE), `sha256:${'0'.repeat(64)}`);
+  replaced.set(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), 'id-of-the-boot');
+  replaced.set(out, '/folder-of-the-samples');
+}
+
+export async function replaceId(container) {
+  const id = await docker('inspect', '--format', '{{.Id}}', container);
+  replaced.set(id, `id-of(${container})`);
+  replaced.set(id.slice(0, 12), `short-id(${container})`);
+}
+
 /** The machine's name may be a short word: as a whole value only, also of JSON inside of JSON. */
 const HOST = new RegExp(`(?<=")${hostname()}(?=\\\\*")`, 'g');
 export const neutral = (text) =>

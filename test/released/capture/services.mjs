@@ -1,7 +1,7 @@
 // Samples of containers that zkd runs: a drained one, a rollout that was killed, and the term of a led container.
 import { only } from './data.mjs';
 import { describeContainer, describeVolume } from './describe.mjs';
-import { docker, ONE, PROXY, replaced, start, toJson, until, write, zkd } from './release.mjs';
+import { docker, ONE, PROXY, replaceId, start, toJson, until, write, zkd } from './release.mjs';
 
 const SERVICE = `${ONE}-worker`;
 const WORKERS = [`${SERVICE}-1`, `${SERVICE}-2`, `${SERVICE}-2.next`];
@@ -9,12 +9,6 @@ const APP = `${ONE}-app`;
 const LED = `${ONE}-cron`;
 const ROLLED = `${ONE}-rolled`;
 export const SERVICE_CONTAINERS = [...WORKERS, APP, LED, `${ROLLED}-1`, `${ROLLED}-1.next`];
-
-async function replaceId(container) {
-  const id = await docker('inspect', '--format', '{{.Id}}', container);
-  replaced.set(id, `id-of(${container})`);
-  replaced.set(id.slice(0, 12), `short-id(${container})`);
-}
 
 /**
  * Records a service whose first container is drained. The rollout of the second was killed after it had taken the old

@@ -1,0 +1,36 @@
+// Records the runbooks that a release writes for containers, hosts and Kubernetes, and what a killed one leaves behind.
+// Usage, as root: node test/released/capture-runbooks.mjs vN COMMIT
+// It overwrites nothing, because samples are never changed. It needs `bin/setup --with-tests`.
+import { cpSync, existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildRelease, formatSamples, out, releaseFolder, replaceMachineValues, work } from './capture/release.mjs';
+import {
+  captureContainerRunbooks,
+  captureHostRunbooks,
+  captureKubernetesRunbooks,
+  replaceRunbookPaths,
+} from './capture/runbooks.mjs';
+
+/** Runs a capture, and then removes the servers that it has started. */
+async function withCleanUp(capture) {
+  const steps = [];
+  try {
+    await capture((step) => steps.unshift(step));
+  } finally {
+    for (const step of steps) await step().catch(console.error);
+  }
+}
+
+try {
+  if (existsSync(join(releaseFolder, 'runbooks'))) throw new Error(`${releaseFolder} has its runbooks already`);
+  await buildRelease();
+  await replaceMachineValues();
+  replaceRunbookPaths();
+  await withCleanUp(captureContainerRunbooks);
+  await withCleanUp(captureHostRunbooks);
+  await withCleanUp(captureKubernetesRunbooks);
+  cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true });
+  await formatSamples();
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
