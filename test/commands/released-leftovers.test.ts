@@ -7,6 +7,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findCleanCheck, rememberCleanCheck, type CleanCheck } from '../../src/cluster/health/checks/clean-checks.js';
 import { listClusters } from '../../src/cluster/index.js';
 import { lockLabel } from '../../src/cluster/model/names.js';
+import { readRecord } from '../../src/cluster/model/record.js';
+import { readPreviousValues } from '../../src/cluster/model/undo.js';
 import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createFakeKubectl, statefulSet } from '../fakes/fake-kubectl.js';
@@ -20,12 +22,14 @@ import {
   recreateEnsemble,
   recreateFolder,
   SAMPLE_IMAGE,
+  samplePath,
   type Labelled,
   type SampleContainer,
 } from '../released/samples.js';
 import { runCommand, runJson } from '../support/run-command.js';
 import { createBackupWorld } from '../support/worlds/backup-world.js';
 import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
+import { ExternalServers } from '../support/worlds/external-servers-world.js';
 import { createRemoteWorld } from '../support/worlds/remote-world.js';
 
 useFakeHostPorts();
@@ -221,4 +225,91 @@ describe.each(releasesSince('v5'))('the files that %s has written:', (release) =
     vi.setSystemTime(check.dueAtMs);
     expect(findCleanCheck(ensemble)).toBeUndefined();
   });
+});
+
+it.each(releasesSince('v2'))('a backup of %s shows the defaults of settings that were added later', async (release) => {
+  expect(
+    await runJson('cluster:backup:inspect', [samplePath(`${release}/backup.tar.gz`)], createWorld()),
+  ).toMatchObject({
+    exitCode: 0,
+    document: { backup: { settings: { tickTimeMs: 500, secure: false, alias: [], adminPort: null, volume: [] } } },
+  });
+});
+
+describe.each(releasesSince('v6'))('the remotes of %s', (release) => {
+  async function createWorldWith(file: string) {
+    const world = await createRemoteWorld();
+    await world.store('');
+    await writeFile('client.properties', 'zookeeper.server.principal=zk/from-file\n');
+    const sample = readSample(`${release}/${file}`, { '/folder-of-the-remotes': world.folder });
+    await writeFile(join(world.folder, 'zkd', file), sample);
+    return world;
+  }
+
+  it('keep their logins when a remote is added', async () => {
+    const { run, listed, folder } = await createWorldWith('login-remotes.json');
+    expect(await run('remote:add', 'new --connect zk.example --kerberos')).toMatchObject({ exitCode: 0 });
+    expect(await listed()).toMatchObject([
+      { name: 'hadoop', kerberos: true, serverPrincipal: 'zk/%h@EXAMPLE.COM', protected: false },
+      { name: 'new' },
+      { name: 'solr', kerberos: true, clientConfig: join(folder, 'client.properties'), protected: true },
+    ]);
+  });
+
+  it.each([
+    ['hadoop', 'zk/%h@EXAMPLE.COM'],
+    ['solr', 'zk/from-file'],
+  ])('log in to %s with Kerberos and the principal %s', async (name, serverPrincipal) => {
+    const { run } = await createWorldWith('login-remotes.json');
+    const { sessions } = await run('znode:ls', `/ --cluster ${name}`);
+    expect(sessions).toMatchObject([{ auth: [{ kerberos: { serverPrincipal } }] }]);
+  });
+
+  it('keep the configuration file of their servers when a remote is added', async () => {
+    const { run, listed } = await createWorldWith('platform-remotes.json');
+    expect(await run('remote:add', 'new --connect zk.example --exec-via %h')).toMatchObject({ exitCode: 0 });
+    expect(await listed()).toContainEqual(
+      expect.objectContaining({ name: 'vms', serverConfig: '/etc/zookeeper/%p.cfg' }),
+    );
+  });
+});
+
+describe.each(releasesSince('v6'))('an unconfirmed backup of %s', (release) => {
+  const [file = ''] = listSampleFiles(`${release}/unconfirmed-backup`);
+
+  it('is intact, and still counts as unconfirmed', async () => {
+    expect(await runJson('cluster:backup:inspect', [file], createWorld())).toMatchObject({
+      exitCode: 0,
+      document: {
+        backup: { external: { server: '127.0.0.1:28243' }, unconfirmed: { unread: [], withOtherWrites: [] } },
+      },
+    });
+  });
+
+  it('is read with a warning', async () => {
+    expect(await runCommand('znode:history', ['/ledger-0000000002', '--backup', file], createWorld())).toMatchObject({
+      stdout: expect.stringContaining('created /ledger-0000000002') as string,
+      stderr: expect.stringContaining('unconfirmed') as string,
+    });
+  });
+
+  it('is not removed by --keep', async () => {
+    const servers = await ExternalServers.create();
+    const { file: confirmed } = await servers.backUpToFolder();
+    // The sample joins the series of these servers, and keeps its time and its suffix.
+    const series = basename(confirmed).replace(/-\d{8}T.*/, '');
+    const name = basename(file).replace(/.*(?=-\d{8}T)/, series);
+    await copyFile(file, join(servers.backups, name));
+    expect(await servers.backUpToFolder('--keep=1')).toMatchObject({ removed: [basename(confirmed)], kept: [] });
+    expect(await servers.listBackups()).toContain(name);
+  });
+});
+
+it.each(releasesSince('v6'))('a member that %s has changed has the previous settings for an undo', (release) => {
+  const { containers } = JSON.parse(readSample(`${release}/changed-ensemble.json`)) as { containers: Labelled[] };
+  const previous = containers.map(({ labels }) => {
+    const record = readRecord(labels);
+    return record && readPreviousValues(labels, record);
+  });
+  expect(previous).toEqual([{ heap: '64m', 'set snapCount': '' }]);
 });

@@ -14,7 +14,7 @@ import { joinPath, openSession, parentPath, type AclEntry, type ZooKeeperSession
 import { IMAGE } from '../support/images.js';
 
 /** Maps strings in the samples to their replacements in a test. */
-type Replacements = Readonly<Record<string, string>>;
+export type Replacements = Readonly<Record<string, string>>;
 
 /** The super-user credential of the sample ensembles, and that of the owner of their protected znodes. */
 export const SUPER = 'super:not-a-secret';
@@ -46,6 +46,8 @@ export interface SampleContainer {
   readonly ports: readonly string[];
   /** Maps mount points to volume names. */
   readonly volumes: Readonly<Record<string, string>>;
+  /** The files and folders of the host that are mounted. */
+  readonly binds?: readonly { readonly hostPath: string; readonly target: string; readonly readOnly: boolean }[];
   readonly tmpfs: Readonly<Record<string, string>>;
   readonly restart: RestartPolicy;
   readonly memory: number;
@@ -160,7 +162,10 @@ async function start(engine: Engine, sample: SampleContainer): Promise<string> {
       const [, hostAddress = '', hostPort, containerPort] = /^(.+):(\d+):(\d+)\/tcp$/.exec(port) ?? [];
       return { hostAddress, hostPort: Number(hostPort), containerPort: Number(containerPort) };
     }),
-    mounts: Object.entries(volumes).map(([target, volume]) => ({ target, volume, noCopy: true })),
+    mounts: [
+      ...Object.entries(volumes).map(([target, volume]) => ({ target, volume, noCopy: true })),
+      ...(sample.binds ?? []),
+    ],
   });
   await engine.writeFiles(id, withFolders(files));
   if (!sample.isNeverStarted && !sample.isStopped) await engine.startContainer(id);

@@ -1,7 +1,7 @@
 /**
  * Ensembles created by the releases (samples: test/released): the current zkd adopts, updates and removes them.
  */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
@@ -379,3 +379,38 @@ it.each(inSoakSince('v5'))(
     expect(await docker('exec', `zkd-${name}-1`, 'cat', '/proc/1/cmdline')).toContain('-Djute.maxbuffer=4194304');
   },
 );
+
+/** Recreates the ensemble of schema 7 with the file that it mounts, and checks that zkd adopts it unchanged. */
+async function recreateMounted(release: Release): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  ensembles.defer(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, 'notes.txt'), 'from the host');
+  await chmod(join(folder, 'notes.txt'), 0o644);
+  const words = { '/folder-of-the-mounts': folder };
+  const { name } = await recreate(`${release}/volume-ensemble.json`, 'oldmounted', [28231], words);
+  expect(await up(name)).toMatchObject({ changed: false });
+  return name;
+}
+
+it.each(since('v6'))(
+  'a new container for a member of %s gets its mounted file',
+  { tags: ['linux'] },
+  async (release) => {
+    const name = await recreateMounted(release);
+    const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
+    expect(await docker('exec', member.container, 'printenv', 'ZK_SERVER_HEAP')).toBe('72');
+    expect(await docker('exec', member.container, 'cat', '/etc/notes.txt')).toBe('from the host');
+    expect(await readFrom(member, '/kept')).toBe('with a mounted file');
+  },
+);
+
+// The short form is in test/commands/released-leftovers.test.ts.
+it.each(inSoakSince('v6'))('an unconfirmed backup of %s is restored with a warning', async (release) => {
+  const name = ensembles.name();
+  const backup = at(listSampleFiles(`${release}/unconfirmed-backup`), 0);
+  const settings = ['--size', '1', '--client-port', 'auto', '--heap', '64m', '--image', IMAGE];
+  const { exitCode, stderr } = await zkd(['cluster', 'restore', backup, name, ...settings]);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('unconfirmed');
+  expect(await zkd(['znode', 'get', '/ledger-0000000002', '--cluster', name])).toMatchObject({ stdout: 'third' });
+});

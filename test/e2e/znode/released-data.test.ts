@@ -23,11 +23,12 @@ import {
   recreateZnodes,
   samplePath,
   type RecreatedTree,
+  type SampleContainer,
 } from '../../released/samples.js';
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
-import { zkd, type ZkdOptions } from '../../support/zkd.js';
+import { followZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
 /** v4 is the first release that has every kind of data in this file. */
 const TESTED: readonly Release[] = isSoak ? RELEASES : ['v4'];
@@ -339,5 +340,62 @@ describe.each(TESTED)('what %s has stored:', (release) => {
     expect((await session.children('/moving')).children.toSorted()).toEqual(['other', 'to']);
     expect((await session.children('/moving/to')).children).toHaveLength(40);
     expect((await session.get('/moving/to')).data.toString()).toBe('the root');
+  });
+});
+
+describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivered from two prefixes', (release) => {
+  const ensembles = useEnsembles();
+  let options: Required<Pick<ZkdOptions, 'env'>>;
+  let named: string;
+  let instance: string;
+  beforeAll(async () => {
+    const { cluster } = await ensembles.share();
+    const { engine } = ensembles;
+    options = { env: { ZKD_CLUSTER: cluster.name } };
+    named = `${cluster.name}-named`;
+    instance = `${cluster.name}-instance`;
+    const identity = await engine.identify();
+    const words: Record<string, string> = {
+      oldrejected: cluster.name,
+      '00000000-0000-4000-8000-000000000001': identity.id,
+      'machine.example': identity.name,
+    };
+    for (const sample of JSON.parse(readSample(`${release}/rejecting-containers.json`, words)) as SampleContainer[]) {
+      ensembles.defer(() => docker('rm', '--force', '--volumes', sample.name));
+      const id = await recreateContainer(engine, JSON.stringify(sample));
+      words[`short-id(${sample.name})`] = id.slice(0, 12);
+      words[`id-of(${sample.name})`] = id;
+    }
+    const { servers } = parseConnectString(cluster.connect);
+    const credential = (await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super')).trim();
+    await recreateZnodes({ servers, credential }, readSample(`${release}/rejection-znodes.jsonl`, words).split('\n'));
+  });
+
+  async function readTargets(exitCode: number): Promise<Record<string, TargetStatus>> {
+    const result = await run(['config', 'status'], options);
+    expect(result.exitCode, result.stderr).toBe(exitCode);
+    const { targets } = result.document as { readonly targets: readonly TargetStatus[] };
+    return Object.fromEntries(targets.map((target) => [target.container, target]));
+  }
+
+  it('keep their rejections, so that a watcher does not try the value again', async () => {
+    const rejectedBy = (container: string) => ({ inStep: false, rejected: { container } });
+    expect(await readTargets(10)).toMatchObject({ [named]: rejectedBy(named), [instance]: rejectedBy(instance) });
+
+    // These containers have no health check, so only the stored rejection keeps the value away from them.
+    const selections = {
+      [named]: ['--target', `${named}:/srv/app.env`],
+      [instance]: ['--service', 'paint', '--path', '/srv/app.env'],
+    };
+    for (const [container, flags] of Object.entries(selections)) {
+      const watcher = followZkd(['config', 'sync', 'paint', 'paint,live', ...flags, '--restart', '--watch'], options);
+      await watcher.waitForOutput(`rejected by ${container}`);
+      expect((await ensembles.engine.readFile(container, '/srv/app.env'))?.toString()).toContain('COLOR=blue');
+    }
+  });
+
+  it('are up to date once the rejected value is reverted', async () => {
+    await succeed(['config', 'set', 'paint,live/color', 'blue'], options);
+    expect(await readTargets(0)).toMatchObject({ [named]: { inStep: true }, [instance]: { inStep: true } });
   });
 });

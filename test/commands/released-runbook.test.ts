@@ -1,0 +1,203 @@
+/**
+ * Runs the functions with which the released runbooks call zkd, in a real bash. The current commands answer them on
+ * fakes. test/e2e/cluster/released-runbook.test.ts runs a complete script. Samples: test/released.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Duplex, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { ZkdError } from '../../src/errors.js';
+import { asShellWord } from '../../src/runtime/text/encode-text.js';
+import type { Address, RoundTrip, ServerProbe } from '../../src/zookeeper/index.js';
+import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
+import { createFakeKubectl, notFound } from '../fakes/fake-kubectl.js';
+import { releasesSince } from '../released/releases.js';
+import { readRunbook, recreateRestoreSources, RUNBOOKS } from '../released/runbook-sample.js';
+import { loadCommand } from '../support/commands.js';
+import { runCommand } from '../support/run-command.js';
+import { ExternalServers } from '../support/worlds/external-servers-world.js';
+
+useFakeHostPorts();
+
+// On a busy machine, compiling these commands takes longer than a test may.
+await Promise.all(['rescue', 'restore', 'unpack', 'wait', 'status'].map((verb) => loadCommand(`cluster:${verb}`)));
+await import('../../src/operations/runbook/index.js');
+
+interface Ended {
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Answers a call of zkd. `id` is a command such as `cluster:wait`. */
+type Responder = (id: string, argv: string[]) => Promise<Ended>;
+
+const NO_ENGINE = new ZkdError('engine-unavailable', 'There is no engine');
+const START_FOLDER = process.cwd();
+const HOSTS = ['zk1', 'zk2', 'zk3'];
+
+/**
+ * Sends each call of zkd to the test, which leaves the output in files and replies with the exit code. The script
+ * starts with an empty work folder, and gets no shell on its servers.
+ */
+const BRIDGE = `
+call_test() {
+  local status
+  printf '%s\\0' "$PWD" "$@" >"$BASE/call"
+  echo >&3
+  read -r status <&3
+  cat "$BASE/stdout"
+  cat "$BASE/stderr" >&2
+  return "$status"
+}
+ZKD=(call_test)
+WORK=$BASE/work
+server_shell() { false; }
+cd "$BASE"
+mkdir -p "$WORK"`;
+
+let servers: ExternalServers;
+beforeEach(async () => {
+  servers = await ExternalServers.create();
+  // Each call changes to the folder of the script.
+  onTestFinished(() => process.chdir(START_FOLDER));
+});
+
+async function answerCall(respond: Responder): Promise<number> {
+  const call = await readFile(join(servers.folder, 'call'), 'utf8');
+  const [folder = '', topic, verb, ...argv] = call.split('\0').slice(0, -1);
+  process.chdir(folder);
+  const { exitCode, stdout, stderr } = await respond(`${topic}:${verb}`, argv);
+  await writeFile(join(servers.folder, 'stdout'), stdout);
+  await writeFile(join(servers.folder, 'stderr'), stderr);
+  return exitCode;
+}
+
+/** Runs shell code with the variables and functions of a runbook, in place of its steps. */
+async function evaluate(script: string, code: string, respond: Responder): Promise<Ended> {
+  const file = join(servers.folder, 'recover.sh');
+  await writeFile(file, [script.slice(0, script.lastIndexOf('main "$@"')), BRIDGE, code].join('\n'));
+  const child = spawn('bash', [file], { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+  const ended = Promise.all([once(child, 'close'), text(child.stdout as Readable), text(child.stderr as Readable)]);
+  const channel = child.stdio[3] as Duplex;
+  try {
+    for await (const _call of createInterface({ input: channel })) channel.write(`${await answerCall(respond)}\n`);
+  } finally {
+    channel.destroy();
+  }
+  const [, stdout, stderr] = await ended;
+  return { exitCode: child.exitCode ?? -1, stdout, stderr };
+}
+
+/** Returns the client ports of three healthy servers at this zxid. The first server that is queried is the leader. */
+function createProbe(zxid: bigint, queried = new Set<string>()): ServerProbe {
+  const readStatus = async ({ host, port }: Address): Promise<string> => {
+    const [leader] = queried.add(`${host}:${port}`);
+    const mode = leader === `${host}:${port}` ? 'leader' : 'follower';
+    return `Zookeeper version: 3.9.3-x\nZxid: 0x${zxid.toString(16)}\nMode: ${mode}\nNode count: 9\n`;
+  };
+  const roundTrip = async (): Promise<RoundTrip> => ({
+    outcome: 'done',
+    session: { id: 1n, password: Buffer.alloc(16) },
+  });
+  return Object.assign(readStatus, { roundTrip });
+}
+
+describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [release, name] as const)))(
+  'the runbook of %s for %s',
+  (release, name) => {
+    let script: string;
+    let copies: string;
+    beforeEach(async () => {
+      const hosts = Object.fromEntries(HOSTS.map((host, index) => [`host-${index + 1}.example`, host]));
+      script = readRunbook(release, name, servers.folder, { ...hosts, 'ssh -F /folder-of-ssh/config': 'false' });
+      copies = await recreateRestoreSources(release, servers.folder);
+      await servers.setFacts(...HOSTS.map((host, index) => `server.${index + 1}=${host}:2888:3888`));
+    });
+
+    /** Runs the code for the fake servers, whichever platform the runbook was written for. */
+    function evaluateOnFakes(code: string, respond: Responder = servers.run.bind(servers)): Promise<Ended> {
+      const target = ['--connect', servers.connect, '--exec-via', servers.execVia];
+      return evaluate(script, `TARGET=(${target.map(asShellWord).join(' ')})\n${code}`, respond);
+    }
+
+    /** Runs step 4 on the copies of the killed runbook, and returns the epoch of the last prepared transaction log. */
+    async function prepareData(): Promise<bigint> {
+      const { exitCode, stdout, stderr } = await evaluateOnFakes(`
+        mkdir -p "$WORK/stopped"
+        for index in 0 1 2; do
+          mv ${asShellWord(copies)}/oldplain-$((index + 1)) "$WORK/stopped/\${SERVERS[index]}"
+        done
+        prepare_data`);
+      expect(exitCode, stdout + stderr).toBe(0);
+      const listPrepared = (kind: string) => readdir(join(servers.folder, 'work/prepared', kind, 'version-2'));
+      expect(await listPrepared('data')).toContainEqual(expect.stringMatching(/^snapshot\./));
+      const firstZxids = (await listPrepared('datalog')).map((log) => BigInt(log.replace('log.', '0x')));
+      return BigInt(Math.max(...firstZxids.map((zxid) => Number(zxid >> 32n))));
+    }
+
+    function verifyAt(zxid: bigint): Promise<Ended> {
+      const queryServer = createProbe(zxid);
+      return evaluateOnFakes('SCRIPT=$0; verify', (id, argv) => runCommand(id, argv, NO_ENGINE, { queryServer }));
+    }
+
+    it('calls zkd only in the functions that these tests run', () => {
+      const functions = script.split(/^(?=\w+\(\) )/m);
+      const callers = functions.filter((code) => /\bzkd cluster /.test(code)).map((code) => /^\w+/.exec(code)?.[0]);
+      expect(callers).toEqual(['check_with_zkd', 'prepare_data', 'verify']);
+    });
+
+    it('continues after step 1 if the servers have no quorum', async () => {
+      for (const host of HOSTS) servers.withoutQuorum.add(host);
+      const { exitCode, stdout, stderr } = await evaluateOnFakes('check_with_zkd; echo continues');
+      expect({ exitCode, stderr }, stdout).toEqual({ exitCode: 0, stderr: '' });
+      expect(stdout).toMatch(/^continues$/m);
+      // The script hides the lines about its dry run, which would tell the operator that nothing will change.
+      expect(stdout).not.toMatch(/dry run|\/dev\/null/i);
+    });
+
+    it('ends in step 1 if a quorum serves, unless the user has chosen the data', async () => {
+      const { exitCode, stdout } = await evaluateOnFakes('check_with_zkd; echo continues');
+      expect(exitCode, stdout).toBe(0);
+      expect(/^continues$/m.test(stdout), stdout).toBe(!script.includes('\nREQUEST=(rescue)\n'));
+    });
+
+    it('fails in step 1 if a server has data only in its memory', async () => {
+      servers.zxid += 100n;
+      const { exitCode, stdout } = await evaluateOnFakes('check_with_zkd; echo continues');
+      expect(exitCode, stdout).toBe(12);
+    });
+
+    it('prepares the data, and accepts servers only if they have reached its epoch', async () => {
+      const firstZxid = (await prepareData()) << 32n;
+      const behind = await verifyAt(firstZxid - 1n);
+      expect(behind.exitCode).toBe(1);
+      expect(behind.stderr).toContain(`A server is at 0x${(firstZxid - 1n).toString(16)},`);
+      const loaded = await verifyAt(firstZxid);
+      expect(loaded.exitCode, loaded.stderr).toBe(0);
+      expect(loaded.stdout).toContain('serve the recovered data');
+    });
+
+    it('selects its own servers in every command', async () => {
+      const calls: Parameters<Responder>[] = [];
+      await evaluate(script, 'check_with_zkd; touch "$WORK/prepared.txt"; verify', async (...call) => {
+        calls.push(call);
+        // A failure of the first wait makes the script run the second.
+        return { exitCode: calls.length === 2 ? 7 : 0, stdout: '', stderr: '' };
+      });
+      expect(calls).toHaveLength(4);
+      for (const [id, argv] of calls) {
+        const queried = new Set<string>();
+        const { env, readCalls } = await createFakeKubectl({ ' get ': notFound('statefulsets.apps', 'zookeeper') });
+        const { stderr } = await runCommand(id, argv, NO_ENGINE, { env, queryServer: createProbe(1n, queried) });
+        const selected = name.startsWith('kubernetes') ? (await readCalls()).join() : [...queried].sort().join();
+        const expected = name.startsWith('kubernetes') ? '--namespace=prod' : /^TARGET_NAME=(.*)/m.exec(script)?.[1];
+        expect(selected, `${id}: ${stderr}`).toContain(expected);
+      }
+    });
+  },
+);
