@@ -1,5 +1,5 @@
 // The npm package zookeeper, the other client that zkd can use. It is compiled once for all clones and one Node ABI.
-import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CACHE, readOrEmpty, REPOSITORY } from './machine.js';
 import { report } from './output.js';
@@ -18,12 +18,17 @@ export async function compileNpmClient(runner) {
   }
   rmSync(FOLDER, { recursive: true, force: true });
   mkdirSync(FOLDER, { recursive: true });
+  // npm 12 runs only the install scripts that a project allows, and succeeds without them.
+  writeFileSync(join(FOLDER, 'package.json'), JSON.stringify({ allowScripts: { zookeeper: true } }));
   report('client', `compiling the npm package zookeeper in ${FOLDER}`);
   // By default, node-gyp uses one CPU and downloads Node's headers, which not every machine can.
   const nodeFolder = findNodeWithHeaders();
-  const env = { JOBS: 'max', ...(nodeFolder && { npm_config_nodedir: nodeFolder }) };
+  // A Node with shared libraries, such as conda-forge's, has their headers next to its own.
+  const headers = nodeFolder && { npm_config_nodedir: nodeFolder, CPATH: join(nodeFolder, 'include') };
+  const env = { JOBS: 'max', ...headers };
   try {
     await runner.run('npm', ['install', '--prefix', FOLDER, '--no-audit', '--no-fund', `zookeeper@${range}`], { env });
+    await runner.run(process.execPath, ['--require', join(FOLDER, 'node_modules/zookeeper'), '--eval', '0']);
     writeStamp(FOLDER, stamp);
   } catch (error) {
     if (Number.parseInt(process.versions.node, 10) < FIRST_UNSUPPORTED_NODE) throw error;

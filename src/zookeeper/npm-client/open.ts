@@ -34,7 +34,10 @@ async function loadClient(): Promise<NativeClientClass> {
       {
         cause: error,
         details: { reason: 'unsupported' },
-        suggestions: ['npm install zookeeper', 'Unset ZKD_CLIENT'],
+        suggestions: [
+          'Install it next to zkd, for example: npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper',
+          'Unset ZKD_CLIENT',
+        ],
       },
     );
   }
