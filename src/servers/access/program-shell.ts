@@ -8,7 +8,6 @@ import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
 const FIRST_COMMAND = 'export LC_ALL=C';
-/** Only a terminal echoes a command. */
 const HAS_TERMINAL = new Unavailable('its shell has a terminal, which would alter the data', {
   fix: 'Remove -t from the command of --exec-via. If another program starts ssh, pass -T to ssh',
 });
@@ -40,10 +39,8 @@ export async function openProgramShell(request: ShellProgram, scope: Scope): Pro
   };
   const shell = new Shell(shellProcess, scope);
   try {
-    // This also discards what a login script has printed.
-    const output = await waitAtMost(shellStartLimitOf(options), shell.readText(FIRST_COMMAND));
-    if (output?.includes(FIRST_COMMAND)) return HAS_TERMINAL;
-    if (output !== undefined) return shell;
+    const result = await waitAtMost(shellStartLimitOf(options), runFirstCommand(shell));
+    if (result !== undefined) return result;
   } catch (error) {
     scope.signal.throwIfAborted();
     logIgnoredError('The exit of the program explains why the shell has not started', error);
@@ -51,4 +48,15 @@ export async function openProgramShell(request: ShellProgram, scope: Scope): Pro
   const failure = request.explainFailure(exit);
   await program.stop();
   return failure;
+}
+
+/** Returns the shell unless it has a terminal. This also discards what a login script has printed. */
+async function runFirstCommand(shell: Shell): Promise<Shell | Unavailable> {
+  let output = '';
+  for await (const chunk of shell.run(FIRST_COMMAND)) {
+    output += Buffer.from(chunk).toString();
+    // Only a terminal echoes a command. Its prompt follows the end marker, so the output may never seem to end.
+    if (output.includes(FIRST_COMMAND)) return HAS_TERMINAL;
+  }
+  return shell;
 }

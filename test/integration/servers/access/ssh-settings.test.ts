@@ -52,6 +52,11 @@ describe('a shell through ssh', () => {
     expect(await printThrough('env ssh %h', path)).toMatchObject({ fix: expect.stringContaining('-T') as string });
     expect(await printThrough('env ssh -T %h', path)).toBe('intact\n');
   });
+
+  it('recognises a terminal if the shell is bash, which prints a prompt after each command', async () => {
+    const result = await printThrough('env ssh %h bash --norc -s', pathWith(['RequestTTY force']));
+    expect(result).toMatchObject({ fix: expect.stringContaining('-T') as string });
+  });
 });
 
 describe('a runbook for hosts', () => {
