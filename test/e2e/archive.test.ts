@@ -1,5 +1,6 @@
 /** Builds the archive with this machine's Node, installs it as an ordinary user, and uses it where there is no Node. */
 // @module-tag root
+// @module-tag portable-node
 import { createHash } from 'node:crypto';
 import { chmod, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import { parse } from 'yaml';
 import { startRealm } from '../support/machines/kerberos-realm.js';
 import { startKerberosServers } from '../support/machines/kerberos-servers.js';
 import { DEFAULT_SOCKET, ENGINE_SOCKET } from '../support/machines/machine.js';
+import { portableNode } from '../support/machines/portable-node.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { readWorkflow } from '../support/workflows.js';
 import { zkd } from '../support/zkd.js';
@@ -59,7 +61,7 @@ beforeAll(async () => {
   ensembles.defer(() => rm(folder, { recursive: true }));
   await chmod(folder, 0o755);
   release = join(folder, 'release');
-  await execa('npm', ['run', 'archive', '--', '--node', process.execPath, '--out', release], { cwd: root });
+  await execa('npm', ['run', 'archive', '--', '--node', portableNode(), '--out', release], { cwd: root });
   home = await makeFolder('home');
   program = join(home, '.local/bin/zkd');
   const { exitCode, stdout, stderr } = await install(`file://${release}`);
@@ -75,7 +77,7 @@ it('the archive has an unchanged Node with its licence', async () => {
     createHash('sha256')
       .update(await readFile(path))
       .digest('hex');
-  expect(await digestOf(join(libexec, 'node'))).toBe(await digestOf(process.execPath));
+  expect(await digestOf(join(libexec, 'node'))).toBe(await digestOf(portableNode()));
   expect(await readFile(join(libexec, 'node.LICENSE'), 'utf8')).toContain('Node.js is licensed for use as follows');
 });
 

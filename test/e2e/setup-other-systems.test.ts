@@ -1,5 +1,6 @@
 /** bin/setup on simulated systems: Node reports another platform, PATH is reduced, and /proc is hidden. */
 // @module-tag root
+// @module-tag portable-node
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import { pretend, Sandbox } from '../support/machines/setup-sandbox.js';
 const QUICKSTART = ['--yes', '--quickstart'];
 const WITHOUT_PROC = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /proc && exec sh "$@"', 'sh'];
 /** The programs that the launcher above, bin/setup and the shims use. bash is not among them. */
-const PROGRAMS = ['unshare', 'mount', 'sh', 'dirname', 'node', 'rm', 'mkdir', 'ln', 'sleep'];
+const PROGRAMS = ['unshare', 'mount', 'sh', 'dirname', 'rm', 'mkdir', 'ln', 'sleep'];
 const AS_MAC = pretend('process', 'platform', 'darwin');
 const RATE_LIMIT = 'toomanyrequests: You have reached your unauthenticated pull rate limit.';
 

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { commitSources, Home } from '../support/machines/installation.js';
+import { portableNode } from '../support/machines/portable-node.js';
 
 const PLATFORMS = ['darwin-arm64', 'darwin-x64', 'linux-arm64', 'linux-x64'];
 const AUTHOR = {
@@ -40,7 +41,7 @@ async function writeDownloads(): Promise<void> {
     await mkdir(join(downloads, name, 'bin'), { recursive: true });
     await writeFile(join(downloads, name, 'LICENSE'), 'The licence');
     const node = join(downloads, name, 'bin/node');
-    if (platform === `${process.platform}-${process.arch}`) await copyFile(process.execPath, node);
+    if (platform === `${process.platform}-${process.arch}`) await copyFile(portableNode(), node);
     else await writeFile(node, platform, { mode: 0o755 });
     await execa('tar', ['-czf', `${name}.tar.gz`, name], { cwd: downloads });
   }

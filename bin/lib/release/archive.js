@@ -1,9 +1,10 @@
 // npm run archive: builds the files of a release for one platform, from a Node.js on this machine.
 import { join, resolve } from 'node:path';
-import { outputOf, REPOSITORY } from '../setup/machine.js';
+import { REPOSITORY } from '../setup/machine.js';
 import { BAD_ARGUMENTS, SetupError } from '../setup/output.js';
 import { runCommand } from './command.js';
 import { writeReleaseFiles } from './files.js';
+import { describeNode } from './portable-node.js';
 
 const help = `Usage: npm run archive -- [--node PROGRAM] [--out FOLDER]
 
@@ -12,21 +13,15 @@ Builds an archive of zkd that needs no Node.js, with its installer.
   --node  the Node.js to put into the archive (default: the one that runs this)
   --out   the folder for the files (default: release)`;
 
-const DESCRIBE_NODE = `JSON.stringify({
-  path: process.execPath,
-  platform: process.platform + '-' + process.arch,
-  isSingleFile: !Object.entries(process.config.variables).some(([key, value]) => /^node_shared/.test(key) && value),
-})`;
-
 /**
  * Returns the platform and the real path of a Node.js.
  * @param {string} program
  * @returns {[string, string]}
  */
 function inspectNode(program) {
-  const output = outputOf(program, ['--print', DESCRIBE_NODE]);
-  if (!output?.startsWith('{')) throw new SetupError(BAD_ARGUMENTS, `${program} is not a Node.js that runs here`);
-  const { path, platform, isSingleFile } = JSON.parse(output);
+  const node = describeNode(program);
+  if (!node) throw new SetupError(BAD_ARGUMENTS, `${program} is not a Node.js that runs here`);
+  const { path, platform, isSingleFile } = node;
   if (!isSingleFile)
     throw new SetupError(BAD_ARGUMENTS, `${path} needs libraries of this machine; pass an official Node.js to --node`);
   return [platform, path];

@@ -2,6 +2,7 @@
  * zkd in a container with the engine's socket mounted: on the ensemble's network, off it, and with the host's network.
  */
 // @module-tag bridge
+// @module-tag portable-node
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

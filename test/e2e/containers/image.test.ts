@@ -3,6 +3,7 @@
 // @module-tag apt
 // @module-tag compose
 // @module-tag gcc
+// @module-tag portable-node
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 /** `leader run --container` inside a container, so that killing that container also kills the watchdog. */
 // @module-tag bridge
+// @module-tag portable-node
 import { expect, it } from 'vitest';
 import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
 import { startZkdContainer } from '../../support/machines/zkd-container.js';

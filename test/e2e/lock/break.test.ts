@@ -1,5 +1,6 @@
 /** `lock break` on a real ensemble: it breaks a lock only if the holder is certainly gone, or with --force. */
 // @module-tag linux
+// @module-tag portable-node
 import { beforeAll, describe, expect, it } from 'vitest';
 import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';

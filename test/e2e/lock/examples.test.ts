@@ -1,5 +1,6 @@
 /** Every help example about locks, leaders and sessions works unchanged on a real ensemble. */
 // @module-tag linux
+// @module-tag portable-node
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

@@ -3,6 +3,7 @@
  * them root exists only in a container that has no engine and cannot write to this machine.
  */
 // @module-tag linux
+// @module-tag portable-node
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { LIKE_MACOS } from '../../support/machines/like-macos.js';

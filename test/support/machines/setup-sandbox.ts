@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { CACHE } from './machine.js';
+import { portableNode } from './portable-node.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -95,6 +96,8 @@ exit 0`,
     // The folder is named sbin, because bin/setup adds root's folders to a PATH that has no sbin.
     const folder = join(this.folder, 'sbin');
     if (this.#commands.size === 0) {
+      // The system's folders may have another release, for which the cache has no compiled client.
+      this.#commands.set('node', process.execPath);
       for (const source of ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']) {
         for (const name of await readdir(source))
           if (!this.#commands.has(name)) this.#commands.set(name, join(source, name));
@@ -108,10 +111,12 @@ exit 0`,
     return folder;
   }
 
-  /** Returns a folder for PATH that has only these commands of the machine. */
+  /** Returns a folder for PATH that has only Node and these commands of the machine. */
   async pathWithOnly(names: readonly string[]): Promise<string> {
     const folder = join(await mkdtemp(join(this.folder, 'path-')), 'sbin');
     await mkdir(folder);
+    // Without /proc, a Node with shared libraries cannot find them.
+    await symlink(portableNode(), join(folder, 'node'));
     for (const name of names) {
       const { stdout: path } = await execa('sh', ['-c', 'command -v "$0"', name]);
       await symlink(path, join(folder, name));

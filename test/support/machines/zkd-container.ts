@@ -7,6 +7,7 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { DEFAULT_SOCKET, ENGINE_SOCKET } from './machine.js';
+import { portableNode } from './portable-node.js';
 import { docker, IMAGE, type Ensembles } from '../scenario.js';
 import type { ZkdResult } from '../zkd.js';
 
@@ -31,7 +32,7 @@ export async function startContainerWithZkd(ensembles: Ensembles, ...options: st
   ensembles.defer(() => docker('rm', '--force', '--volumes', name));
   const mounts = [
     '/usr:/usr:ro',
-    `${process.execPath}:${NODE}:ro`,
+    `${portableNode()}:${NODE}:ro`,
     `${ROOT}:${ROOT}:ro`,
     // If node_modules is a symbolic link, its target is needed too.
     `${realpathSync(`${ROOT}/node_modules`)}:${realpathSync(`${ROOT}/node_modules`)}:ro`,

@@ -1,10 +1,11 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
  * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Without that variable, root may skip what apt
- * does not have: Kubernetes, actionlint, and Chromium on Ubuntu. Elsewhere, groups with missing requirements are
- * skipped.
+ * does not have: Kubernetes, actionlint, an official Node, and Chromium on Ubuntu. Elsewhere, groups with missing
+ * requirements are skipped.
  */
 import { spawnSync } from 'node:child_process';
+import { findPortableNode } from '../../../bin/lib/release/portable-node.js';
 import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
 import { CACHE, COMPOSE, DEFAULT_SOCKET, ENGINE_SOCKET, isRoot } from '../machines/machine.js';
 
@@ -51,6 +52,11 @@ const GROUPS = {
     'Node 20 to 26 from bin/setup',
     isInstalled('node/20', 'node/22', 'node/24', 'node/26'),
   ],
+  'portable-node': [
+    'the archive, the image, zkd in a container, simulated systems',
+    'an official build of Node in PATH, which is a single file',
+    'test -n "$PORTABLE_NODE"',
+  ],
   sshd: ['engines behind ssh', 'ssh and sshd', 'command -v ssh && test -x /usr/sbin/sshd'],
   openssl: ['TLS', 'OpenSSL, not the LibreSSL of macOS', 'openssl version | grep -q ^OpenSSL'],
   script: ['terminals, the README and the tutorial', 'script of util-linux', 'script --version'],
@@ -60,8 +66,8 @@ const GROUPS = {
   // The node borrows the programs in this machine's /usr.
   kubernetes: [
     '--kube',
-    "root on Debian or Ubuntu, Kubernetes from bin/setup, containerd, and Debian's CNI plugins",
-    `${isInstalled('kubernetes')} && test "$(id -u)" = 0 && ls /usr/bin/containerd /usr/lib/cni/bridge`,
+    "root on Debian or Ubuntu, Kubernetes from bin/setup, an official Node, containerd, and Debian's CNI plugins",
+    `${isInstalled('kubernetes')} && test "$(id -u)" = 0 && ls "$PORTABLE_NODE" /usr/bin/containerd /usr/lib/cni/bridge`,
   ],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
 } as const;
@@ -69,16 +75,13 @@ const GROUPS = {
 export type Group = keyof typeof GROUPS;
 export const ALL_GROUPS = Object.keys(GROUPS) as Group[];
 
-const succeeds = (command: string): boolean =>
-  spawnSync('sh', ['-c', command], { stdio: 'ignore', env: { ...process.env, CACHE, COMPOSE, ENGINE_SOCKET } })
-    .status === 0;
-
 export function findMissingGroups(): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  const downloaded: Group[] = ['kubernetes', 'actionlint'];
+  const downloaded: Group[] = ['kubernetes', 'actionlint', 'portable-node'];
   const skippableForRoot: Group[] = hasChromiumPackage() ? downloaded : ['chromium', ...downloaded];
   const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
-  return skippable.filter((group) => !succeeds(GROUPS[group][2]));
+  const env = { ...process.env, CACHE, COMPOSE, ENGINE_SOCKET, PORTABLE_NODE: findPortableNode() ?? '' };
+  return skippable.filter((group) => spawnSync('sh', ['-c', GROUPS[group][2]], { stdio: 'ignore', env }).status !== 0);
 }
 
 export function describeMissing(groups: readonly Group[]): string {

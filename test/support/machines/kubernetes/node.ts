@@ -11,6 +11,7 @@ import { execa } from 'execa';
 import { retryWhile } from '../../../../src/runtime/async/retry-until.js';
 import { docker, IMAGE, type Ensembles } from '../../scenario.js';
 import { CACHE } from '../machine.js';
+import { portableNode } from '../portable-node.js';
 import { loadImages } from './images.js';
 import { GATEWAY, writeKubeconfig, writeNodeFiles } from './node-files.js';
 
@@ -53,16 +54,24 @@ export class KubernetesNode {
     };
   }
 
+  /** The user's kuberc applies to zkd, but not to the commands with which a test prepares the cluster. */
+  get #ownEnv(): Record<string, string> {
+    return { ...this.env, KUBERC: 'off' };
+  }
+
   /** Runs kubectl as the administrator, and returns its stdout. Rejects if it fails. */
   async kubectl(...args: string[]): Promise<string> {
-    return (await execa('kubectl', args, { env: this.env, stdin: 'ignore' })).stdout;
+    return (await execa('kubectl', args, { env: this.#ownEnv, stdin: 'ignore' })).stdout;
   }
 
   /** Creates or updates the objects, in this order. */
   async apply(...items: object[]): Promise<void> {
     const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     // Validation by kubectl would first download the schema of the whole API.
-    await execa('kubectl', ['apply', '--server-side', '--validate=false', '--filename=-'], { env: this.env, input });
+    await execa('kubectl', ['apply', '--server-side', '--validate=false', '--filename=-'], {
+      env: this.#ownEnv,
+      input,
+    });
   }
 
   /** Creates a namespace unless it exists. Pods need its service account, which a controller would add only later. */
@@ -127,7 +136,7 @@ async function runContainer(name: string, folder: string): Promise<void> {
     '/usr:/usr',
     '/etc/alternatives:/etc/alternatives',
     `${PROGRAMS}:/opt/kubernetes`,
-    `${process.execPath}:/opt/node`,
+    `${portableNode()}:/opt/node`,
     `${INSIDE}:/opt/inside`,
     `${folder}:/state`,
   ];
