@@ -202,8 +202,8 @@ export interface ImageCalls {
 export interface NetworkCalls {
   createNetwork(spec: NetworkSpec): Promise<string>;
   /**
-   * Lists networks with these labels; with `name`, only those with exactly this name. Engines allow several networks
-   * with the same name.
+   * Lists networks with these labels; with `name`, only those with exactly this name. Docker before release 25
+   * allows several networks with the same name.
    */
   listNetworks(filter: NetworkFilter): Promise<NetworkSummary[]>;
   /** Lists the running containers that are connected to a network. */

@@ -16,8 +16,8 @@ interface NetworkContext {
 }
 
 /**
- * Creates the network, and removes it again if an older one has the same name. Engines allow two networks with the same
- * name, and then reject every attempt to connect as ambiguous.
+ * Creates the network, and removes it again if an older one has the same name. Docker before release 25 allows two
+ * networks with the same name, and then rejects every attempt to connect as ambiguous.
  */
 export async function createNetwork(name: string, { engine, plan, created }: NetworkContext): Promise<void> {
   const { subnet } = plan.record.settings;

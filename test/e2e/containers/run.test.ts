@@ -68,28 +68,28 @@ const exists = async (name: string): Promise<boolean> =>
 describe('containers run', () => {
   it('starts replicas that serve on their own published ports, and does not start them twice', async () => {
     const service = named('web');
-    const flags = ['--publish', '80', '--publish', '0.0.0.0::80'];
+    // Docker 28 gives both bindings the same port, so 0.0.0.0 would conflict with the first one.
+    const flags = ['--publish', '80', '--publish', '127.0.0.2::80'];
     const first = await start(service, '--replicas', '2', ...flags, image);
     expect([actions(first), first.changed]).toEqual([['created', 'created'], true]);
     const addresses = first.containers.map(({ address }) => address);
     expect(new Set(addresses).size).toBe(2);
-    const ports: string[] = [];
+    const bindings: string[] = [];
     for (const { id, name, address } of first.containers) {
       expect(await inspect(name, `{{.Id}} {{(index .NetworkSettings.Networks "${cluster.network}").IPAddress}}`)).toBe(
         `${id} ${address}`,
       );
       const answer = await fetch(`http://${address}:80/`);
       expect(await answer.text()).toBe(`${id.slice(0, 12)}\n`);
-      // A port is published only on loopback, unless the flag has an address.
-      const published = (await docker('port', name, '80')).split('\n').filter((binding) => !binding.startsWith('['));
-      expect(published.map((binding) => binding.split(':')[0]).sort()).toEqual(['0.0.0.0', '127.0.0.1']);
+      // A port is published only on 127.0.0.1, unless the flag has an address.
+      const published = (await docker('port', name, '80')).split('\n');
+      expect(published.map((binding) => binding.split(':')[0]).sort()).toEqual(['127.0.0.1', '127.0.0.2']);
       for (const binding of published) {
-        const port = binding.split(':')[1] ?? '';
-        expect(await (await fetch(`http://127.0.0.1:${port}/`)).text()).toBe(`${id.slice(0, 12)}\n`);
-        ports.push(port);
+        expect(await (await fetch(`http://${binding}/`)).text()).toBe(`${id.slice(0, 12)}\n`);
+        bindings.push(binding);
       }
     }
-    expect(new Set(ports).size).toBe(4);
+    expect(new Set(bindings).size).toBe(4);
     const before = await inspect(`${service}-1`, '{{.State.StartedAt}}');
     const again = await start(service, '--replicas', '2', ...flags, image);
     expect(again).toEqual({

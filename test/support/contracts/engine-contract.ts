@@ -558,17 +558,6 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await rejection(engine.startContainer(id), 'no-such-network')).toMatchObject({ code: 'not-found' });
       });
 
-      it('reports an ambiguous network name, but works with the id', async () => {
-        const name = fresh('net');
-        const first = await engine.createNetwork({ name, labels });
-        const second = await engine.createNetwork({ name, labels });
-        expect(second).not.toBe(first);
-        const id = await create({ network: name });
-        expect(await rejection(engine.startContainer(id), 'network-ambiguous')).toMatchObject({ code: 'conflict' });
-        await engine.startContainer(await create({ network: first }));
-        expect(await engine.listAttachments(first)).toHaveLength(1);
-      });
-
       it('reports a missing network if its network was recreated under the same name', async () => {
         const name = fresh('net');
         const id = await started({ network: await engine.createNetwork({ name, labels }) });
@@ -919,13 +908,10 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           if (event.action === 'destroy' && seen.filter(({ action }) => action === 'destroy').length === 2) break;
         }
         const actions = seen.filter((event) => event.id === id).map(({ action }) => action);
-        expect(actions.filter((action) => !action.startsWith('kill'))).toEqual([
-          'create',
-          'start',
-          'die',
-          'stop',
-          'destroy',
-        ]);
+        // The engine reports the exit of the process and the end of the request independently, in either order.
+        expect(actions.filter((action) => !action.startsWith('kill')).join(' ')).toMatch(
+          /^create start (die stop|stop die) destroy$/,
+        );
         expect(seen.filter((event) => event.id === before).map(({ action }) => action)).toEqual(['destroy']);
         expect(seen.some((event) => event.id === ignored)).toBe(false);
         const die = seen.find(({ action }) => action === 'die');
@@ -986,15 +972,31 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       it('are listed by label and by exact name, with creation times that show their order', async () => {
         const name = fresh('net');
         const first = await engine.createNetwork({ name, labels: { ...labels, kind: 'mine' } });
-        const second = await engine.createNetwork({ name, labels });
-        await engine.createNetwork({ name: `${name}-longer`, labels });
+        const second = await engine.createNetwork({ name: `${name}-longer`, labels });
         const named = await engine.listNetworks({ name });
-        expect(named.map(({ id }) => id).sort()).toEqual([first, second].sort());
-        const [earliest] = named.sort((one, other) => (one.createdAt < other.createdAt ? -1 : 1));
-        expect(earliest).toMatchObject({ id: first, name, driver: 'bridge', labels: { ...labels, kind: 'mine' } });
-        expect((await engine.listNetworks({ labels: { ...labels, kind: 'mine' } })).map(({ id }) => id)).toEqual([
-          first,
-        ]);
+        expect(named).toMatchObject([{ id: first, name, driver: 'bridge', labels: { ...labels, kind: 'mine' } }]);
+        expect(await engine.listNetworks({ labels: { ...labels, kind: 'mine' } })).toEqual(named);
+        const all = await engine.listNetworks({ labels });
+        const byAge = all.toSorted((one, other) => (one.createdAt < other.createdAt ? -1 : 1));
+        expect(byAge.slice(-2).map(({ id }) => id)).toEqual([first, second]);
+      });
+
+      it('with the same name are rejected, or else can be used only by their ids', async () => {
+        const name = fresh('net');
+        const first = await engine.createNetwork({ name, labels });
+        const creation = engine.createNetwork({ name, labels });
+        const [second] = await Promise.allSettled([creation]);
+        // Docker before release 25 accepts the second network.
+        if (second.status === 'fulfilled') {
+          const named = await engine.listNetworks({ name });
+          expect(named.map(({ id }) => id).sort()).toEqual([first, second.value].sort());
+          const id = await create({ network: name });
+          expect(await rejection(engine.startContainer(id), 'network-ambiguous')).toMatchObject({ code: 'conflict' });
+        } else {
+          expect(await rejection(creation, 'name-taken')).toMatchObject({ code: 'conflict' });
+        }
+        await engine.startContainer(await create({ network: first }));
+        expect(await engine.listAttachments(first)).toHaveLength(1);
       });
 
       it('cannot be removed while a running container is attached; removing a missing one succeeds', async () => {

@@ -234,7 +234,16 @@ export class NamespacedEngine {
 
   async #bootMachine(): Promise<Machine> {
     const boot = this.parts?.boot ?? 'true';
-    const script = `ip link set lo up && mount -o loop "$0/disk.img" "$0/disk" && ${boot} && echo up && read -r _`;
+    const script = [
+      'ip link set lo up',
+      'mount -o loop "$0/disk.img" "$0/disk"',
+      // dockerd would prefer the machine's containerd service, which sees none of these mounts.
+      'mkdir -p /run/containerd',
+      'mount -t tmpfs tmpfs /run/containerd',
+      boot,
+      'echo up',
+      'read -r _',
+    ].join(' && ');
     const ended = execa(
       'unshare',
       ['--net', '--pid', '--mount', '--uts', '--fork', '--mount-proc', 'bash', '-c', script, this.folder],
