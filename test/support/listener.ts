@@ -1,5 +1,5 @@
 /** A child process that listens on a port or a socket. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
 export interface Listener {
@@ -26,7 +26,8 @@ export async function listenElsewhere(where: number | string): Promise<Listener>
   ]);
   return {
     pid: child.pid ?? 0,
-    command: 'node',
+    // Since release 24, Node calls itself MainThread on Linux.
+    command: execFileSync('ps', ['-o', 'comm=', '-p', String(child.pid)], { encoding: 'utf8' }).trim(),
     async end(signal = 'SIGTERM') {
       child.kill(signal);
       await ended;

@@ -55,7 +55,9 @@ export async function makeTermLog({ defer }: Pick<Ensembles, 'defer'>): Promise<
           : [Math.ceil(forMs / 1000 / PAUSE_S), 'true'];
       // Nothing is ever written to descriptor 9, so `read` acts as a sleep.
       const heartbeat = `echo "${id} $EPOCHREALTIME" >>${file}; read -t ${PAUSE_S} -u 9`;
-      return `trap '' TERM INT HUP; exec 9<> <(:); i=0; until ((i++ >= ${heartbeats})) && ${isReleased}; do ${heartbeat}; done; :`;
+      // In other locales, bash may write the time with a decimal comma.
+      const prepare = "LC_ALL=C; trap '' TERM INT HUP; exec 9<> <(:); i=0";
+      return `${prepare}; until ((i++ >= ${heartbeats})) && ${isReleased}; do ${heartbeat}; done; :`;
     },
     release: () => writeFile(`${file}.released`, ''),
     terms,

@@ -51,7 +51,9 @@ export async function pack(folder: string): Promise<Packed> {
   const { stdout } = await execa('npm', ['pack', '--json', '--pack-destination', folder], { cwd: copy });
   await rm(join(copy, 'node_modules'));
   expect(await readFile(join(copy, 'package.json'), 'utf8')).toBe(await readFile(join(root, 'package.json'), 'utf8'));
-  const [packed] = JSON.parse(stdout.slice(stdout.indexOf('[\n'))) as [
+  // npm 12 prints an object of packages, and earlier releases print an array.
+  const document = JSON.parse(stdout.slice(stdout.search(/^[[{]$/m))) as object;
+  const [packed] = Object.values(document) as [
     { filename: string; size: number; unpackedSize: number; files: { path: string }[] },
   ];
   return {

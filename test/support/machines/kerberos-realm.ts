@@ -76,7 +76,8 @@ export async function startRealm({ defer }: Pick<Ensembles, 'defer'>): Promise<R
   const log = write('kdc.log', '');
   const run = (program: string, args: readonly string[], variables = env) =>
     execa(join(PROGRAMS, 'bin', program), args, {
-      env: { ...variables, KRB5_KDC_PROFILE: profile, LD_LIBRARY_PATH: join(PROGRAMS, 'lib') },
+      // The KDC would translate its log.
+      env: { ...variables, KRB5_KDC_PROFILE: profile, LD_LIBRARY_PATH: join(PROGRAMS, 'lib'), LC_ALL: 'C' },
     });
   const admin = async (query: string): Promise<void> => {
     await run('kadmin.local', query.split(' '));

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -95,12 +96,15 @@ describe('the reload hook', () => {
 });
 
 describe('an owner', () => {
+  // The group 0 is called wheel on macOS.
+  const group = execFileSync('id', ['-gn', 'root'], { encoding: 'utf8' }).trim();
+
   it.each([
     ['0', { uid: 0, gid: null }],
     ['1:2', { uid: 1, gid: 2 }],
     ['root', { uid: 0, gid: 0 }],
-    ['root:root', { uid: 0, gid: 0 }],
-    ['7:root', { uid: 7, gid: 0 }],
+    [`root:${group}`, { uid: 0, gid: 0 }],
+    [`7:${group}`, { uid: 7, gid: 0 }],
   ])('is resolved from %s', async (name, owner) => {
     expect(await resolveOwner(name)).toEqual(owner);
   });

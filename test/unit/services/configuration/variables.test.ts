@@ -93,13 +93,18 @@ describe('a command', () => {
       ]),
     );
   };
+  /** Returns the names without those that bash always adds. On many systems, /bin/sh is bash. */
+  const namesIn = (found: Record<string, Buffer>): string[] =>
+    Object.keys(found)
+      .filter((name) => !['_', 'SHLVL'].includes(name))
+      .sort();
   const text = Buffer.from(`a "b" 'c'\n\\n $HOME \`x\` ü\n\n`);
 
   it('can be started with the maximum size of variables', () => {
     const values = (count: number, byte: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, index) => [`app/k${index}`, Buffer.alloc(100_000, byte)]));
     expect(Object.keys(read(values(15, 0x78), {}))).toHaveLength(15);
-    expect(Object.keys(read(values(3, 0xff), {}))).toHaveLength(3);
+    expect(namesIn(read(values(3, 0xff), {}))).toHaveLength(3);
   });
 
   it('gets the keys in addition to its environment, which they override', () => {
@@ -118,16 +123,12 @@ describe('a command', () => {
       { c: 'kept', LC_ALL: 'C.UTF-8' },
       shell,
     );
-    // bash always adds some variables of its own.
-    const rest = Object.fromEntries(
-      Object.entries(found).filter(([name]) => shell !== '/bin/bash' || !['_', 'SHLVL'].includes(name)),
-    );
-    expect(Object.keys(rest).sort()).toEqual(['LC_ALL', 'all', 'c', 'large', 'text']);
-    expect([rest['LC_ALL']?.toString(), rest['all'], rest['text']]).toEqual([
+    expect(namesIn(found)).toEqual(['LC_ALL', 'all', 'c', 'large', 'text']);
+    expect([found['LC_ALL']?.toString(), found['all'], found['text']]).toEqual([
       'C.UTF-8',
       Buffer.concat([all, text]),
       text,
     ]);
-    expect(rest['large']?.equals(large)).toBe(true);
+    expect(found['large']?.equals(large)).toBe(true);
   });
 });
