@@ -25,7 +25,6 @@ const userFolders = {
   XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state`,
   KUBECONFIG: `${root}test/support/run/kubeconfig.yaml`,
   KUBECACHEDIR: `${root}node_modules/.cache/zkd-kube/cache`,
-  KUBERC: 'off',
   // Inside a pod, kubectl would use this variable to reach the cluster that runs the tests.
   KUBERNETES_SERVICE_HOST: '',
 };
@@ -83,7 +82,7 @@ const onEngine = {
  * because the first such file prepares a disk for all the others.
  */
 const SLOW_FILES =
-  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure)|e2e\/(examples|readme)|production)\.test\.ts$/;
+  /(zookeeper\/session|engine\/docker-engine|leader\/container|cluster\/(roll|resize|secure|released-runbook)|e2e\/(examples|readme)|production)\.test\.ts$/;
 
 class SlowFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

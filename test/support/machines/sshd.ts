@@ -8,6 +8,8 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { freePort } from '../free-port.js';
 
 const SSHD = '/usr/sbin/sshd';
+/** The second machine adds its ssh configuration here. That of a real user could lead to real hosts. */
+const PREFERENCES = process.env['ZKD_TEST_SSH_CONFIG'];
 
 /** Settings for interactive logins, each of which breaks a program that uses ssh as a pipe. */
 export const INTERACTIVE_SETTINGS = [
@@ -61,6 +63,7 @@ export function sshSettings(folder: string, { known = true, key = true } = {}): 
     'IdentityAgent none',
     `UserKnownHostsFile ${join(folder, known ? 'known_hosts' : 'nobody_known')}`,
     'GlobalKnownHostsFile none',
+    ...(PREFERENCES ? [`Include ${PREFERENCES}`] : []),
   ];
 }
 

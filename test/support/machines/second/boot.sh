@@ -1,0 +1,88 @@
+#!/bin/bash
+# boot.sh <command>...: turns the namespaces of run.sh into the second machine, and runs the command there.
+set -euo pipefail
+
+programs=$MACHINE/programs
+
+# overlay <folder> <lower folders>: from here on, changes to the folder stay in memory and end with the namespaces.
+overlay() {
+  local layer=/run/layers$1
+  mkdir -p "$layer/upper" "$layer/work"
+  mount --types overlay --options "lowerdir=$2,upperdir=$layer/upper,workdir=$layer/work" overlay "$1"
+}
+
+mount_file_systems() {
+  mount --types tmpfs --options mode=755 tmpfs /run
+  overlay /usr "$programs/root/usr:/usr"
+  overlay /etc /etc
+  # The tests name their temporary folders after process ids, which mean something else outside.
+  rm -rf "$MACHINE/tmp"
+  mkdir --mode 1777 "$MACHINE/tmp"
+  mount --bind "$MACHINE/tmp" /tmp
+  # A new sysfs shows the interfaces of this network namespace.
+  mkdir /run/cgroup
+  mount --rbind /sys/fs/cgroup /run/cgroup
+  mount --types sysfs sysfs /sys
+  mount --move /run/cgroup /sys/fs/cgroup
+  rm --force /etc/resolv.conf
+  echo 'nameserver 10.0.2.3' >/etc/resolv.conf
+}
+
+change_system() {
+  ldconfig
+  rm --force /usr/local/bin/docker /etc/docker/daemon.json /usr/lib/locale/locale-archive
+  localedef --inputfile de_DE --charmap UTF-8 de_DE.UTF-8
+  ln --symbolic --force bash /usr/bin/sh
+  sed --in-place 's/^root:/wheel:/' /etc/group
+  # ssh ignores the variable HOME.
+  sed --in-place --regexp-extended "s#^(root(:[^:]*){4}):[^:]*#\1:$MACHINE/home#" /etc/passwd
+}
+
+change_environment() {
+  unset "${!DOCKER_@}" "${!XDG_@}" "${!LC_@}" "${!npm_@}" KUBERC LANGUAGE TMPDIR
+  export HOME=$MACHINE/home
+  export LANG=de_DE.UTF-8
+  # The latest npm does not run on the oldest Node that zkd supports.
+  export PATH=$programs/npm/bin:$NODE_FOLDER/bin:$PATH:/usr/sbin
+  export ZKD_CACHE_DIR=$MACHINE/cache
+  export ZKD_TEST_SSH_CONFIG=$HOME/.ssh/config
+}
+
+# start_service <name> <check> <command>...: starts a daemon, and waits until the check succeeds.
+start_service() {
+  local log=$MACHINE/$1.log check=$2 deadline=$((SECONDS + 60))
+  shift 2
+  # As under systemd, a daemon has neither the user's locale nor the user's terminal.
+  env --ignore-environment PATH=/usr/sbin:/usr/bin GOGC=400 setsid "$@" </dev/null >"$log" 2>&1 &
+  until $check >/dev/null 2>&1; do
+    if ((SECONDS > deadline)) || ! kill -0 $! 2>/dev/null; then
+      tail --lines 20 "$log" >&2
+      echo "error: $1 does not start; the end of $log is above" >&2
+      exit 5
+    fi
+    sleep 0.2
+  done
+}
+
+start_engine() {
+  start_service containerd 'ctr version' \
+    containerd --config "$programs/root/etc/containerd/config.toml" --root "$MACHINE/containerd"
+  start_service dockerd 'docker version' \
+    dockerd --containerd /run/containerd/containerd.sock --data-root "$MACHINE/docker"
+  # A clean stop removes the cgroups of the containers, which would outlive the namespaces.
+  engine=$!
+  trap 'kill "$engine" && wait "$engine"' EXIT
+}
+
+describe_machine() {
+  echo "second machine: Docker Engine $(docker version --format '{{.Server.Version}}')," \
+    "containerd $(containerd --version | cut --delimiter ' ' --fields 3)," \
+    "Node $(node --version), npm $(npm --version), in $PWD"
+}
+
+mount_file_systems
+change_system
+change_environment
+start_engine
+describe_machine
+"$@"
