@@ -90,10 +90,10 @@ export async function loadTls(source: TlsSource, env: NodeJS.ProcessEnv): Promis
   const { 'tls-key': key, 'tls-passphrase-file': passphraseFile, 'tls-server-name': serverName } = files;
   const trustStore = files['tls-ca'] === undefined ? config?.trustStore : undefined;
   const keyStore = files['tls-cert'] === undefined ? config?.keyStore : undefined;
-  const ca = files['tls-ca'] ?? trustStore?.file;
-  const cert = files['tls-cert'] ?? keyStore?.file;
   const { findSystemBundle, readTlsFiles } = await loadTlsFiles();
   // Without a trust store, Java trusts the CAs of the system.
+  const ca = files['tls-ca'] ?? trustStore?.file ?? (config?.isSecure ? findSystemBundle() : undefined);
+  const cert = files['tls-cert'] ?? keyStore?.file;
   if (ca === undefined && !config?.isSecure) {
     const bundle = findSystemBundle();
     const flag = `--${side}${findTlsSetting(files)}`;

@@ -10,12 +10,11 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import { secureContextOf, type TlsOptions } from '../../zookeeper/index.js';
 import { isJks, parseJks, unprotectKey } from './jks.js';
-import { readSystemCas } from './system-cas.js';
 
 export { findSystemBundle } from './system-cas.js';
 
 export interface TlsFiles {
-  /** Undefined selects the CAs of the system. */
+  /** Undefined selects the CAs that Node.js includes. */
   readonly ca: string | undefined;
   readonly cert: string | undefined;
   /** The file with the private key. It defaults to the file of the certificate. */
@@ -72,7 +71,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     if (certificates.length > 0) return asPem(certificates);
     throw fileError(file, `has no certificate: --${prefix}-ca requires the certificates of the CAs`);
   };
-  const ca = files.ca === undefined ? readSystemCas() : await readCas(files.ca);
+  const ca = files.ca === undefined ? undefined : await readCas(files.ca);
   if (cert === undefined) return { ca };
   const { key: keyFile = cert } = files;
   const certContent = await read(cert, 'The client certificate');

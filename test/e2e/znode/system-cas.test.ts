@@ -20,6 +20,7 @@ it("a client configuration without a trust store trusts the system's CAs, where 
   const target = ['--connect', `localhost:${secure.port}`, '--client-config', config];
   const list = () => startZkd(['znode', 'ls', '/', ...target, '--tls-cert', files.cert, '--tls-key', files.key]);
 
+  copyFileSync(files.ca, join(ssl, 'certs/company.crt.disabled'));
   expect(await list()).toMatchObject({ exitCode: 6, stderr: expect.stringContaining('certificate') as string });
   copyFileSync(files.ca, join(ssl, 'certs/ca-bundle.crt'));
   expect(await list()).toMatchObject({ exitCode: 0, stdout: 'zookeeper' });
