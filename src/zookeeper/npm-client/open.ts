@@ -35,7 +35,8 @@ async function loadClient(): Promise<NativeClientClass> {
         cause: error,
         details: { reason: 'unsupported' },
         suggestions: [
-          'Install it next to zkd, for example: npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper',
+          'In a clone of zkd, run: npm install --no-save --save-dev zookeeper',
+          'Next to a global zkd, run: npm install --global --prefix ~/.local --allow-scripts=zookeeper zookeeper',
           'Unset ZKD_CLIENT',
         ],
       },
