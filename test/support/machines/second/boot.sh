@@ -34,6 +34,8 @@ change_system() {
   localedef --inputfile de_DE --charmap UTF-8 de_DE.UTF-8
   ln --symbolic --force bash /usr/bin/sh
   sed --in-place 's/^root:/wheel:/' /etc/group
+  # systemd's module would still answer for the group root.
+  sed --in-place 's/^group:.*/group: files/' /etc/nsswitch.conf
   # ssh ignores the variable HOME.
   sed --in-place --regexp-extended "s#^(root(:[^:]*){4}):[^:]*#\1:$MACHINE/home#" /etc/passwd
 }
