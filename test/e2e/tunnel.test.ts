@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../support/free-port.js';
 import { ZKD } from '../support/machines/machine.js';
 import { startSecuredServer } from '../support/machines/secured-server.js';
 import { INTERACTIVE_SETTINGS, startSshd, type Sshd } from '../support/machines/sshd.js';
@@ -93,10 +94,16 @@ describe('--via', () => {
       'ControlPersist 60',
       ...INTERACTIVE_SETTINGS,
       `LocalForward ${sshd.port} 127.0.0.1:${sshd.port}`,
+      'ExitOnForwardFailure yes',
       'ForkAfterAuthentication yes',
     ];
     const result = await zkd(['znode', 'ls', '/', ...viaSsh], withSsh({ config: settings.join('\n') }));
     expect(result).toMatchObject({ exitCode: 0, stdout: 'zookeeper' });
+  });
+
+  it("does not skip a jump host whose setting has a typo in the user's configuration", async () => {
+    const result = await zkd(['znode', 'ls', '/', ...viaSsh], withSsh({ config: 'ProxyJmup bastion' }));
+    expect(result).toMatchObject({ exitCode: 6, stderr: expect.stringContaining('bad configuration') as string });
   });
 
   it('reports a failed login as a failure of the tunnel', async () => {
@@ -185,6 +192,17 @@ describe('--via-command', () => {
     const via = ['--via-command', `ssh -p ${sshd.port} -W %h:%p 127.0.0.1`];
     const client = withSsh({ config: INTERACTIVE_SETTINGS.join('\n') });
     const result = await zkd(['znode', 'ls', '/zookeeper', '--connect', cluster.connect, ...via], client);
+    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('quota') as string });
+  });
+
+  it('keeps the forwarding and the remote command that the user has passed to ssh', async () => {
+    const port = await freePort();
+    const relay = `bash -c 'exec 3<>/dev/tcp/127.0.0.1/${port}; cat <&3 & cat >&3'`;
+    const ssh = `ssh -p ${sshd.port} -L ${port}:%h:%p -o "RemoteCommand=${relay}" 127.0.0.1`;
+    const result = await zkd(
+      ['znode', 'ls', '/zookeeper', '--connect', cluster.connect, '--via-command', ssh],
+      withSsh(),
+    );
     expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('quota') as string });
   });
 

@@ -1,5 +1,5 @@
 /** Creates the platform through which zkd reaches a target's servers beyond their client port. */
-import { checkHost, expandCommand } from '../../servers/connection/index.js';
+import { checkHost, expandExecVia } from '../../servers/connection/index.js';
 import { loadKubePlatform } from '../../servers/kubernetes/index.js';
 import type { Platform } from '../../servers/access/index.js';
 import type { AddressTarget, RemoteTarget } from './target.js';
@@ -19,7 +19,7 @@ export async function createPlatform(
   return {
     accessTo(server, options) {
       checkHost(server.host);
-      return new HostAccess(expandCommand(execVia, server), server, env, options);
+      return new HostAccess(expandExecVia(execVia, server), server, env, options);
     },
   };
 }

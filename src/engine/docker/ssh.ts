@@ -8,7 +8,7 @@ import type { ClientRequest, RequestOptions } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildSocket, spawnDetached, type ChildExit } from '../../runtime/process/child-socket.js';
-import { readSshSettings, sshLoginArgs, summarizeSshError } from '../../runtime/process/ssh.js';
+import { readSshSettings, SSH_COMMAND_OPTIONS, sshLoginArgs, summarizeSshError } from '../../runtime/process/ssh.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { EngineTransport } from '../endpoint.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -94,7 +94,8 @@ function dial(target: SshTarget): ChildSocket {
   const dockerArgs = [...(socketPath === undefined ? [] : ['--host', `unix://${socketPath}`]), 'system', 'dial-stdio'];
   // The remote shell splits the arguments again.
   const remoteCommand = ['docker', ...dockerArgs.map(asShellWord)];
-  const ssh = spawnDetached(['ssh', '-o', 'ConnectTimeout=15', '-T', ...sshLoginArgs(target), ...remoteCommand]);
+  const options = ['-o', 'ConnectTimeout=15', ...SSH_COMMAND_OPTIONS];
+  const ssh = spawnDetached(['ssh', ...options, ...sshLoginArgs(target), ...remoteCommand]);
   return new ChildSocket(ssh, toError);
 }
 

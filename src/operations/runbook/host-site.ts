@@ -1,6 +1,6 @@
 /** The runbook for servers that `--exec-via` reaches. Pure. */
-import { SSH_PIPE_OPTIONS } from '../../runtime/process/ssh.js';
-import { expandCommand } from '../../servers/connection/index.js';
+import { SSH_COMMAND_OPTIONS } from '../../runtime/process/ssh.js';
+import { expandExecVia } from '../../servers/connection/index.js';
 import { manualRecoveryError } from './no-runbook.js';
 import FUNCTIONS from './script/hosts.sh';
 import { assign, type Site } from './site.js';
@@ -27,10 +27,10 @@ export function describeHosts({ servers }: Survey, execVia: string): Site {
     variables: [
       ...COMMAND_VARIABLES,
       '',
-      assign('SSH_OPTIONS', SSH_PIPE_OPTIONS),
+      assign('SSH_OPTIONS', SSH_COMMAND_OPTIONS.join(' ')),
       assign('HOSTS', hosts),
       column('PORTS', ({ address }) => String(address.port)),
-      column('SHELLS', ({ address }) => expandCommand(execVia, address)),
+      column('SHELLS', ({ address }) => expandExecVia(execVia, address)),
       column('CONFIGS', ({ copy }) => copy?.settings.get('config') ?? ''),
       column('LOCAL_PORTS', ({ address, copy }) => String(Number(copy?.settings.get('clientPort')) || address.port)),
     ],

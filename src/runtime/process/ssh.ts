@@ -1,5 +1,4 @@
 /** Helpers for running the user's own ssh, which zkd uses for engines and for tunnels (ADR 12). */
-import { asShellWord } from '../text/encode-text.js';
 import { runHelper } from './run-helper.js';
 
 export interface SshLogin {
@@ -10,40 +9,23 @@ export interface SshLogin {
 
 const CONFIGURATION_TIMEOUT_MS = 5000;
 
-/** The settings that override the user's configuration. With them, ssh only runs the command and passes its bytes. */
-const PIPE_SETTINGS = [
-  // Older releases do not know some of the others. A list of names would replace the user's own list.
-  'IgnoreUnknown=*',
-  'RequestTTY=no',
-  'RemoteCommand=none',
-  'StdinNull=no',
-  'ForkAfterAuthentication=no',
-  'PermitLocalCommand=no',
-  'ClearAllForwardings=yes',
-  'Tunnel=no',
-];
-const PIPE_ARGS = PIPE_SETTINGS.map((setting) => `-o${setting}`);
-
-/** The options with which zkd runs ssh, as shell code. */
-export const SSH_PIPE_OPTIONS: string = PIPE_ARGS.map(asShellWord).join(' ');
+/** Overrides the user's settings that would alter the data: a terminal, and the output of a local command. */
+export const SSH_PIPE_OPTIONS: readonly string[] = ['-oRequestTTY=no', '-oPermitLocalCommand=no'];
+/** Also overrides the user's remote command, for logins in which zkd runs its own. */
+export const SSH_COMMAND_OPTIONS: readonly string[] = [...SSH_PIPE_OPTIONS, '-oRemoteCommand=none'];
 
 /** Matches ssh as the program of a shell command. A later word may be a subcommand, as in `tsh ssh`. */
 const LEADING_SSH = /^\s*(?:\w+=\S*\s+)*(?:[^\s=]*\/)?ssh(?=\s)/;
 
-/** Adds zkd's options to a shell command of the user, if its program is ssh. Pure. */
-export function withSshPipeOptions(command: string): string {
-  return command.replace(LEADING_SSH, (program) => `${program} ${SSH_PIPE_OPTIONS}`);
+/** Adds options to a shell command of the user, if its program is ssh. Pure. */
+export function addSshOptions(command: string, options: readonly string[]): string {
+  return command.replace(LEADING_SSH, (program) => [program, ...options].join(' '));
 }
 
-/** Returns the arguments that name the user, the port and the host to ssh(1). */
-export function sshDestinationArgs({ host, port, user }: SshLogin): string[] {
+/** Returns the login arguments for ssh(1). */
+export function sshLoginArgs({ host, port, user }: SshLogin): string[] {
   const login = [...(user === undefined ? [] : ['-l', user]), ...(port === undefined ? [] : ['-p', String(port)])];
   return [...login, '--', host];
-}
-
-/** Returns the arguments with which zkd logs in. */
-export function sshLoginArgs(login: SshLogin): string[] {
-  return [...PIPE_ARGS, ...sshDestinationArgs(login)];
 }
 
 /** Returns the settings that ssh would use, by lower-case name, or none if it fails. It does not connect. */

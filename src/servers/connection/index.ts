@@ -9,7 +9,7 @@ export { parseCredentials, readCredentials, type Credentials } from './credentia
 export {
   checkHost,
   checkPlaceholders,
-  expandCommand,
+  expandExecVia,
   isPlainHost,
   parseCommandRoute,
   parseSshRoute,

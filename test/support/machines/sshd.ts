@@ -16,8 +16,6 @@ export const INTERACTIVE_SETTINGS = [
   'RequestTTY force',
   'RemoteCommand tmux new -A',
   'PermitLocalCommand yes\nLocalCommand echo Connected',
-  'ExitOnForwardFailure yes\nLocalForward /missing/socket 127.0.0.1:1',
-  'StdinNull yes',
 ];
 
 export interface Sshd {

@@ -4,6 +4,7 @@ import type { ServerAddress } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { explainCommandExit } from './failures.js';
 import { GuardedProcess } from '../../../runtime/process/guarded-process.js';
+import { addSshOptions, SSH_PIPE_OPTIONS } from '../../../runtime/process/ssh.js';
 import { expandCommand, type CommandRoute } from './route.js';
 
 export class CommandCarrier implements Carrier {
@@ -21,7 +22,8 @@ export class CommandCarrier implements Carrier {
   }
 
   async openChannel(server: ServerAddress): Promise<Channel> {
-    const program = new GuardedProcess(['/bin/sh', '-c', expandCommand(this.route.text, server)], { env: this.env });
+    const command = addSshOptions(expandCommand(this.route.text, server), SSH_PIPE_OPTIONS);
+    const program = new GuardedProcess(['/bin/sh', '-c', command], { env: this.env });
     this.#running.add(program);
     const stream = new ChildSocket(program.child, (exit) => explainCommandExit(this.route, exit));
     stream.once('close', () => void program.stop().then(() => this.#running.delete(program)));

@@ -1,6 +1,6 @@
 /** Describes how a tunnel reaches the servers: through ssh, kubectl or a command of the user. Pure. */
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { withSshPipeOptions } from '../../../runtime/process/ssh.js';
+import { addSshOptions, SSH_COMMAND_OPTIONS } from '../../../runtime/process/ssh.js';
 import type { Kubectl, Workload } from '../../kubernetes/index.js';
 import type { ServerAddress } from '../../../zookeeper/index.js';
 
@@ -74,11 +74,15 @@ export function parseCommandRoute(text: string, flag: string): CommandRoute {
   return { kind: 'command', text };
 }
 
-/** Returns the shell command that zkd runs for one server. The host must be {@link isPlainHost plain}. */
+/** Replaces the placeholders of a shell command. The host must be {@link isPlainHost plain}. */
 export function expandCommand(text: string, { host, port }: ServerAddress): string {
   const values: Readonly<Record<string, string>> = { '%h': host, '%p': String(port), '%%': '%' };
-  const command = text.replace(PLACEHOLDER, (placeholder) => values[placeholder] ?? placeholder);
-  return withSshPipeOptions(command);
+  return text.replace(PLACEHOLDER, (placeholder) => values[placeholder] ?? placeholder);
+}
+
+/** Returns the shell command of `--exec-via` for one server, to which the caller appends a program. */
+export function expandExecVia(text: string, server: ServerAddress): string {
+  return addSshOptions(expandCommand(text, server), SSH_COMMAND_OPTIONS);
 }
 
 /** Throws `usage` unless a host can be passed to the program of a tunnel. */

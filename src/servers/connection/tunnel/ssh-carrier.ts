@@ -7,10 +7,14 @@ import { tunnelError } from './failures.js';
 import type { SshRoute } from './route.js';
 import { SshMaster } from './ssh-master.js';
 
-/** The settings that a tunnel needs besides those of every login. */
+/** The settings that override the user's configuration. With them, ssh does nothing but forward what zkd requests. */
 const REQUIRED_SETTINGS = [
   'ControlMaster=yes',
   'ControlPersist=no',
+  'ClearAllForwardings=yes',
+  'RemoteCommand=none',
+  'PermitLocalCommand=no',
+  'Tunnel=no',
   // At this level, ssh reports why it could not reach a server.
   'LogLevel=INFO',
 ];
@@ -23,6 +27,8 @@ const MAX_RETRY_DELAY_MS = 10_000;
 function chooseSettings(configured: ReadonlyMap<string, string>, canPrompt: boolean, timeoutMs: number): string[] {
   const settings = [...REQUIRED_SETTINGS];
   if (!canPrompt) settings.push('BatchMode=yes');
+  // Older releases of ssh reject this option, so it is passed only where it is needed.
+  if (configured.get('forkafterauthentication') === 'yes') settings.push('ForkAfterAuthentication=no');
   if (configured.get('serveraliveinterval') === '0') settings.push('ServerAliveInterval=5');
   // The timeout would include the time that the user spends at the prompt of a jump host.
   const mayPromptEarly = canPrompt && (configured.has('proxyjump') || configured.has('proxycommand'));

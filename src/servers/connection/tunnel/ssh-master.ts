@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ZkdError } from '../../../errors.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import { runHelper } from '../../../runtime/process/run-helper.js';
-import { sshDestinationArgs, sshLoginArgs, summarizeSshError } from '../../../runtime/process/ssh.js';
+import { sshLoginArgs, summarizeSshError } from '../../../runtime/process/ssh.js';
 import { linesOf } from '../../../runtime/text/lines.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { formatServer, type ServerAddress } from '../../../zookeeper/index.js';
@@ -55,7 +55,7 @@ export class SshMaster {
     private readonly options: MasterOptions,
   ) {
     const { env, canPrompt, settings } = options;
-    const args = ['-N', '-S', this.#controlPath, ...settings.flatMap((setting) => ['-o', setting])];
+    const args = ['-N', '-T', '-S', this.#controlPath, ...settings.flatMap((setting) => ['-o', setting])];
     this.#ssh = new GuardedProcess(['ssh', ...args, ...sshLoginArgs(route)], {
       env,
       hasTerminal: canPrompt,
@@ -98,7 +98,7 @@ export class SshMaster {
     const cause = this.#lastMessage() ?? 'ssh exited without a message';
     const needsAnswer = /Permission denied|Host key verification failed/.test(this.#log) && !this.options.canPrompt;
     const promptAdvice = needsAnswer ? ['ssh cannot prompt here: use a known host, and a key or an agent'] : [];
-    return tunnelError(this.route, cause, [...promptAdvice, cmd`ssh ${sshDestinationArgs(this.route)}`]);
+    return tunnelError(this.route, cause, [...promptAdvice, cmd`ssh ${sshLoginArgs(this.route)}`]);
   }
 
   async #lossError(): Promise<ZkdError> {

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeHosts } from '../../../../src/operations/runbook/host-site.js';
 import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { HostAccess, runScript } from '../../../../src/servers/access/index.js';
-import { expandCommand } from '../../../../src/servers/connection/index.js';
+import { expandExecVia } from '../../../../src/servers/connection/index.js';
 import { INTERACTIVE_SETTINGS, startSshd, type Sshd } from '../../../support/machines/sshd.js';
 
 const SERVER = { host: '127.0.0.1', port: 2181 };
@@ -28,7 +28,7 @@ const pathWith = (settings: readonly string[]): string =>
   sshd.path({ config: [`Port ${sshd.port}`, ...settings].join('\n') });
 
 function printThrough(execVia: string, PATH: string): ReturnType<typeof runScript> {
-  return runScript(new HostAccess(expandCommand(execVia, SERVER), SERVER, { PATH }), 'echo intact');
+  return runScript(new HostAccess(expandExecVia(execVia, SERVER), SERVER, { PATH }), 'echo intact');
 }
 
 describe('a shell through ssh', () => {
