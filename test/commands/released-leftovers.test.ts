@@ -1,6 +1,6 @@
 /** Labels and files of the releases that the current zkd can use without a real server. Samples: test/released. */
 import { existsSync, readFileSync } from 'node:fs';
-import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -300,7 +300,10 @@ describe.each(releasesSince('v6'))('an unconfirmed backup of %s', (release) => {
     const series = basename(confirmed).replace(/-\d{8}T.*/, '');
     const name = basename(file).replace(/.*(?=-\d{8}T)/, series);
     await copyFile(file, join(servers.backups, name));
-    expect(await servers.backUpToFolder('--keep=1')).toMatchObject({ removed: [basename(confirmed)], kept: [] });
+    // A second backup within the same second would get the same name.
+    const older = `${series}-20010101T000000Z.tar.gz`;
+    await rename(confirmed, join(servers.backups, older));
+    expect(await servers.backUpToFolder('--keep=1')).toMatchObject({ removed: [older], kept: [] });
     expect(await servers.listBackups()).toContain(name);
   });
 });

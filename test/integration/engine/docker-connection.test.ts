@@ -307,7 +307,9 @@ describe('a reachable engine', () => {
     expect(JSON.parse(first ?? '')).toEqual([
       '-o',
       'ConnectTimeout=15',
-      '-T',
+      '-oRequestTTY=no',
+      '-oPermitLocalCommand=no',
+      '-oRemoteCommand=none',
       '-l',
       'ann',
       '-p',
