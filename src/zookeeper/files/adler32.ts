@@ -5,6 +5,7 @@ const MIN_BYTES_FOR_ZLIB = 16 * 1024;
 const MODULUS = 65_521;
 /** The number of bytes that can be added before the sums might exceed 31 bits. */
 const MAX_RUN_BYTES = 3800;
+const INDEX_STEP_BYTES = 64;
 
 /** Returns the Adler-32 checksum of a range of bytes. `previous` is the checksum of the preceding bytes. */
 export function adler32(bytes: Uint8Array, start = 0, end = bytes.length, previous = 1): number {
@@ -29,4 +30,24 @@ export function adler32(bytes: Uint8Array, start = 0, end = bytes.length, previo
     b %= MODULUS;
   }
   return b * 65_536 + a;
+}
+
+/** Returns a function that computes the checksum of any range in constant time, after one pass over the bytes. */
+export function indexChecksums(bytes: Uint8Array): (start: number, end: number) => number {
+  const sums = [1];
+  function sumUpTo(end: number): number {
+    const step = Math.floor(end / INDEX_STEP_BYTES);
+    for (let next = sums.length; next <= step; next += 1)
+      sums.push(adler32(bytes, (next - 1) * INDEX_STEP_BYTES, next * INDEX_STEP_BYTES, sums.at(-1)));
+    return adler32(bytes, step * INDEX_STEP_BYTES, end, sums[step]);
+  }
+  const reduce = (sum: number): number => ((sum % MODULUS) + MODULUS) % MODULUS;
+  return (start, end) => {
+    const before = sumUpTo(start);
+    const after = sumUpTo(end);
+    const excess = (before & 0xffff) - 1;
+    return (
+      reduce((after >>> 16) - (before >>> 16) - (end - start) * excess) * 65_536 + reduce((after & 0xffff) - excess)
+    );
+  };
 }

@@ -1,13 +1,22 @@
 /**
- * Reads and writes the records of ZooKeeper's transaction logs. After a header of 16 bytes, each record has an Adler-32
- * checksum (8 bytes), the length of the transaction (4), the transaction, and the letter B. A transaction starts with
- * the session (8), the session's counter (4), the zxid (8), the time (8) and the type (4). The rest of a file is zeros.
- * Pure.
+ * Reads and writes ZooKeeper's transaction logs. A log has a header of 16 bytes, and then its records. The rest of the
+ * file is zeros. Pure.
  */
-import { isAllZeros } from '../../runtime/streams/zeros.js';
+import { generateZeros, isAllZeros } from '../../runtime/streams/zeros.js';
 import { OP, PacketReader, PacketWriter } from '../jute/index.js';
 import { adler32 } from './adler32.js';
-import { MIB } from '../../runtime/bytes.js';
+import {
+  CHECKSUM_OFFSET,
+  END_OF_RECORD,
+  LENGTH_OFFSET,
+  MAX_RECORD_BYTES,
+  RECORD_HEADER_BYTES,
+  TRANSACTION_HEADER_BYTES,
+  ZXID_OFFSET,
+} from './log-record.js';
+import { RecordSearch } from './record-search.js';
+
+export { MAX_RECORD_BYTES, TRANSACTION_HEADER_BYTES };
 
 export interface TransactionHeader {
   readonly session: bigint;
@@ -27,6 +36,8 @@ export interface Transaction extends TransactionHeader {
   readonly largestBytes: number;
   /** Whether the file so far has a transaction for which {@link isBareClose} is true. */
   readonly hasBareClose: boolean;
+  /** Whether the file is damaged before this record. Such a transaction must not be replayed. */
+  readonly followsDamage: boolean;
   /** The whole transaction, with its header. */
   readonly bytes: Buffer;
   /** A reader that is positioned after the header. It can be read only once. */
@@ -46,19 +57,11 @@ export type LogEnd =
 
 /** The magic number, version 2, and an id that ZooKeeper does not use. */
 export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
-const RECORD_HEADER_BYTES = 12;
-/** The offsets of the transaction's length and of its zxid in a record. */
-const LENGTH_OFFSET = 8;
-const ZXID_OFFSET = RECORD_HEADER_BYTES + 12;
 /** The number of bytes that {@link peekRecord} needs. */
 export const PEEK_BYTES = ZXID_OFFSET + 8;
-export const TRANSACTION_HEADER_BYTES = 32;
 /** The digest of the tree after a transaction: the version number 2, followed by 8 bytes. */
 export const DIGEST_BYTES = 12;
 export const DIGEST_VERSION = 2;
-const END_OF_RECORD = 0x42;
-/** An upper limit that is far above the size of any real transaction or znode. */
-export const MAX_RECORD_BYTES = 256 * MIB;
 
 const damaged = (reason: string): LogEnd => ({ kind: 'damaged', reason });
 const WRONG_LENGTH = damaged('a record has an invalid length');
@@ -100,7 +103,10 @@ export function findRecordStart(part: Buffer): number | undefined {
   return undefined;
 }
 
-/** Parses a log chunk by chunk, and buffers no more than one record. */
+/**
+ * Parses a log chunk by chunk, and buffers no more than one record. With `skipsDamage`, it also returns the intact
+ * records behind damage, but `usedBytes`, `end` and `finish()` still describe the first damage.
+ */
 export class LogReader {
   /** The offset at which the last complete record ends. */
   usedBytes = 0;
@@ -111,8 +117,25 @@ export class LogReader {
   #largestBytes = 0;
   #hasBareClose = false;
   #neededBytes = LOG_HEADER.length;
+  #lastZxid = 0n;
+  /** The number of zeros that follow the buffered bytes. */
+  #zeroBytes = 0;
+  #search: RecordSearch | undefined;
+  /** Reads what follows the last record that the search has found. */
+  #tail: LogReader | undefined;
+  readonly #skipsDamage: boolean;
 
-  constructor(readonly file: string) {}
+  constructor(
+    readonly file: string,
+    { skipsDamage = false }: { readonly skipsDamage?: boolean } = {},
+  ) {
+    this.#skipsDamage = skipsDamage;
+  }
+
+  /** Whether no intact record follows the last damage, so that the file may have had later transactions. */
+  get endsInDamage(): boolean {
+    return (this.#tail ?? this).finish().kind === 'damaged';
+  }
 
   /** Adds a chunk, and returns the transactions that it completes. */
   push(chunk: Uint8Array): Transaction[] {
@@ -130,7 +153,16 @@ export class LogReader {
       transactions = transactions.concat(this.#readRecords(data));
     }
     this.#expectZeros(remaining);
+    if (this.#skipsDamage && this.end?.kind === 'damaged')
+      return transactions.concat(this.#readBehindDamage(remaining));
+    this.#zeroBytes += remaining.length;
     return transactions;
+  }
+
+  /** Returns the transactions behind damage that only the end of the file reveals. Call it once, before `finish()`. */
+  flush(): Transaction[] {
+    if (!this.#skipsDamage || this.finish().kind !== 'damaged') return [];
+    return this.#readBehindDamage(undefined);
   }
 
   finish(): LogEnd {
@@ -151,29 +183,51 @@ export class LogReader {
       at = LOG_HEADER.length;
     }
     for (let bytes = completeRecordLength(data, at); bytes > 0; bytes = completeRecordLength(data, at)) {
-      const content = data.subarray(at + RECORD_HEADER_BYTES, at + bytes - 1);
-      const body = new PacketReader(content);
-      const session = BigInt.asUintN(64, body.long());
-      body.int();
-      at += bytes;
       this.usedBytes += bytes;
-      this.#largestBytes = Math.max(this.#largestBytes, body.length);
-      this.#hasBareClose ||= isBareClose(content);
-      transactions.push({
-        session,
-        zxid: body.long(),
-        timeMs: body.number(),
-        type: body.int(),
-        file: this.file,
-        end: this.usedBytes,
-        largestBytes: this.#largestBytes,
-        hasBareClose: this.#hasBareClose,
-        bytes: content,
-        body,
-      });
+      transactions.push(this.#parse(data.subarray(at + RECORD_HEADER_BYTES, at + bytes - 1), this.usedBytes));
+      at += bytes;
     }
+    this.#lastZxid = transactions.at(-1)?.zxid ?? this.#lastZxid;
     this.#bufferPartialRecord(data.subarray(at));
     return transactions;
+  }
+
+  #parse(content: Buffer, end: number): Transaction {
+    const body = new PacketReader(content);
+    const session = BigInt.asUintN(64, body.long());
+    body.int();
+    this.#largestBytes = Math.max(this.#largestBytes, body.length);
+    this.#hasBareClose ||= isBareClose(content);
+    return {
+      session,
+      zxid: body.long(),
+      timeMs: body.number(),
+      type: body.int(),
+      file: this.file,
+      end,
+      largestBytes: this.#largestBytes,
+      hasBareClose: this.#hasBareClose,
+      followsDamage: end > this.usedBytes,
+      bytes: content,
+      body,
+    };
+  }
+
+  /** Continues the search with a chunk, or ends it. The search starts with the bytes after the last complete record. */
+  #readBehindDamage(chunk: Uint8Array | undefined): Transaction[] {
+    const earlierChunks = this.#search ? [] : [...this.#buffered, ...generateZeros(this.#zeroBytes)];
+    this.#search ??= new RecordSearch(this.usedBytes, this.#lastZxid);
+    const search = this.#search;
+    return [...earlierChunks, chunk].flatMap((part) => {
+      if (part) this.#tail?.push(part);
+      const records = part ? search.push(part) : search.flush();
+      if (records.length > 0) {
+        this.#tail = new LogReader(this.file);
+        this.#tail.push(LOG_HEADER);
+        this.#tail.push(search.rest);
+      }
+      return records.map(({ content, end }) => this.#parse(content, end));
+    });
   }
 
   /** Buffers the start of a record until the rest arrives, or sets `end` if the record can never be completed. */
@@ -205,7 +259,8 @@ function completeRecordLength(data: Buffer, at: number): number {
   if (start > data.length) return 0;
   const end = start + data.readUInt32BE(at + LENGTH_OFFSET);
   if (end < start + TRANSACTION_HEADER_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
-  const hasValidChecksum = data.readUInt32BE(at) === 0 && data.readUInt32BE(at + 4) === adler32(data, start, end);
+  const hasValidChecksum =
+    data.readUInt32BE(at) === 0 && data.readUInt32BE(at + CHECKSUM_OFFSET) === adler32(data, start, end);
   return hasValidChecksum ? end + 1 - at : 0;
 }
 
@@ -225,7 +280,7 @@ function endsEarlier(record: Buffer): boolean {
     sum = adler32(record, start, end, sum);
     start = end;
     // The next record starts with four zeros.
-    if (sum === record.readUInt32BE(4) && isAllZeros(record.subarray(end + 1, end + 5))) return true;
+    if (sum === record.readUInt32BE(CHECKSUM_OFFSET) && isAllZeros(record.subarray(end + 1, end + 5))) return true;
   }
   return false;
 }
@@ -248,7 +303,7 @@ export interface NewTransaction extends TransactionHeader {
 /** Returns the record of a transaction. */
 export function formatRecord(transaction: Buffer): Buffer {
   const header = Buffer.alloc(RECORD_HEADER_BYTES);
-  header.writeUInt32BE(adler32(transaction, 0), 4);
+  header.writeUInt32BE(adler32(transaction, 0), CHECKSUM_OFFSET);
   header.writeUInt32BE(transaction.length, LENGTH_OFFSET);
   return Buffer.concat([header, transaction, Buffer.of(END_OF_RECORD)]);
 }
