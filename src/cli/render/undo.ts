@@ -35,12 +35,15 @@ export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice
   if (isUnclear(choice)) return { notes: [`${UNCLEAR_CHOICE}:`, ...listCandidates(choice, context)] };
   const { deletion } = choice;
   const summary = describeDeletion(deletion, context);
-  const restore = undoCommand(context, deletion.first.zxid);
+  const restore = undoCommand(context, deletion.first.zxid, ...flagsFor(deletion));
   if (!deletion.first.isRestorable)
     return { notes: [summary, 'No snapshot is old enough to undo this deletion; try an older backup.'] };
-  if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
+  if (deletion.mayStartEarlier || deletion.isInterrupted)
+    return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
   return { notes: [summary], next: restore };
 }
+
+const flagsFor = ({ isInterrupted }: Deletion): string[] => (isInterrupted ? ['--accept-data-loss'] : []);
 
 export const undoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint, ...flags: string[]): Advice =>
   cmd`zkd znode restore ${path} --deleted --before ${formatHex(zxid)} ${fileFlags} ${flags}`;
@@ -62,10 +65,10 @@ export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, 
   ];
 }
 
-function describeOption({ count }: Deletion, point: UndoPoint, context: UndoContext): Suggestion {
+function describeOption(deletion: Deletion, point: UndoPoint, context: UndoContext): Suggestion {
   if (!point.isRestorable) return `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-  const part = point.earlierCount === 0 ? 'it' : `only the last ${count - point.earlierCount}`;
-  return advice`    to undo ${part}: ${undoCommand(context, point.zxid)}`;
+  const part = point.earlierCount === 0 ? 'it' : `only the last ${deletion.count - point.earlierCount}`;
+  return advice`    to undo ${part}: ${undoCommand(context, point.zxid, ...flagsFor(deletion))}`;
 }
 
 export const describeSession = (session: bigint, owner: Owner | null | undefined): string =>

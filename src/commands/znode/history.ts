@@ -162,9 +162,12 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return true;
   }
 
-  #suggestUndo({ deletions }: History, { path, files, deleters }: UndoRequest): void {
-    const choice = chooseUndo(deletions);
-    if (!choice || this.output.isJson) return;
+  #suggestUndo(history: History, { path, files, deleters }: UndoRequest): void {
+    if (this.output.isJson) return;
+    if (history.hasDeleteBehindDamage)
+      this.output.printInfo('The deletions behind the damage cannot be undone from these files.');
+    const choice = chooseUndo(history.deletions);
+    if (!choice) return;
     // The paths in named files are absolute, but "znode restore" works below the target's chroot.
     const chroot = files ? (this.targets.selection.chroot ?? '/') : '/';
     if (!isWithin(chroot, path)) {

@@ -45,6 +45,8 @@ export interface Deletion {
   isListed: boolean;
   /** Whether earlier deletes may be missing, because the first one closely follows a gap or the start of the logs. */
   readonly mayStartEarlier: boolean;
+  /** Whether later deletes may be missing, because a gap interrupts the deletion. */
+  isInterrupted: boolean;
 }
 
 interface Creation {
@@ -85,6 +87,12 @@ export class DeletionTracker {
   resumeAt({ zxid, timeMs }: TransactionStamp): void {
     this.#resumedAt = { zxid, timeMs };
     this.#newSessions.clear();
+  }
+
+  /** Must be called with the last transaction before each gap. */
+  interruptAt({ timeMs }: TransactionStamp): void {
+    for (const { deletion } of this.#openDeletions.values())
+      deletion.isInterrupted ||= timeMs - deletion.last.timeMs <= MAX_PAUSE_MS;
   }
 
   recordSession({ type, session }: TransactionHeader): void {
@@ -156,6 +164,7 @@ export class DeletionTracker {
       isOwn: true,
       oldestZxid: first.zxid,
       isListed: false,
+      isInterrupted: false,
       mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumedAt.timeMs <= MAX_PAUSE_MS,
     };
     const open = { deletion, latest: first };

@@ -60,6 +60,10 @@ export class HistoryScan {
   periodStart: TransactionStamp | undefined;
   /** The sessions of the listed changes that the logs do not show to be closed. */
   readonly openSessions = new Set<string>();
+  /** Whether a listed delete follows damage. No replay reaches it, so it is not among the deletions. */
+  hasDeleteBehindDamage = false;
+  /** The last transaction that does not follow damage in its log. The next gap starts there. */
+  #lastReplayable: TransactionStamp | undefined;
   readonly #declared = new Map<bigint, DeclaredOwner>();
   /** The ephemeral znodes in the requested tree, by session. The logs of ZooKeeper 3.5 do not record their removal. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
@@ -92,9 +96,11 @@ export class HistoryScan {
   /** Adds the next batch, and returns its changes in the requested period. */
   add({ fault, transactions }: LogBatch): HistoryEntry[] {
     const [next] = transactions;
+    if (this.#lastReplayable && fault?.kind === 'loss') this.#tracker.interruptAt(this.#lastReplayable);
     if (next && (!this.first || fault?.kind === 'loss')) this.#tracker.resumeAt(next);
     this.first ??= next;
     this.last = transactions.at(-1) ?? this.last;
+    if (next && !next.followsDamage) this.#lastReplayable = this.last;
     this.periodStart ??= transactions.find((transaction) => !this.#isBeforePeriod(transaction));
     const entries: HistoryEntry[] = [];
     for (const transaction of transactions) this.#collectEntries(transaction, entries);
@@ -115,10 +121,10 @@ export class HistoryScan {
       .some(({ session }) => !opened.has(session) && !this.#tracker.hasSeenStartOf(session));
   }
 
-  /** Returns whether the gap between the last transaction and `next` overlaps the requested period. */
+  /** Returns whether the gap between the last replayable transaction and `next` overlaps the requested period. */
   isGapInPeriod(next: TransactionStamp | undefined): boolean {
     if (next && this.#isBeforePeriod(next)) return false;
-    return !this.last || !this.#isAfterPeriod(this.last);
+    return !this.#lastReplayable || !this.#isAfterPeriod(this.#lastReplayable);
   }
 
   #isBeforePeriod(change: TransactionStamp): boolean {
@@ -130,11 +136,11 @@ export class HistoryScan {
   }
 
   #collectEntries(transaction: Transaction, entries: HistoryEntry[]): void {
-    const { session, type } = transaction;
+    const { session, type, followsDamage } = transaction;
     const { recursive } = this.request;
     const path = this.#root;
     const changes = changesOf(transaction);
-    this.#tracker.recordSession(transaction);
+    if (!followsDamage) this.#tracker.recordSession(transaction);
     if (type === OP.close && changes.length === 0)
       for (const ephemeralPath of this.#ephemerals.get(session) ?? [])
         changes.push({ type: 'deleted', path: ephemeralPath });
@@ -145,9 +151,10 @@ export class HistoryScan {
       this.#trackEphemeralOwner(change);
       if (this.#isAfterPeriod(transaction)) continue;
       const isListed = !this.#isBeforePeriod(transaction);
-      this.#tracker.recordChange(transaction, change, isListed);
+      if (!followsDamage) this.#tracker.recordChange(transaction, change, isListed);
       if (!isListed || (!recursive && change.path !== path)) continue;
       entries.push(this.#toEntry(transaction, change));
+      this.hasDeleteBehindDamage ||= followsDamage && change.type === 'deleted' && type !== OP.close;
       if (session !== 0n) this.openSessions.add(formatHex(session));
     }
     if (type !== OP.close) return;

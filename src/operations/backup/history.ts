@@ -34,6 +34,8 @@ export class History {
   openSessions: ReadonlySet<string> = new Set();
   /** See {@link HistoryScan.deletions}. Only those that the user may want to undo are followed back to their start. */
   deletions: Deletion[] = [];
+  /** See {@link HistoryScan.hasDeleteBehindDamage}. */
+  hasDeleteBehindDamage = false;
 
   constructor(private readonly request: HistoryRequest) {}
 
@@ -65,6 +67,7 @@ export class History {
     this.first = oldest ?? first;
     this.last = last && end !== undefined && last.zxid >= end ? undefined : last;
     this.openSessions = openSessions;
+    this.hasDeleteBehindDamage = scan.hasDeleteBehindDamage;
     // The files of a running server may have grown by the next scan.
     this.deletions = await this.#completeDeletions(source, scan, { start, end: last && last.zxid + 1n });
   }
@@ -130,8 +133,12 @@ export class History {
 async function* readRange(source: DataSource, { start, end }: LogRange): AsyncGenerator<LogBatch, void, undefined> {
   // No other scan follows one that starts with the oldest log.
   const isReadOnce = !start && !source.isForRestore;
-  for await (const batch of readTransactionLogs({ ...source, isReadOnce }, start && start.zxid - 1n)) {
+  for await (const batch of readTransactionLogs(
+    { ...source, isReadOnce, skipsDamage: true },
+    start && start.zxid - 1n,
+  )) {
     yield batch;
-    if (end !== undefined && (batch.transactions.at(-1)?.zxid ?? 0n) >= end) return;
+    const last = batch.transactions.at(-1);
+    if (end !== undefined && last && last.zxid >= end && !last.followsDamage) return;
   }
 }

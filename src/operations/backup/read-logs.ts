@@ -4,10 +4,13 @@ import { snapshotZxids, type Transaction } from '../../zookeeper/files/index.js'
 import { LogChain, type LogFault } from './formats/log-chain.js';
 import type { DataSource } from './sources/data-source.js';
 import { findCommitted } from './sources/find-committed.js';
-import { readLogFiles, type LogEvent } from './sources/log-files.js';
+import { readBehindDamage, readLogFiles, type LogEvent } from './sources/log-files.js';
 import { catchLostMember } from './sources/lost-members.js';
 
-/** Consecutive transactions. Reading them in batches is several times faster than one by one. */
+/**
+ * Consecutive transactions. Reading them in batches is several times faster than one by one. The transactions behind
+ * damage have their own batches, which lie within the gap that the next fault describes.
+ */
 export interface LogBatch {
   /** The fault between the previous batch and this one, if any. */
   readonly fault?: LogFault;
@@ -43,6 +46,9 @@ export async function* readTransactionLogs(
     }
     const { reader, end, isLast } = event;
     chain.endLog(reader, end);
+    if (end.kind === 'damaged' && source.skipsDamage && !ensemble)
+      for await (const transactions of readBehindDamage(source, reader.file))
+        yield { transactions: transactions.filter((transaction) => chain.isNew(transaction)), server: source };
     if (isLast && end.kind === 'bare' && !completeUntil)
       truncation = {
         kind: 'torn',

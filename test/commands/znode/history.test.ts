@@ -5,7 +5,7 @@ import { adler32 } from '../../../src/zookeeper/files/adler32.js';
 import { backupSource, readBackup } from '../../../src/operations/backup/sources/read-backup.js';
 import { PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
-import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Step } from '../../support/data-files.js';
+import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Files, type Step } from '../../support/data-files.js';
 import { SAMPLE_BACKUP, useFolder } from '../../support/worlds/backup-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
@@ -90,7 +90,10 @@ describe('znode history', () => {
   it('continues after a damaged record, and exits with 9 if that is within the period', async () => {
     const folder = await writeFolder(inFolder('damaged'), { 'log.1': flipped(LOG, 1200), 'log.8': logOf(8n, 2) });
     const { exitCode, stdout, stderr } = await world.run('history', ['/app', '-r', '--quiet', '--from-dir', folder]);
-    expect([exitCode, stdout.match(/ 0x\d /g)]).toEqual([9, [' 0x1 ', ' 0x8 ', ' 0x9 ']]);
+    expect([exitCode, stdout.match(/ 0x\d /g)]).toEqual([
+      9,
+      ['1', '3', '4', '7', '8', '9'].map((zxid) => ` 0x${zxid} `),
+    ]);
     expect(stderr).toContain('log.1 is damaged at byte 116');
     expect(await world.run('history', ['/app', '--since', '9', '--from-dir', folder])).toMatchObject({ exitCode: 0 });
   });
@@ -101,6 +104,53 @@ describe('znode history', () => {
       expect(await world.run('history', ['/app', ...argv])).toMatchObject({ exitCode: 2, stdout: '' });
     },
   );
+});
+
+describe('the history of a damaged log', () => {
+  const log = logOf(1n, [
+    app.create('/app/tree'),
+    app.create('/app/tree/a'),
+    app.create('/app/tree/b'),
+    job.open(),
+    app.set('/app', 'FIRST'),
+    job.delete('/app/tree/a'),
+    job.delete('/app/tree/b'),
+    app.set('/app', 'SECOND'),
+    job.delete('/app/tree'),
+  ]);
+  const damagedAt = (text: string): Buffer => flipped(log, 8 * log.indexOf(text));
+  async function readHistory(name: string, files: Files, ...argv: string[]) {
+    const folder = await writeFolder(inFolder(name), files);
+    const result = await world.run('history', ['/', '--recursive', '--from-dir', folder, ...argv]);
+    return { ...result, zxids: result.stdout.match(/(?<=Z 0x)\d/g)?.join('') };
+  }
+
+  it.each([
+    ['a value', damagedAt('FIRST'), '67'],
+    ['the header', damagedAt('ZKLG'), '567'],
+    ['a zeroed block', Buffer.from(log).fill(0, 16, log.indexOf('FIRST')), '67'],
+  ])('lists the intact changes of a period behind damage in %s, without a snapshot', async (name, content, zxids) => {
+    const result = await readHistory(name, { 'log.1': content }, '--since', '0x5', '--until', '0x7');
+    expect(result).toMatchObject({ exitCode: 9, zxids });
+    expect(result.stderr).toContain('log.1 is damaged at byte');
+    expect(result.stderr).toMatch(/The logs (range from|start at)/);
+  });
+
+  it('suggests no undo for a deletion behind the damage', async () => {
+    const result = await readHistory('behind', { 'snapshot.0': snapshotOf(''), 'log.1': damagedAt('FIRST') });
+    expect(result).toMatchObject({ exitCode: 9, zxids: '1236789' });
+    expect(result.stderr).toContain('cannot be undone');
+    expect(result.stderr).not.toContain('znode restore');
+    const argv = ['/app/tree', '--deleted', '--before', '0x7', '--yes', '--from-dir', inFolder('behind')];
+    expect(await world.run('restore', argv)).toMatchObject({ exitCode: 12 });
+  });
+
+  it('suggests an undo that works for the part of a deletion before the damage', async () => {
+    const { stderr } = await readHistory('across', { 'snapshot.0': snapshotOf(''), 'log.1': damagedAt('SECOND') });
+    const argv = /zkd znode restore (.*)\n/.exec(stderr)?.[1]?.split(' ') ?? [];
+    expect(await world.run('restore', [...argv, '--yes'])).toMatchObject({ exitCode: 0 });
+    expect(world.znodes.text('/app/tree/b')).toBe('');
+  });
 });
 
 describe('the end of a history from files', () => {

@@ -14,6 +14,8 @@ export interface DataSource {
   readonly open?: (folder: Folder, name: string) => RemoteFile | undefined;
   /** Whether the files are not needed again, and should not be added to the cache. */
   readonly isReadOnce?: boolean;
+  /** Whether the intact records behind damage in one server's logs are read too. They must not be replayed. */
+  readonly skipsDamage?: boolean;
   /** Whether the source was opened to load a state, which reads the logs again after their history. */
   readonly isForRestore?: boolean;
   /** The time and zxid up to which the files contain all changes. Only known for a backup or a running member. */

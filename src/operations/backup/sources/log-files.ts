@@ -31,6 +31,17 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
   }
 }
 
+/** Yields batches of the intact transactions that follow the damage in a log. */
+export async function* readBehindDamage(
+  server: DataSource,
+  name: string,
+): AsyncGenerator<Transaction[], void, undefined> {
+  const reader = new LogReader(name, { skipsDamage: true });
+  for await (const chunk of server.read('datalog', name, { isReadOnce: server.isReadOnce }))
+    yield reader.push(chunk).filter(({ followsDamage }) => followsDamage);
+  yield reader.flush();
+}
+
 /** A handler for `catch` after a read that bypasses the cache, and that the caller can do without. */
 export function ignoreFailedRead(error: unknown): undefined {
   if (!hasCode(error, 'failure')) throw error;
