@@ -20,6 +20,7 @@ checksums() {
 real_path() { readlink -f "$folder/version-2" || printf '%s\n' "$folder/version-2"; }
 list_current() { checksums "$folder/version-2"; }
 list_staged() { checksums "$(real_path).new-$ID"; }
+print_myid() { cat "$folder/myid"; }
 receive() { cat >"$(real_path).new-$ID/$1"; }
 
 ## Lists the folders with ZooKeeper's files on the volumes, other than $folder and $1.

@@ -194,7 +194,16 @@ download() {
   call "$1" pack </dev/null | gzip -dcf | (cd "$WORK/partial" && tar -xof - && cat >/dev/null) ||
     fail "Cannot copy $folder of $server."
   mv "$WORK/partial" "$2/version-2" || exit
+  if [[ $kind == data ]]; then copy_myid "$@"; fi
   echo "Copied $folder of $server"
+}
+
+## The id shows zkd whether the server is an observer.
+copy_myid() {
+  local id
+  id=$(call "$1" print_myid </dev/null 2>/dev/null) || id=''
+  id=${id:-${IDS[index]}}
+  if [[ $id && $id != none ]]; then echo "$id" >"$2/myid"; fi
 }
 
 prepare_data() (
@@ -264,9 +273,20 @@ verify() {
   fi
   printf '\nTo go back to the old data of a SERVER (%s):\n' "${SERVERS[*]}"
   show zkd cluster restore --from-dir "$WORK/stopped/SERVER" "${TARGET[@]}" --runbook back.sh
-  printf '\nTo remove the old files when you no longer need them:\n'
-  each_folder show_removal
-  show rm -r "$SCRIPT" "$WORK"
+  advise_on_old_files
+}
+
+advise_on_old_files() {
+  local omitted
+  omitted=$(awk '/^to list them: / { print previous; print } { previous = $0 }' "$WORK/prepared.txt")
+  if [[ $omitted ]]; then
+    printf '\nKeep %s, and the folders *.before-%s on the servers.\n' "$WORK" "$ID"
+    printf 'They have writes that the ensemble does not have:\n%s\n' "$omitted"
+  else
+    printf '\nTo remove the old files when you no longer need them:\n'
+    each_folder show_removal
+    show rm -r "$SCRIPT" "$WORK"
+  fi
 }
 
 show_removal() {

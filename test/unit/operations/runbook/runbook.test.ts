@@ -15,6 +15,7 @@ import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
 import { findLostHistory, type ServerCopy } from '../../../../src/servers/copies/index.js';
 import { Kubectl } from '../../../../src/servers/kubernetes/kubectl.js';
+import { asShellWord } from '../../../../src/runtime/text/encode-text.js';
 import { cmd } from '../../../../src/runtime/text/suggestion.js';
 import { readInventory, Stock } from '../../../../src/zookeeper/files/index.js';
 import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
@@ -234,6 +235,21 @@ describe('a runbook', () => {
     expect(await run('rm ./*.up; record verified; main <<<yes')).not.toContain('started zk-');
   });
 
+  it('copies the id of each server, and takes it from IDS if the server has lost it', async () => {
+    const run = await simulateHosts();
+    const copyIds = (ids: string) =>
+      run(`IDS=(${ids}); rm -rf work/*; copy_all running >&2; copy_all stopped >&2; cat work/*/*/data/myid || true`);
+    expect(await copyIds("4 '' none")).toBe('4\n4');
+    await run('echo 7 >myid');
+    expect(await copyIds("4 '' none")).toBe('7\n7\n7\n7\n7\n7');
+  });
+
+  it.each(['stopped/zk-1', 'stopped/zk-1@0x200000007'])('passes the choice %s to unpack', async (choice) => {
+    const run = await simulateHosts();
+    const output = await run(`zkd() { printf '<%s>' "$@"; }; begin --choose ${choice}; prepare_data`);
+    expect(output).toContain(`<--choose><${choice}>`);
+  });
+
   it('warns about snapshots and logs that are not in the folders that it copies', { tags: ['linux'] }, async () => {
     const run = await simulateHosts();
     await run('mkdir -p {.,zk/data,zk/logs,empty}/version-2; touch {.,zk/data,zk/logs}/version-2/log.1');
@@ -287,6 +303,29 @@ describe('a runbook', () => {
         volumes: [{ persistentVolumeClaim: { claimName: 'data-zk-0' } }],
       },
     });
+  });
+});
+
+describe('the end of a runbook', () => {
+  async function finishWith(...lines: string[]): Promise<string> {
+    const survey = await surveyOf([STOPPED], tmpdir());
+    const prepared = [...lines, 'epoch: 1015, which ends 1 session'].map(asShellWord).join(' ');
+    const code = `WORK=$(mktemp -d) SCRIPT=recover.sh; trap 'rm -r "$WORK"' EXIT
+      printf '%s\\n' ${prepared} >"$WORK/prepared.txt"
+      server_shell() { bash; }; zkd() { echo '  "zxid": "0x3f800000001"'; }; verify`;
+    return evaluate(survey, describeHosts(survey, 'env'), code);
+  }
+
+  it('suggests removing the old files if no write was left out', async () => {
+    expect(await finishWith('loss: none of the writes in these copies')).toMatch(/rm -rf .*before-[^]*rm -r /);
+  });
+
+  it('repeats the writes that were left out, and does not suggest removing their only copies', async () => {
+    const losses = ['loss: 30 writes', "to list them: zkd znode history / --from-dir '/a\\n %s'"];
+    const dropped = ['dropped: 2 writes', 'to list them: zkd znode history / --from-dir /b'];
+    const output = await finishWith('source: stopped/zk-0', ...losses, ...dropped);
+    expect(output).toContain([...losses, ...dropped].join('\n'));
+    expect(output).not.toMatch(/\brm\b/);
   });
 });
 
