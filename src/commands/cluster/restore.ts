@@ -228,7 +228,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     return stdin as Bytes;
   }
 
-  #showResult(name: string, { cluster, changed, outages, backup, saved, plan, inexact }: RestoreResult): void {
+  #showResult(name: string, { cluster, changed, outages, backup, saved, plan, epoch, inexact }: RestoreResult): void {
     const { lastChangeAt, zxid, znodes } = backup;
     const lastChange = lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`;
     const size = znodes === null ? '' : `, ${formatCount(znodes, 'znode')}`;
@@ -240,6 +240,9 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       data,
       ...(saved === null ? [] : [`backup of the previous data: ${saved}`]),
     ]);
+    this.output.printInfo(
+      `The data starts epoch ${epoch}, and servers refuse clients that have seen a later one, so restart such clients.`,
+    );
     this.output.suggestNext(cmd`zkd cluster status ${cluster.name}`);
   }
 }

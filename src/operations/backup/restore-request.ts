@@ -42,6 +42,8 @@ export interface RestoreResult extends UpResult {
   readonly backup: BackupManifest;
   /** The backup of the data that was replaced. */
   readonly saved: string | null;
+  /** The epoch that the restored data starts. It is absent in a dry run. */
+  readonly epoch?: number;
   /** Set if the data comes from a snapshot that may also have parts of changes after `backup.zxid`. */
   readonly inexact?: true;
 }

@@ -218,10 +218,10 @@ async function applyRestore(
     finalCopy: safetyBackup?.finalCopy,
   };
   const result = await restoreEnsemble(up, target, replacement, context);
-  return { ...result, backup, saved };
+  return { ...result, backup, saved, epoch };
 }
 
-/** Returns an epoch that is higher than any that the data's original ensemble can have reached. */
+/** Returns an epoch that is higher than any that elections can have given the data's original ensemble. */
 function epochAfterData({ state, source, backup }: WritePlan): number {
   const ageMs = Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt);
   return epochAfter(Math.max(epochOf(state.zxid), lastEpochIn(source)), ageMs);

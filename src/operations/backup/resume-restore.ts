@@ -81,7 +81,7 @@ export async function finishRestore(
   const result = await startAllMembers(request, plan, context);
   const isSame = earlier.outcome === outcomeOf(request, plan);
   if (result && isSame && (await isUnchangedSince(earlier.epoch, name, context)))
-    return { ...result, changed: true, backup: plan.backup, saved };
+    return { ...result, changed: true, backup: plan.backup, saved, epoch: earlier.epoch };
   const difference = isSame ? 'its znodes may have changed since' : 'it may have had other data or settings';
   const finding = `An interrupted restore has already started ensemble "${name}", and ${difference}`;
   if (!replace)

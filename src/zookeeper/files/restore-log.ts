@@ -16,8 +16,8 @@ const EPOCHS_AHEAD = 1000;
 const AGE_PER_EPOCH_MS = 5000;
 
 /**
- * Returns an epoch that the ensemble cannot have reached. `last` is the last epoch in the data, and `ageMs` is the time
- * since the last change in the data.
+ * Returns an epoch that the ensemble cannot have reached by elections. `last` is the last known epoch, and `ageMs` is
+ * the time since the last change in the data. A rescue or restore that has left no trace may have started a higher one.
  */
 export const epochAfter = (last: number, ageMs: number): number =>
   last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / AGE_PER_EPOCH_MS), 0);

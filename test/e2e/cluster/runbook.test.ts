@@ -1,5 +1,6 @@
 /** Runbooks for plain containers. test/soak/runbook-*.test.ts run them on Kubernetes and on hosts. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
@@ -40,7 +41,9 @@ describe('a runbook for containers', () => {
 
     await operator.write(['rescue']);
     await operator.run('SIGKILL', { killAt: 'Installed ' });
-    await operator.run(0, { answers: '' });
+    const output = await operator.run(0, { answers: '' });
+    const copies = join(operator.folder, /zkd-recovery-\w+/.exec(output)?.[0] ?? '', 'stopped');
+    expect(containers.map((name) => Number(readFileSync(join(copies, name, 'data/myid'), 'utf8')))).toEqual([1, 2, 3]);
     await lock.check('ended');
     await ledger.write();
     expect(await operator.run(0, { answers: '' })).toContain('This run has changed nothing');

@@ -269,6 +269,7 @@ verify() {
     printf '\nAll servers of %s are serving. This run has changed nothing.\n' "$TARGET_NAME"
   else
     printf '\nDone: all servers of %s serve the recovered data. Resume whatever you have paused.\n' "$TARGET_NAME"
+    echo "The data starts epoch $epoch, and servers refuse clients that have seen a later one, so restart such clients."
     record verified
   fi
   printf '\nTo go back to the old data of a SERVER (%s):\n' "${SERVERS[*]}"

@@ -96,9 +96,10 @@ describe('a restore', () => {
     const world = await createBackupWorld();
     const epochs: bigint[] = [];
     for (const _ of [1, 2]) {
-      await world.restore({ file, name: 'copy' });
+      const { epoch } = await world.restore({ file, name: 'copy' });
       const logs = [...world.engine.container('zkd-copy-1').files.files('/datalog').keys()];
       epochs.push(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`) >> 32n);
+      expect(epoch).toBe(Number(epochs.at(-1)));
       await world.down({ name: 'copy', volumes: true });
       // This is as long as the fastest restore takes.
       await sleep(5000);

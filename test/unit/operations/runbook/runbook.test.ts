@@ -316,6 +316,10 @@ describe('the end of a runbook', () => {
     return evaluate(survey, describeHosts(survey, 'env'), code);
   }
 
+  it('names the epoch after which clients need a restart', async () => {
+    expect(await finishWith()).toMatch(/epoch 1015\b.* restart/);
+  });
+
   it('suggests removing the old files if no write was left out', async () => {
     expect(await finishWith('loss: none of the writes in these copies')).toMatch(/rm -rf .*before-[^]*rm -r /);
   });
