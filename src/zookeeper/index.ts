@@ -110,4 +110,11 @@ export const openSession: OpenSession = async (options) => {
 export { keepSession, type SessionSource } from './keep-session.js';
 export { TLS_ONLY, NO_TLS, secureContextOf, ServerDownError } from './server-socket.js';
 export { RequestError, requiresTls } from './errors.js';
-export { isWildcardHost, parseServerLine, type ServerList, type Role, type ListedServer } from './server-line.js';
+export {
+  isWildcardHost,
+  parseServerLine,
+  parseServerList,
+  type ServerList,
+  type Role,
+  type ListedServer,
+} from './server-line.js';

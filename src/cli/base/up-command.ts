@@ -25,13 +25,14 @@ import { pullFlag } from '../flags/common/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/common/wait.js';
 import { dryRunFlag, yesFlag } from '../flags/common/confirm.js';
 import { verboseFlag } from '../flags/common/verbose.js';
+import type { NamedSource } from '../flags/cluster/member.js';
 import { renderUp } from '../render/cluster.js';
 
 interface UpInput {
   readonly args: InferredArgs<typeof UpCommand.args>;
   readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags> & {
     readonly 'allow-downgrade'?: boolean;
-    readonly 'from-member'?: number;
+    readonly 'from-member'?: NamedSource;
     readonly 'no-create'?: boolean;
   };
 }
@@ -171,7 +172,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       allowDowngrade: flags['allow-downgrade'],
       rotateKeys: flags['rotate-keys'],
       rebuild: flags.rebuild,
-      fromMember: flags['from-member'],
+      ...flags['from-member'],
       replaceHost: flags['replace-host'],
     };
   }

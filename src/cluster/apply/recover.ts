@@ -7,6 +7,7 @@ import { isUp } from '../../engine/index.js';
 import { step } from '../../runtime/step-observer.js';
 import { advice } from '../../runtime/text/suggestion.js';
 import { epochAfter } from '../../zookeeper/files/index.js';
+import { formatHex } from '../../zookeeper/index.js';
 import { takeStock } from '../gather/stock.js';
 import type { ActionContext } from '../../action-context.js';
 import { saveProgress } from '../health/checks/check-progress.js';
@@ -74,7 +75,12 @@ function markRecovery(
   context: ActionContext,
 ): Promise<void> {
   const { progress, epoch } = stock;
-  const mark = { epoch, source: isNamed ? source?.id : undefined };
+  const named = isNamed ? source : undefined;
+  const mark = {
+    epoch,
+    source: named?.id,
+    branch: named?.selector === undefined ? undefined : formatHex(named.selector),
+  };
   return writeProgress(record, progress && withRecovery(progress, mark), context);
 }
 
@@ -134,7 +140,7 @@ async function prepareSource(
   const member = await ensureContainer(record, source?.id ?? chooseVoter(record, observed), context);
   if (!observed.members.has(member.id)) await markRecovery(record, recovery, context);
   if (source?.logsFrom !== undefined)
-    await copyFiles(record, { from: source.logsFrom, to: source.id, only: 'logs' }, context);
+    await copyFiles(record, { from: source.logsFrom.id, to: source.id, only: 'logs' }, context);
   const target = { record, member, timeoutMs };
   await trimFiles(engine, target, trim);
   return target;
@@ -206,7 +212,7 @@ function reportLosses(record: EnsembleRecord, recovery: Recovery, { observer }: 
   const outcome = describeOutcome(`Ensemble "${record.cluster}" ends all sessions, and continues`, recovery);
   observer.warn(outcome.join('. '), 'urgent');
   for (const { copy, location, writes } of findBetterFiles(recovery)) {
-    const opening = suggestOpening(record, copy, location, copy.id === recovery.source?.id);
+    const opening = suggestOpening(record, recovery.stock, { copy, location }, recovery.source?.state);
     observer.warn(advice`Member ${copy.id} has ${writes}, so its files are set aside. ${opening}`, 'urgent');
   }
 }

@@ -20,7 +20,7 @@ export async function planPreparation(
   { mayBeIdle = false } = {},
 ): Promise<Preparation> {
   if (request.mode === 'run') return { removals: [] };
-  const { dryRun, acceptDataLoss, fromMember, isRecoveryDue = false, timeoutMs } = request;
+  const { dryRun, acceptDataLoss, fromMember, fromBranch, isRecoveryDue = false, timeoutMs } = request;
   const { record } = observed;
   const partition = activePartition(observed);
   if (!record) {
@@ -42,7 +42,7 @@ export async function planPreparation(
   }
   const isSourceInMemory = fromMember === undefined || data.running.unsaved.some(({ id }) => id === fromMember);
   if (hasDataOnlyInMemory(data) && isSourceInMemory) return { ...prepareCopyFromMemory(request, data), partition };
-  const choice = { command: 'up', fromMember, rebuild: request.rebuild, timeoutMs } as const;
+  const choice = { command: 'up', fromMember, fromBranch, rebuild: request.rebuild, timeoutMs } as const;
   const recovery = await prepareRecovery(record, data, choice, context);
   return buildPreparation(request, observed, { partition, recovery, data });
 }

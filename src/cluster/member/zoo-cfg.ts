@@ -85,6 +85,8 @@ const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, 
     : { portUnification: 'true', 'client.portUnification': 'true' }),
 });
 
+export const DEFAULT_SYNC_LIMIT = '5';
+
 /** Returns the static settings that zkd manages, in the order in which they are written. */
 export function staticSettings(settings: ServerSettings, credential: string): ReadonlyMap<string, string> {
   return new Map([
@@ -92,7 +94,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['dataLogDir', '/datalog'],
     ['tickTime', String(settings.tickTimeMs)],
     ['initLimit', '10'],
-    ['syncLimit', '5'],
+    ['syncLimit', DEFAULT_SYNC_LIMIT],
     ['autopurge.snapRetainCount', '3'],
     ['autopurge.purgeInterval', '1'],
     // All clients on a host share the network gateway's address, so a limit per address would apply to all of them

@@ -37,6 +37,8 @@ interface RecoveryMark {
   readonly epoch: number;
   /** The member that the user has chosen, if any. */
   readonly source?: number;
+  /** The write that selects the chosen branch of that member's data, in hex. */
+  readonly branch?: string;
 }
 
 export interface Progress {

@@ -1,6 +1,7 @@
 /** Rejects a start with less data than the ensemble is known to have had, unless the user accepts the loss. Pure. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { Branch } from '../../zookeeper/files/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import {
   describeProgress,
@@ -14,8 +15,8 @@ import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { committedZxid, type Progress } from '../model/progress.js';
 import { previewOutcome } from './recovery-loss.js';
-import { findBestSources, planRecovery, suggestChoosingSource } from './recovery.js';
-import { listStock, type EnsembleStock } from './stock.js';
+import { findBestSources, listHistories, planRecovery, suggestChoosingSource } from './recovery.js';
+import { listStock, type EnsembleStock, type MemberSource } from './stock.js';
 import type { DataCheck } from './unusable-data.js';
 
 const committedDetails = (progress: Progress | undefined): object =>
@@ -66,7 +67,7 @@ export function dataLossError(check: DataCheck, stock: EnsembleStock | undefined
   const isDiverged = histories.length > 1;
   // A rescue restarts the members, so it is not suggested while data is only in memory.
   const canRescue = !check.hasQuorum && lost.length < view.members.length && running.unsaved.length === 0;
-  const lines = [...describeFinding(check), ...(stock ? describeStock(check, stock, isDiverged) : [])];
+  const lines = [...describeFinding(check), ...(stock ? describeStock(check, stock, histories) : [])];
   return new ZkdError('refused', lines.join('\n  '), {
     suggestions: isDiverged
       ? [...suggestChoosingSource(name, histories, 'up'), suggestBackup(name)]
@@ -87,11 +88,20 @@ function describeFinding({ view: { observed }, lost, emptied, progress }: DataCh
   ];
 }
 
-function describeStock({ view, running }: DataCheck, stock: EnsembleStock, isDiverged: boolean): string[] {
+function describeStock(
+  { view, running }: DataCheck,
+  stock: EnsembleStock,
+  histories: readonly Branch<MemberSource>[],
+): string[] {
   const inventory = ['The files of the members have:', ...listStock(stock).map((line) => `  ${line}`)];
   const unsaved = running.unsaved.map(({ id }) => id);
   if (unsaved.length > 0) return [...inventory, `There is more data in the memory of ${formatMemberIds(unsaved)}`];
-  if (isDiverged) return [...inventory, 'Their histories differ, and each has writes that the others are missing'];
+  if (histories.length > 1)
+    return [
+      ...inventory,
+      'Their histories differ, and each has writes that the others are missing:',
+      ...listHistories(stock, histories).map((line) => `  ${line}`),
+    ];
   const recovery = planRecovery(view.observed, stock, { command: 'up' });
   return [...inventory, ...previewOutcome('A recovery would continue', recovery)];
 }

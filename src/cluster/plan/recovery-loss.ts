@@ -1,6 +1,16 @@
 /** Describes what a recovery loses, and where the files with the lost writes are. Pure. */
-import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { hasLaterSnapshot, isLoadable } from '../../zookeeper/files/index.js';
+import { advice, cmd, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import {
+  chooseCopy,
+  describeWrites,
+  formatBranchName,
+  formatHistoryArguments,
+  hasLaterSnapshot,
+  listOmissions,
+  mayHaveHiddenWrites,
+  type DataState,
+  type LoadableCopy,
+} from '../../zookeeper/files/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { committedZxid } from '../model/progress.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -71,33 +81,53 @@ export function describeOtherWrites(
   copy: MemberCopy,
   hasDispute = false,
 ): string | undefined {
-  const missing = members.findMissingChange(kept?.state, copy);
-  if (missing !== undefined) return `other writes, up to ${formatHex(missing)}`;
+  const omissions = listOmissions(members, kept?.state, [copy]).map(({ kind, writes }) => {
+    if (kind === 'lost') return `${describeWrites(writes)} that the ensemble will not have`;
+    const [branch] = chooseCopy(members, { named: { server: copy, selector: writes.last } });
+    const choice = branch ? ` (--from-member ${formatBranchName(copy.id, branch.selector)} selects that branch)` : '';
+    return `${describeWrites(writes)} that a failover has dropped${choice}`;
+  });
+  if (omissions.length > 0) return omissions.join(', and ');
   const isUnknown = copy.isUnread || copy.loadError !== undefined;
-  const isDamaged = copy.inventory.logs.some(({ end }) => end === 'damaged');
+  const isDamaged = mayHaveHiddenWrites(members, kept?.state, copy);
   // Members with different data can have the same zxids.
   const mayDiffer =
     copy.id !== kept?.id && copy.state !== undefined && (hasDispute || copy.isSuspect || kept?.isSuspect);
   return isUnknown || isDamaged || mayDiffer ? 'files that may contain other writes' : undefined;
 }
 
-/** Says where files were set aside, and how to open them. `isKept` means that the ensemble has their best state. */
+/** Says where files were set aside, and how to see the writes that are missing from the state that was kept. */
 export function suggestOpening(
   record: EnsembleRecord,
-  copy: MemberCopy | undefined,
-  location: SetAsidePlan,
-  isKept = false,
+  stock: EnsembleStock | undefined,
+  { copy, location }: { readonly copy: MemberCopy | undefined; readonly location: SetAsidePlan },
+  kept: DataState | undefined,
 ): Suggestion {
-  const { id, to, host } = location;
+  const { to, host } = location;
   if (host !== undefined)
     return `They stay on ${host}, in the volumes that "docker config inspect ${to}-data ${to}-datalog" names`;
-  if (copy && !isLoadable(copy))
-    return advice`To list them: ${cmd`zkd znode history / --recursive --from-volume ${to}`}`;
+  if (!stock || !copy) return suggestRestoring(record, location, undefined);
+  const omissions = listOmissions(stock.members, kept, [copy]);
+  const suggestListing = (period: readonly string[]): Suggestion =>
+    advice`To list the writes: ${cmd`zkd znode history ${period} --from-volume ${to}`}`;
+  const periods = omissions.flatMap(({ writes }) => (writes.logged ? [formatHistoryArguments(writes) ?? []] : []));
+  const [branch] = chooseCopy(stock.members, { named: { server: copy, selector: omissions[0]?.writes.last } });
+  const [best] = branch ? [branch] : chooseCopy(stock.members, { named: { server: copy } });
+  const hasOtherData = best !== undefined && best.state !== kept;
+  const steps = [...periods.map(suggestListing), ...(hasOtherData ? [suggestRestoring(record, location, best)] : [])];
+  return steps.length > 0 ? joinSuggestions(steps, '. ') : suggestListing(['/', '--recursive']);
+}
+
+function suggestRestoring(
+  record: EnsembleRecord,
+  { id, to }: SetAsidePlan,
+  branch: LoadableCopy | undefined,
+): Suggestion {
   const copyName = `${record.cluster.slice(0, MAX_BASE_NAME_LENGTH)}-old${id}`;
   // A location that is passed twice may have no logs.
-  const volumes = copy?.inventory.logs.length ? ['--from-volume', to] : ['--from-volume', to, '--from-volume', to];
+  const volumes = branch?.inventory.logs.length ? ['--from-volume', to] : ['--from-volume', to, '--from-volume', to];
   // By default, a restore starts from the newest snapshot.
-  const before = copy && !isKept && hasLaterSnapshot(copy) ? ['--before', formatHex(copy.state.zxid + 1n)] : [];
+  const before = branch && hasLaterSnapshot(branch) ? ['--before', formatHex(branch.state.zxid + 1n)] : [];
   const settings = ['--size', '1', '--client-port', 'auto', '--image', record.image.used];
-  return advice`To open them: ${cmd`zkd cluster restore ${copyName} ${volumes} ${before} ${settings} --accept-data-loss`}`;
+  return advice`To open the files: ${cmd`zkd cluster restore ${copyName} ${volumes} ${before} ${settings} --accept-data-loss`}`;
 }

@@ -4,7 +4,16 @@
  */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { describeState, isLoadable, NO_FILES } from '../../zookeeper/files/index.js';
+import {
+  chooseCopy,
+  describeHistory,
+  describeState,
+  formatBranchName,
+  isLoadable,
+  listOmissions,
+  NO_FILES,
+  type Branch,
+} from '../../zookeeper/files/index.js';
 import type { UnsavedMember } from '../health/checks/check-progress.js';
 import type { EnsembleView } from '../health/view.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -12,13 +21,15 @@ import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/names.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside, type SetAsidePlan } from './plan-set-aside.js';
-import { listStock, withBestLogs, type EnsembleStock, type MemberCopy } from './stock.js';
+import { listStock, type EnsembleStock, type MemberCopy, type MemberSource } from './stock.js';
 
 export interface SourceChoice {
   /** The command that continues with a member if `--from-member` is added. */
   readonly command: 'up' | 'rescue';
   /** The member that the user has named. */
   readonly fromMember?: number;
+  /** The write that selects one branch of that member's data. */
+  readonly fromBranch?: bigint;
   /** The members whose data the user does not want. */
   readonly rebuild?: readonly number[];
 }
@@ -30,11 +41,14 @@ export interface Trim {
   readonly needsSnapshot: boolean;
 }
 
+/** A branch of a member's data, or a member that has not been read yet. */
+export type RecoverySource = MemberCopy & Partial<Pick<Branch<MemberSource>, 'logsFrom' | 'selector'>>;
+
 export interface Recovery {
   readonly stock: EnsembleStock;
   readonly choice: SourceChoice;
   /** The member whose data continues, or undefined if no data is left. */
-  readonly source: MemberCopy | undefined;
+  readonly source: RecoverySource | undefined;
   /** Whether the user has chosen the source, with this command or with an interrupted one. */
   readonly isNamed: boolean;
   /** Whether the source may still change, because some members have not been read yet. */
@@ -60,27 +74,48 @@ export interface PreparedRecovery {
 export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, choice: SourceChoice): Recovery {
   const { copies } = stock.members;
   const isNamedNow = choice.fromMember !== undefined || Boolean(choice.rebuild?.length);
-  const namedEarlier = copies.filter((copy) => copy.id === stock.progress?.recovery?.source && isLoadable(copy));
-  const keepsEarlierChoice = !isNamedNow && namedEarlier.length > 0;
-  const candidates = keepsEarlierChoice ? namedEarlier : selectCandidates(observed, copies, choice);
-  const unread = candidates.filter(({ isUnread }) => isUnread);
-  const best = findBestSources(stock, candidates);
+  const earlier = isNamedNow ? undefined : findEarlierChoice(stock);
+  const { fromMember, fromBranch } = earlier ?? choice;
+  const named = copies.find(({ id }) => id === fromMember);
+  if (fromMember !== undefined && !named) throw noSuchMember(observed, fromMember);
+  const candidates = selectCandidates(copies, choice);
+  const unread = (named ? [named] : candidates).filter(({ isUnread }) => isUnread);
+  const best = chooseCopy(stock.members, {
+    candidates,
+    combines: 'explicitly',
+    named: named && { server: named, selector: fromBranch },
+  });
   if (best.length > 1) throw divergedError(observed.name, stock, best, choice);
-  const source = best[0] ?? unread[0];
-  const [named] = choice.fromMember === undefined ? [] : candidates;
-  if (named && !source) throw unusableSourceError(observed.name, stock, named);
+  const source: RecoverySource | undefined = best[0] ?? unread[0];
+  if (named && !source) throw unusableSourceError(observed.name, stock, formatBranchName(named.id, fromBranch), named);
   const trim = planTrim(source);
-  const isChanged = trim.files.length > 0 || source?.logsFrom !== undefined;
+  const hasOtherWrites =
+    listOmissions(
+      stock.members,
+      source?.state,
+      best.map(({ copy }) => copy),
+    ).length > 0;
+  const isChanged = trim.files.length > 0 || source?.logsFrom !== undefined || hasOtherWrites;
   return {
     stock,
     choice,
     source,
-    isNamed: isNamedNow || keepsEarlierChoice,
+    isNamed: isNamedNow || earlier !== undefined,
     isProvisional: unread.length > 0 && best.length + unread.length > 1,
     trim,
     sourceBackup: source && isChanged ? planSetAside(observed, source.id, identifyFiles(stock, source.id)) : undefined,
     removals: copies.filter(({ id }) => id !== source?.id).flatMap(({ id }) => planSetAside(observed, id) ?? []),
   };
+}
+
+/** Returns the choice of an interrupted recovery. */
+function findEarlierChoice({
+  members,
+  progress,
+}: EnsembleStock): Pick<SourceChoice, 'fromMember' | 'fromBranch'> | undefined {
+  const { source, branch } = progress?.recovery ?? {};
+  if (!members.copies.some((copy) => copy.id === source && isLoadable(copy))) return undefined;
+  return { fromMember: source, fromBranch: branch === undefined ? undefined : BigInt(branch) };
 }
 
 /** Returns a text that changes with the files of a member. */
@@ -91,20 +126,11 @@ function identifyFiles({ members, epoch }: EnsembleStock, id: number): string {
 }
 
 /** Returns the best source, or the best one of each history if they have diverged. */
-export const findBestSources = (stock: EnsembleStock, candidates = stock.members.copies): MemberCopy[] =>
-  stock.members.findBest(withBestLogs(stock, candidates));
+export const findBestSources = ({ members }: EnsembleStock): Branch<MemberSource>[] =>
+  chooseCopy(members, { combines: 'explicitly' });
 
 /** Returns the members among which zkd chooses. In a tie the first wins, so serving voters come first. */
-function selectCandidates(
-  observed: ObservedEnsemble,
-  copies: readonly MemberCopy[],
-  { fromMember, rebuild }: SourceChoice,
-): MemberCopy[] {
-  if (fromMember !== undefined) {
-    const named = copies.filter(({ id }) => id === fromMember);
-    if (named.length === 0) throw noSuchMember(observed, fromMember);
-    return named;
-  }
+function selectCandidates(copies: readonly MemberCopy[], { rebuild }: SourceChoice): MemberCopy[] {
   const kept = copies.filter(({ id }) => !rebuild?.includes(id));
   // A user who rebuilds some members has compared those that are serving, and has chosen the rest of them.
   const compared = rebuild?.length ? kept.filter((copy) => copy.isServing && isLoadable(copy)) : [];
@@ -119,8 +145,10 @@ function planTrim(source: MemberCopy | undefined): Trim {
   if (!source?.state) return { files: [], needsSnapshot: source === undefined };
   const { snapshots, logs } = source.inventory;
   const { zxid, snapshot } = source.state;
+  // The older snapshots could be used to load a branch that was not chosen.
+  const keepsOlder = source.branches.length === 1;
   const removedSnapshots = snapshots
-    .filter((other) => !snapshot || other.zxid > snapshot.zxid)
+    .filter((other) => !snapshot || other.zxid > snapshot.zxid || (other !== snapshot && !keepsOlder))
     .map(({ name }) => ({ path: `${SNAPSHOT_FOLDER}/${name}`, keptBytes: 0 }));
   const shortenedLogs = logs.flatMap(({ name, ranges, end }) => {
     const kept = ranges.filter(({ last }) => last <= zxid);
@@ -134,32 +162,39 @@ function planTrim(source: MemberCopy | undefined): Trim {
 /** Returns a command for each of these members, which continues with its data. */
 export function suggestChoosingSource(
   name: string,
-  members: readonly { readonly id: number }[],
+  members: readonly { readonly id: number; readonly selector?: bigint }[],
   command: SourceChoice['command'],
 ): Suggestion[] {
   const consent = command === 'up' ? ['--accept-data-loss'] : [];
-  return members.map(
-    ({ id }) =>
-      advice`To keep the data of member ${id}: ${cmd`zkd cluster ${command} ${name} ${consent} --from-member ${id}`}`,
-  );
+  return members.map(({ id, selector }) => {
+    const source = formatBranchName(id, selector);
+    return advice`To keep the data of member ${source}: ${cmd`zkd cluster ${command} ${name} ${consent} --from-member ${source}`}`;
+  });
 }
+
+/** Returns a line for each history, with the writes that only it has. */
+export const listHistories = ({ members }: EnsembleStock, histories: readonly Branch<MemberSource>[]): string[] =>
+  histories.map((history) => {
+    const writes = describeHistory(members, history, histories, ({ id }) => `member ${id}`);
+    return `only in member ${formatBranchName(history.id, history.selector)}: ${writes}`;
+  });
 
 function divergedError(
   name: string,
   stock: EnsembleStock,
-  histories: readonly MemberCopy[],
+  histories: readonly Branch<MemberSource>[],
   choice: SourceChoice,
 ): ZkdError {
-  const members = histories.map(({ id }) => id);
+  const members = [...new Set(histories.map(({ id }) => id))];
   const summary = `The members of ensemble "${name}" have different histories, and each has writes that the others are missing`;
-  return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
+  return new ZkdError('refused', [summary, ...listStock(stock), ...listHistories(stock, histories)].join('\n  '), {
     suggestions: suggestChoosingSource(name, histories, choice.command),
     details: { cluster: name, members, override: '--from-member' },
   });
 }
 
-function unusableSourceError(name: string, stock: EnsembleStock, { id }: MemberCopy): ZkdError {
-  const summary = `Ensemble "${name}" cannot continue from member ${id}, which has no data that a server can load`;
+function unusableSourceError(name: string, stock: EnsembleStock, source: string, { id }: MemberCopy): ZkdError {
+  const summary = `Ensemble "${name}" cannot continue from member ${source}, which has no data that a server can load`;
   return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
     suggestions: ['Name another member, or run the same command without --from-member'],
     details: { cluster: name, member: id },
@@ -170,6 +205,6 @@ function unusableSourceError(name: string, stock: EnsembleStock, { id }: MemberC
 export function describeSource({ source, isProvisional }: Recovery): string {
   if (!source) return 'an empty tree';
   if (isProvisional) return 'the best data that its members have';
-  const logs = source.logsFrom === undefined ? '' : ` and the logs of member ${source.logsFrom}`;
+  const logs = source.logsFrom === undefined ? '' : ` and the logs of member ${source.logsFrom.id}`;
   return `the data of member ${source.id}${logs}${source.state ? ` (${describeState(source.state)})` : ''}`;
 }

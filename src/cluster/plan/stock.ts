@@ -11,6 +11,7 @@ import {
   latestProgress,
   type Progress,
 } from '../model/progress.js';
+import { DEFAULT_SYNC_LIMIT } from '../member/zoo-cfg.js';
 import type { EnsembleRecord } from '../model/record.js';
 
 /** What zkd has read from one member. */
@@ -29,8 +30,6 @@ export interface MemberSource extends Source, Omit<MemberFiles, 'epoch' | 'progr
   readonly id: number;
   readonly isVoter: boolean;
   readonly isServing: boolean;
-  /** Set if the logs in the inventory are those of this other member. */
-  readonly logsFrom?: number;
 }
 
 export type MemberCopy = Copy<MemberSource>;
@@ -56,9 +55,10 @@ export function buildStock(
   const servedEpochs = members.map(({ health }) => epochOf(health.status?.zxid ?? 0n));
   const epoch = Math.max(lastEpochOf(latest), ...servedEpochs, ...all.map((member) => member.epoch));
   const progress = isSuperseded(latest, epoch) ? emptyProgress(record.ensemble, latest.revision) : latest;
+  const syncLimitMs = record.settings.tickTimeMs * Number(record.settings.set['syncLimit'] ?? DEFAULT_SYNC_LIMIT);
   const sources = members.flatMap((member) => {
     const found = files.get(member.id);
-    return found ? [toSource(member, found, progress)] : [];
+    return found ? [{ ...toSource(member, found, progress), syncLimitMs }] : [];
   });
   const committed = Object.values(progress.members).flatMap(({ zxid, logs }) => [BigInt(zxid), ...logs.map(zxidIn)]);
   const restartedFrom = progress.loss && BigInt(progress.loss.zxid ?? 0);
@@ -74,7 +74,8 @@ function toSource(member: MemberView, files: MemberFiles, progress: Progress): M
   const isServing = Boolean(health.status?.mode);
   const hasServedGap = progress.members[id]?.hasGap === true;
   const isSuspect = hasServedGap || (progress.suspects?.includes(id) ?? false);
-  return { ...files, id, isVoter: isVoter(member), isServing, isServed: isServing || hasServedGap, isSuspect };
+  const role = { isVoter: isVoter(member), isObserver: !isVoter(member) };
+  return { ...files, ...role, id, isServing, isServed: isServing || hasServedGap, isSuspect };
 }
 
 /** Describes what a member has. The text completes "member 1: ...". */
@@ -83,10 +84,6 @@ export function describeMemberCopy(copy: MemberCopy): string {
     return copy.isServing ? 'data that is not on disk yet' : 'not read yet, because it has no container';
   return copy.loadError === undefined ? describeCopy(copy) : `files that a server cannot load (${copy.loadError})`;
 }
-
-/** Returns the copies, each with the logs of another one if those take its snapshot further than its own. */
-export const withBestLogs = ({ members }: EnsembleStock, copies: readonly MemberCopy[]): MemberCopy[] =>
-  members.withBestLogs(copies, ({ id }) => ({ logsFrom: id }));
 
 export const listStock = ({ members }: EnsembleStock): string[] =>
   members.copies.map((copy) => `member ${copy.id}${copy.isVoter ? '' : ' (observer)'}: ${describeMemberCopy(copy)}`);

@@ -33,6 +33,8 @@ export interface UpRequest {
   readonly isSavingData?: boolean;
   /** The member whose data the ensemble continues with in a recovery. It requires `acceptDataLoss`. */
   readonly fromMember?: number;
+  /** The write that selects one branch of that member's data. */
+  readonly fromBranch?: bigint;
   /** Whether an earlier stage has gone back to less data, so that a recovery has to follow. */
   readonly isRecoveryDue?: boolean;
   /** Whether a secure ensemble keeps accepting plain clients. */

@@ -11,6 +11,7 @@ import { rescueEnsemble, type RescueResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { RunbookResult } from '../../operations/runbook/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { formatBranchName } from '../../zookeeper/files/index.js';
 
 export default class ClusterRescue extends RecoveryCommand<RescueResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -50,16 +51,17 @@ The command refuses while enough members for a quorum have their data. In that c
 
   async run(): Promise<RescueResult | RunbookResult> {
     const parsed = await this.parse(ClusterRescue);
-    const { yes, timeout, 'dry-run': dryRun, 'from-member': fromMember } = parsed.flags;
+    const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
+    const { fromMember, fromBranch } = parsed.flags['from-member'] ?? {};
     if (this.hasExternalFlags || this.targets.selection.remote)
-      return this.writeRunbook({ kind: 'rescue', fromMember }, parsed.flags);
+      return this.writeRunbook({ kind: 'rescue', fromMember, fromBranch }, parsed.flags);
     const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const result = await rescueEnsemble(
-      { name, timeoutMs: timeout, yes, dryRun, fromMember },
+      { name, timeoutMs: timeout, yes, dryRun, fromMember, fromBranch },
       await this.upContext(parsed.flags),
     );
     this.output.printReport(renderRescue(name, result, this.output.layout));
-    const choice = fromMember === undefined ? [] : ['--from-member', fromMember];
+    const choice = fromMember === undefined ? [] : ['--from-member', formatBranchName(fromMember, fromBranch)];
     this.output.suggestNext(dryRun ? cmd`zkd cluster rescue ${name} ${choice}` : cmd`zkd cluster status ${name}`);
     return result;
   }

@@ -6,6 +6,7 @@ import { mergeExplicitSettings } from '../../cli/flags/cluster/settings.js';
 import { dryRunFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { renderDataSummary } from '../../cli/render/unpack.js';
+import type { ExplicitSettings } from '../../cluster/index.js';
 import { invalidValue, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { planUnpack, type DataSummary, type UnpackOrigin } from '../../operations/backup/index.js';
@@ -18,10 +19,19 @@ interface UnpackResult extends DataSummary {
 }
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
+const TICK_TIME = /^tickTime=\d+$/;
 
 async function parseVersion(input: string): Promise<string> {
   if (/^\d+\.\d+\.\d+$/.test(input)) return input;
   throw invalidValue('Version', input, 'a release of ZooKeeper such as 3.9.3');
+}
+
+/** An ensemble of zkd has its own flag for `tickTime`, but other servers have it in zoo.cfg. */
+function parseSettings(pairs: readonly string[] = []): ExplicitSettings {
+  const tickTime = pairs.findLast((pair) => TICK_TIME.test(pair));
+  const others = pairs.filter((pair) => !TICK_TIME.test(pair));
+  const tickTimeMs = tickTime === undefined ? undefined : Number(tickTime.split('=')[1]);
+  return mergeExplicitSettings({ set: others.length > 0 ? others : undefined, 'tick-time': tickTimeMs }, {});
 }
 
 function chooseOrigin(
@@ -43,7 +53,7 @@ export default class ClusterUnpack extends ZkdCommand<UnpackResult> {
   static override changes = true;
   static override changesOnlyFiles = true;
   static override summary = 'Turn a backup into files from which any ZooKeeper server starts.';
-  static override description = `Writes a version-2 folder with exact versions and zxids. It starts a new epoch and ends all sessions, so running clients can reconnect. Stop all servers, and give each the same files. This command needs no engine and no connection.
+  static override description = `Writes a version-2 folder with exact versions and zxids. It starts a new epoch and ends all sessions. Restart clients that have seen a later epoch. Stop all servers, and give each the same files. This command needs no engine and no connection.
 
 With a --from-dir for each server, it uses the most complete copy, and reports what that loses.`;
   static override examples = [
@@ -62,7 +72,11 @@ With a --from-dir for each server, it uses the most complete copy, and reports w
       helpValue: 'DIR',
       summary: "Read a copy of a server's files. Can be repeated.",
     }),
-    choose: string({ helpValue: 'DIR', dependsOn: ['from-dir'], summary: 'Use this copy instead of the best one.' }),
+    choose: string({
+      helpValue: 'DIR[@ZXID]',
+      dependsOn: ['from-dir'],
+      summary: 'Use this copy, or this branch of it, instead of the best one.',
+    }),
     replaces: string({
       ...REPEATABLE,
       helpValue: 'DIR',
@@ -80,7 +94,7 @@ With a --from-dir for each server, it uses the most complete copy, and reports w
       set: string({
         ...REPEATABLE,
         helpValue: 'KEY=VALUE',
-        summary: 'Check that servers with this setting can load the data. Can be repeated.',
+        summary: 'A setting of the servers, which must be able to load the data. Can be repeated.',
       }),
       'allow-downgrade': boolean({ summary: 'Accept servers with an older minor release than that of the data.' }),
     }),
@@ -96,7 +110,7 @@ With a --from-dir for each server, it uses the most complete copy, and reports w
       acceptDataLoss: flags['accept-data-loss'],
       allowDowngrade: flags['allow-downgrade'],
       version: flags['server-version'] ?? null,
-      settings: mergeExplicitSettings({ set: flags.set }, {}),
+      settings: parseSettings(flags.set),
     };
     const context = {
       signal: this.interruption(),

@@ -1,9 +1,15 @@
-/** Verifies the files that each running server needs for a restart, and compares all copies if a server is down. */
+/** Verifies the files that each running server needs for a restart, and reads those that can show a loss. */
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ifAvailable, limitOf, RAISE_TIMEOUT, Unavailable } from '../../servers/access/index.js';
-import { findRestartLoss, readCopy, type NamedServer, type ServerCopy } from '../../servers/copies/index.js';
+import {
+  findRestartLoss,
+  readCopy,
+  type NamedServer,
+  type Purpose,
+  type ServerCopy,
+} from '../../servers/copies/index.js';
 import { maxZxid } from '../../zookeeper/files/index.js';
 import { isTransaction, type Address } from '../../zookeeper/index.js';
 import type { ExaminationContext } from './examine-server.js';
@@ -12,8 +18,6 @@ import type { FileFacts, ServerFacts } from './server-facts.js';
 
 /** Someone is waiting for the report, so large files are left unverified. */
 const READ_TIMEOUT_MS = 10_000;
-
-type Purpose = Parameters<typeof readCopy>[1];
 
 /** Returns the servers with the facts of their files. Call it after the measurements, which it would disturb. */
 export async function examineFiles(
@@ -24,8 +28,9 @@ export async function examineFiles(
   if (servers.some(({ isKeeper, status }) => isKeeper || status?.version?.startsWith('3.4.'))) return [...servers];
   // `cluster status` compares the members of a managed ensemble.
   const isManaged = servers.some(({ runtime }) => runtime?.ensemble !== undefined);
-  const purpose = isManaged || servers.every(isAvailable) ? 'restart' : 'comparison';
-  const selected = purpose === 'restart' ? servers.filter(isResponding) : servers;
+  const comparison = servers.every(isAvailable) ? 'check' : 'recovery';
+  const purpose = isManaged ? 'restart' : comparison;
+  const selected = isManaged ? servers.filter(isResponding) : servers;
   const files = new Map<ServerFacts, FileFacts>();
   const examineAll = (group: readonly ServerFacts[]): Promise<unknown> =>
     settleAll(

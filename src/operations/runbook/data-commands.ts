@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
+import { formatBranchName } from '../../zookeeper/files/index.js';
 import { formatPoint, prepareData, type SourceContext } from '../backup/index.js';
 import type { Recovery, Restore } from './request.js';
 import type { Survey } from './survey.js';
@@ -23,6 +24,11 @@ const DATA_SETTINGS = {
   'jute.maxbuffer.extrasize': undefined,
 };
 
+const SELECT_HISTORY = [
+  'Run the same command with only one of these folders',
+  'If one folder has several histories, also pass --before with the zxid that follows the last write to keep',
+];
+
 /** Only a running process shows all of its settings, because some are options of Java. */
 function findSettings({ stock }: Survey): Record<string, string> {
   const settings = stock.copies.find((copy) => copy.settings.has('pid'))?.settings;
@@ -32,6 +38,15 @@ function findSettings({ stock }: Survey): Record<string, string> {
   });
   return Object.fromEntries(pairs);
 }
+
+/** These settings limit how long a tail of dropped proposals can be. */
+function findTimeLimits({ stock }: Survey): Record<string, string> {
+  const { settings } = stock.copies.find(({ syncLimitMs }) => syncLimitMs !== undefined) ?? {};
+  return settings ? { tickTime: settings.get('tickTime') ?? '', syncLimit: settings.get('syncLimit') ?? '' } : {};
+}
+
+const formatSettings = (settings: Record<string, string>): string[] =>
+  Object.entries(settings).flatMap(([key, value]) => ['--set', `${key}=${value}`]);
 
 function findOldestVersion({ servers }: Survey): string | null {
   const versions = servers.flatMap(({ status }) => /^\d+\.\d+\.\d+/.exec(status?.version ?? '')?.[0] ?? []);
@@ -48,15 +63,17 @@ export async function checkRestoredData(restore: Restore, survey: Survey, contex
     const { setting, override } = error.details;
     if (typeof setting === 'string')
       throw error.suggesting([`Configure the servers with ${setting}, and restart them`]);
-    throw override === '--choose' ? error.suggesting(['Run the same command with only one of these folders']) : error;
+    throw override === '--choose' ? error.suggesting(SELECT_HISTORY) : error;
   }
 }
 
 export function buildDataCommands(recovery: Recovery, survey: Survey): DataCommands {
   if (recovery.kind === 'rescue') {
-    const choice = recovery.fromMember === undefined ? [] : ['--from-member', String(recovery.fromMember)];
+    const { fromMember, fromBranch } = recovery;
+    const choice = fromMember === undefined ? [] : ['--from-member', formatBranchName(fromMember, fromBranch)];
     // The script shows the loss, and asks.
-    return { request: ['rescue', ...choice], unpack: ['unpack', '--accept-data-loss'], copiesFlag: '--from-dir' };
+    const unpack = ['unpack', '--accept-data-loss', ...formatSettings(findTimeLimits(survey))];
+    return { request: ['rescue', ...choice], unpack, copiesFlag: '--from-dir' };
   }
   const { from, before, acceptDataLoss, allowDowngrade } = recovery;
   const shared = [
@@ -66,9 +83,6 @@ export function buildDataCommands(recovery: Recovery, survey: Survey): DataComma
     ...(allowDowngrade ? ['--allow-downgrade'] : []),
   ];
   const version = findOldestVersion(survey);
-  const servers = [
-    ...(version === null ? [] : ['--server-version', version]),
-    ...Object.entries(findSettings(survey)).flatMap(([key, value]) => ['--set', `${key}=${value}`]),
-  ];
+  const servers = [...(version === null ? [] : ['--server-version', version]), ...formatSettings(findSettings(survey))];
   return { request: ['restore', ...shared], unpack: ['unpack', ...shared, ...servers], copiesFlag: '--replaces' };
 }

@@ -2,7 +2,8 @@
 import { ZkdError } from '../../errors.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import { buildDataCommands } from './data-commands.js';
-import type { Recovery, RunbookRequest } from './request.js';
+import { formatBranchName } from '../../zookeeper/files/index.js';
+import type { Recovery, Rescue, RunbookRequest } from './request.js';
 import ON_SERVER from './script/on-server.sh';
 import STEPS from './script/steps.sh';
 import { assign, type Site } from './site.js';
@@ -55,7 +56,7 @@ function formatServers(recovery: Recovery, survey: Survey, { names, volumes }: S
   const ids = servers.map((server, index) => idOf(server, names[index] ?? '', survey));
   const isStandalone = servers.length === 1 && servers.every(({ copy, members }) => copy && !members);
   const unknownId = isStandalone ? 'none' : '';
-  const fromMember = recovery.kind === 'rescue' ? recovery.fromMember : undefined;
+  const { fromMember, fromBranch }: Partial<Rescue> = recovery.kind === 'rescue' ? recovery : {};
   if (fromMember !== undefined && !ids.includes(fromMember))
     throw new ZkdError('not-found', `None of the servers is known to be member ${fromMember}`);
   return [
@@ -75,6 +76,9 @@ function formatServers(recovery: Recovery, survey: Survey, { names, volumes }: S
       'IDS',
       ids.map((id) => String(id ?? unknownId)),
     ),
-    assign('CHOICE', fromMember === undefined ? '' : `stopped/${names[ids.indexOf(fromMember)]}`),
+    assign(
+      'CHOICE',
+      fromMember === undefined ? '' : formatBranchName(`stopped/${names[ids.indexOf(fromMember)]}`, fromBranch),
+    ),
   ];
 }

@@ -1,8 +1,8 @@
 /** Decides, on every platform, whether the servers may be stopped and whether they have to be. Pure. */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { findRestartLoss } from '../../servers/copies/index.js';
-import { hasLaterSnapshot, isLoadable } from '../../zookeeper/files/index.js';
+import { compareWithQuorum, findRestartLoss } from '../../servers/copies/index.js';
+import { chooseCopy } from '../../zookeeper/files/index.js';
 import { manualRecoveryError, noRunbookError } from './no-runbook.js';
 import type { Survey, SurveyedServer } from './survey.js';
 
@@ -63,7 +63,9 @@ function checkOpenLog({ name, deletedLog }: SurveyedServer): void {
 function findMemoryLoss({ status, copy, votedZxid }: SurveyedServer, { stock }: Survey): string | undefined {
   if (!status || !copy) return undefined;
   const zxid = status.zxid ?? votedZxid ?? 0n;
-  const isOnDisk = stock.copies.some(({ state }) => state && stock.includes(state, zxid));
+  const isOnDisk = stock.copies.some(({ branches, latest }) =>
+    [...branches, latest].some((state) => state && stock.includes(state, zxid)),
+  );
   if (status.zxid !== null) return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid);
   // A server may have got further than its last known vote, so its own files must also be intact.
   if (copy.inventory.logs.at(-1)?.end === 'damaged') return 'its last transaction log is damaged';
@@ -73,13 +75,11 @@ function findMemoryLoss({ status, copy, votedZxid }: SurveyedServer, { stock }: 
 /** Throws `negative` if a quorum serves the most complete history. Otherwise returns why a quorum does not count. */
 export function checkRescueIsNeeded({ servers, stock }: Survey): string | undefined {
   const serving = servers.filter(isServing).flatMap(({ copy }) => copy ?? []);
-  const [served, diverged] = stock.findBest(serving);
+  const [served, diverged] = chooseCopy(stock, { candidates: serving });
   if (!served) return undefined;
-  const others = stock.copies.filter((copy) => !serving.includes(copy));
-  const better =
-    diverged ??
-    serving.filter(isLoadable).find(hasLaterSnapshot) ??
-    others.find((copy) => stock.findMissingChange(served.state, copy) !== undefined);
+  const { lost, dropped } = compareWithQuorum(stock, (copy) => serving.includes(copy));
+  // A member that is stopped may have a short tail of acknowledged writes.
+  const better = lost[0]?.copy ?? diverged ?? dropped.find(({ copy }) => !serving.includes(copy))?.copy;
   if (better) return `A quorum is serving, but the files of ${better.name} have other writes`;
   const unknown = servers.filter(({ unread }) => unread).map(({ name }) => name);
   if (unknown.length > 0)

@@ -3,9 +3,11 @@ import type { Connection } from '../../servers/connection/index.js';
 import type { Kubectl } from '../../servers/kubernetes/index.js';
 import type { LogPoint, UnpackOrigin } from '../backup/index.js';
 
-interface Rescue {
+export interface Rescue {
   readonly kind: 'rescue';
   readonly fromMember: number | undefined;
+  /** The write that selects one branch of that member. */
+  readonly fromBranch?: bigint;
 }
 
 export interface Restore {

@@ -1,4 +1,5 @@
 /** Reads and compares the copies of the data that servers have on disk. Other modules import only from this file. */
 export { compareServers, readCopy, type Comparison, type NamedServer, type ServerCopy } from './read-copies.js';
 export { findServerFolders, versionFoldersOf, type FoundServer } from './server-folders.js';
-export { findLostHistory, findRestartLoss } from './losses.js';
+export { compareWithQuorum, findRestartLoss, type QuorumComparison, type UnservedWrites } from './losses.js';
+export type { Purpose } from './recent-files.js';

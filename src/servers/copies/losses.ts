@@ -1,17 +1,17 @@
 /** Finds the data that a restart would lose, or that a quorum has lost. Pure. */
 import {
-  haveUnrelatedData,
   describeCopy,
-  isLoadable,
   logsSince,
   maxZxid,
   rangesOf,
   Stock,
   type Copy,
+  type DataState,
   type Inventory,
-  type LoadableCopy,
   type Source,
+  type Writes,
 } from '../../zookeeper/files/index.js';
+import { compare } from '../../runtime/compare.js';
 import { formatHex, isTransaction } from '../../zookeeper/index.js';
 
 /**
@@ -30,27 +30,45 @@ export function findRestartLoss({ snapshots, logs }: Inventory, applied: bigint)
   const [copy] = new Stock([{ inventory }]).copies;
   // A log also looks damaged where the server is writing, so only missing transactions count.
   const reached = maxZxid([applied, ...rangesOf(inventory).map(({ last }) => last)].filter(isTransaction));
-  if (!copy?.state || copy.state.zxid >= reached) return undefined;
+  if (!copy?.latest || copy.latest.zxid >= reached) return undefined;
   return `it has reached ${formatHex(reached)}, but its files have ${describeCopy(copy)}`;
 }
 
+/** Writes in the files of a server that the quorum does not have. */
+export interface UnservedWrites<S extends Source> {
+  readonly copy: Copy<S>;
+  readonly writes: Writes;
+}
+
+export interface QuorumComparison<S extends Source> {
+  /** The writes that were probably acknowledged, starting with the server that has the most of them. */
+  readonly lost: readonly UnservedWrites<S>[];
+  /** The proposals that failovers have dropped. */
+  readonly dropped: readonly UnservedWrites<S>[];
+}
+
 /**
- * Returns the best copy with acknowledged writes that the serving members do not have, as when two emptied members have
- * formed a quorum. The serving members must be read last. It is normal for a crashed leader to have proposals that a
- * later epoch has dropped, so only a quorum that is behind, or has started from nothing, counts as a loss.
+ * Compares the files of all servers with the data that the quorum serves. The serving members must be read last. A
+ * member that has followed a quorum with less data serves that data, but still has its own in older files.
  */
-export function findLostHistory<S extends Source>(
+export function compareWithQuorum<S extends Source>(
   stock: Stock<S>,
   isServing: (copy: Copy<S>) => boolean,
-): LoadableCopy<S> | undefined {
-  const [served] = stock.findBest(stock.copies.filter(isServing));
-  if (!served) return undefined;
-  const { state } = served;
-  const hasMore = (copy: LoadableCopy<S>): boolean => {
-    const missing = stock.findMissingChange(state, copy);
-    const hasStartedOver = state.intactUntil === 0n || haveUnrelatedData(state, copy.state);
-    return missing !== undefined && (missing > state.zxid || hasStartedOver);
-  };
-  const others = stock.copies.filter(isLoadable).filter((copy) => !isServing(copy));
-  return stock.findBest(others.filter(hasMore))[0];
+): QuorumComparison<S> {
+  // A server with a gap in its files has more in its memory than they show.
+  const servedBy = ({ latest, inventory }: Copy<S>): DataState | undefined =>
+    latest && !latest.hasOwnGap && rangesOf(inventory).every(({ last }) => last <= latest.zxid) ? latest : undefined;
+  const states = stock.copies.filter(isServing).flatMap((copy) => servedBy(copy) ?? []);
+  const [served] = states.toSorted((a, b) => compare(b.zxid, a.zxid));
+  const lost: UnservedWrites<S>[] = [];
+  const dropped: UnservedWrites<S>[] = [];
+  for (const copy of stock.copies) {
+    const state = isServing(copy) ? servedBy(copy) : served;
+    if (!state) continue;
+    // A log looks damaged where its server is writing, and has later transactions behind that point.
+    const writes = stock.findMissingWrites(state, copy, isServing(copy) ? state.zxid : undefined);
+    if (writes) lost.push({ copy, writes });
+    for (const proposals of stock.findDroppedWrites(state, copy)) dropped.push({ copy, writes: proposals });
+  }
+  return { lost: lost.sort((a, b) => b.writes.count - a.writes.count), dropped };
 }

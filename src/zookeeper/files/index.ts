@@ -41,15 +41,18 @@ export { TreeDigest } from './tree-digest.js';
 export { stripDigests } from './strip-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
-export { maxZxid, NO_FILES, rangesOf, readInventory, zxidsOf, type Inventory } from './inventory.js';
+export { maxZxid, NO_FILES, rangesOf, readInventory, zxidsOf, type Inventory, type Source } from './inventory.js';
+export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy } from './stock.js';
+export type { DataState } from './replay.js';
+export type { Writes } from './writes.js';
+export { chooseCopy, formatBranchName, parseBranchName, type Branch, type BranchName } from './choose-copy.js';
 export {
-  hasLaterSnapshot,
-  isLoadable,
-  Stock,
-  type Copy,
-  type DataState,
-  type LoadableCopy,
-  type Source,
-} from './stock.js';
+  describeHistory,
+  describeOmission,
+  describeWrites,
+  formatHistoryArguments,
+  listOmissions,
+  mayHaveHiddenWrites,
+  type Omission,
+} from './omissions.js';
 export { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
-export { haveUnrelatedData } from './timeline.js';

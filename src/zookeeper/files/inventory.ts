@@ -6,6 +6,7 @@ import { OP } from '../jute/index.js';
 import { changesOf } from './changes.js';
 import { catchDamage, DamageError } from './compressed.js';
 import { CONFIG_NODE, isDataFile, zxidIn } from './data-files.js';
+import { addTransaction, type Effect, type LoggedRange } from './logged-range.js';
 import { readSnapshot } from './snapshot.js';
 import { LogReader, type LogEnd, type Transaction } from './transaction-log.js';
 
@@ -18,27 +19,26 @@ export interface SnapshotEntry {
   /** The last change to a znode in the snapshot, or 0 if there is none. */
   readonly lastChange: bigint;
   readonly isIntact: boolean;
-}
-
-/** Consecutive transactions in one log. */
-export interface LoggedRange {
-  readonly first: bigint;
-  readonly last: bigint;
-  /** The last transaction that has changed a znode, or 0 if there is none. */
-  readonly lastChange: bigint;
-  /** The time of the first transaction, if zkd has read the log itself. */
-  readonly firstTimeMs?: number;
-  /** The time of the last transaction. */
-  readonly timeMs: number;
-  /** The offset in the file at which the last transaction ends. */
-  readonly end: number;
+  /** The list of members, as it is stored in the snapshot. */
+  readonly config?: string;
 }
 
 export interface TransactionLogEntry {
   readonly name: string;
-  /** The intact transactions. */
+  /** The transactions before any damage, which a server can load. */
   readonly ranges: readonly LoggedRange[];
   readonly end: LogEnd['kind'];
+  /** Set if the log is damaged. */
+  readonly damage?: LogDamage;
+  /** Set if the server has a log before this one that is not listed. */
+  readonly followsUnread?: boolean;
+}
+
+interface LogDamage {
+  /** The intact transactions behind the damage. */
+  readonly ranges: readonly LoggedRange[];
+  /** Whether the log ends with damage, which hides how far it went. */
+  readonly hidesEnd: boolean;
 }
 
 export type Stamp = Pick<Transaction, 'zxid' | 'timeMs'>;
@@ -49,6 +49,21 @@ export interface Inventory {
   readonly logs: readonly TransactionLogEntry[];
   /** The first transaction of the oldest log, if only the recent files are listed. */
   readonly origin?: Stamp;
+  /** The zxids of the older snapshots, if only the recent files are listed. */
+  readonly unreadSnapshots?: readonly bigint[];
+}
+
+/** A server or a location that has files. */
+export interface Source {
+  readonly inventory: Inventory;
+  /** Whether a server is serving these files, so that later writes depend on the transactions after any gap. */
+  readonly isServed?: boolean;
+  /** Whether the data is known to differ from that of the other servers, at an unknown point. */
+  readonly isSuspect?: boolean;
+  /** Whether the server is known to be an observer, which logs only committed transactions. */
+  readonly isObserver?: boolean;
+  /** How long the server goes on as a leader without a quorum, if that is known. */
+  readonly syncLimitMs?: number;
 }
 
 export const NO_FILES: Inventory = { snapshots: [], logs: [] };
@@ -72,41 +87,53 @@ async function readSnapshotEntry(name: string, content: Bytes): Promise<Snapshot
   const zxid = zxidIn(name);
   const snapshot = await readSnapshot(content).catch(catchDamage);
   if (snapshot instanceof DamageError) return { name, zxid, maxZxid: zxid, lastChange: 0n, isIntact: false };
-  return { name, zxid, maxZxid: snapshot.maxZxid, lastChange: snapshot.lastChange, isIntact: true };
+  const { lastChange, config } = snapshot;
+  return { name, zxid, maxZxid: snapshot.maxZxid, lastChange, isIntact: true, config };
 }
 
 async function readLogEntry(name: string, content: Bytes): Promise<TransactionLogEntry> {
-  const reader = new LogReader(name);
+  const reader = new LogReader(name, { skipsDamage: true });
   const ranges: LoggedRange[] = [];
-  for await (const chunk of content) for (const transaction of reader.push(chunk)) addTransaction(ranges, transaction);
-  return { name, ranges, end: reader.finish().kind };
+  const behindDamage: LoggedRange[] = [];
+  const add = (transaction: Transaction): void => {
+    const { zxid, timeMs, end, followsDamage } = transaction;
+    addTransaction(followsDamage ? behindDamage : ranges, { zxid, timeMs, end, effect: effectOf(transaction) });
+  };
+  for await (const chunk of content) for (const transaction of reader.push(chunk)) add(transaction);
+  for (const transaction of reader.flush()) add(transaction);
+  const end = reader.finish().kind;
+  const damage = end === 'damaged' ? { ranges: behindDamage, hidesEnd: reader.endsInDamage } : undefined;
+  return { name, ranges, end, damage };
 }
 
-function addTransaction(ranges: LoggedRange[], transaction: Transaction): void {
-  const { zxid, timeMs, end } = transaction;
-  const continued = ranges.at(-1)?.last === zxid - 1n ? ranges.pop() : undefined;
-  const lastChange = changesZnodes(transaction) ? zxid : (continued?.lastChange ?? 0n);
-  const firstTimeMs = continued?.firstTimeMs ?? timeMs;
-  ranges.push({ first: continued?.first ?? zxid, last: zxid, lastChange, firstTimeMs, timeMs, end });
-}
-
-/** Returns false for transactions that leave the users' data as it is, such as health checks. Sessions end anyway. */
-function changesZnodes(transaction: Transaction): boolean {
-  if (transaction.type === OP.close) return false;
+/** Health checks leave the users' data as it is, and sessions end in any recovery. */
+function effectOf(transaction: Transaction): Effect {
+  if (transaction.type === OP.close) return 'none';
+  if (transaction.type === OP.setAcl) return 'acl';
   try {
-    return changesOf(transaction).some(({ path }) => path !== CONFIG_NODE);
+    return changesOf(transaction).some(({ path }) => path !== CONFIG_NODE) ? 'znodes' : 'none';
   } catch (error) {
-    logIgnoredError('A transaction that cannot be decoded counts as a change', error);
-    return true;
+    logIgnoredError('A transaction that cannot be decoded counts as a write', error);
+    return 'znodes';
   }
 }
 
+/** Returns the transactions that are not behind damage in their log. */
 export const rangesOf = ({ logs }: Inventory): LoggedRange[] => logs.flatMap(({ ranges }) => ranges);
+
+export const allRangesOf = ({ logs }: Inventory): LoggedRange[] =>
+  logs.flatMap(({ ranges, damage }) => [...ranges, ...(damage?.ranges ?? [])]);
+
+/** Returns the zxids of all snapshots, whether they are intact or not. */
+export const snapshotZxidsOf = ({ snapshots, unreadSnapshots = [] }: Inventory): bigint[] => [
+  ...unreadSnapshots,
+  ...snapshots.map(({ zxid }) => zxid),
+];
 
 /** Returns the zxids that the files show the server to have reached. */
 export const zxidsOf = (inventory: Inventory): bigint[] => [
-  ...inventory.snapshots.map(({ zxid }) => zxid),
-  ...rangesOf(inventory).map(({ last }) => last),
+  ...snapshotZxidsOf(inventory),
+  ...allRangesOf(inventory).map(({ last }) => last),
 ];
 
 /** Returns the highest of the zxids, or 0 if there is none. */

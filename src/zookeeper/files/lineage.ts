@@ -1,83 +1,68 @@
 /**
- * Determines which transactions precede which. A higher zxid does not imply a longer history, because servers that
- * restart with less data elect a higher epoch, which continues from that data. Pure.
+ * Determines which transactions precede which. A higher zxid does not imply a longer history, because an epoch
+ * continues from the data of its leader, and leaves out whatever other servers have logged after that. Pure.
  */
 import { counterOf, epochOf, isTransaction } from '../four-letter-words.js';
-import { maxZxid, rangesOf, zxidsOf, type Inventory } from './inventory.js';
-
-/** What is known about an ensemble's history besides its files. */
-export interface KnownHistory {
-  /** Transactions that were committed before any data was lost. */
-  readonly committed: readonly bigint[];
-  /** Set if the servers are known to have restarted with less data: the zxid from which they continued. */
-  readonly restartedFrom?: bigint;
-}
-
-/** An epoch that has left out known transactions. */
-interface Fork {
-  readonly epoch: number;
-  /** The last transaction that the epoch has kept. */
-  readonly from: bigint;
-}
+import { checkContinuity } from './continuity.js';
+import type { Evidence } from './evidence.js';
+import { findFailover, findForks, type Fork } from './forks.js';
 
 export class Lineage {
-  /** The last transaction before each epoch, for the epochs whose start is in some log. */
-  readonly #starts = new Map<number, bigint>();
-  /** The forks, starting with the latest. */
+  readonly #evidence: Evidence;
+  /** The forks, starting with the earliest. */
   readonly #forks: readonly Fork[];
-  readonly #committed: readonly bigint[];
+  readonly #paths = new Map<number, readonly Fork[]>();
 
-  constructor(inventories: readonly Inventory[], { committed, restartedFrom }: KnownHistory) {
-    this.#committed = committed;
-    for (const inventory of inventories) this.#addStarts(inventory);
-    const known = [...committed, ...inventories.flatMap(zxidsOf)].filter(isTransaction);
-    const forks = Array.from(this.#starts, ([epoch, from]): Fork => ({ epoch, from }))
-      .filter(({ epoch }) => !this.#isVerified(epoch))
-      .filter(({ epoch, from }) => known.some((zxid) => zxid > from && epochOf(zxid) < epoch))
-      .sort((a, b) => b.epoch - a.epoch);
-    const nextEpoch = epochOf(maxZxid(committed)) + 1;
-    const isForkUnlogged = forks.length === 0 && restartedFrom !== undefined;
-    this.#forks = isForkUnlogged ? [{ epoch: nextEpoch, from: restartedFrom }] : forks;
-  }
-
-  #addStarts(inventory: Inventory): void {
-    const zxids = zxidsOf(inventory);
-    for (const { first } of rangesOf(inventory)) {
-      const earlier = zxids.filter((zxid) => zxid < first);
-      const epoch = epochOf(first);
-      const previous = maxZxid(earlier);
-      // A server that has received a snapshot in this epoch does not show how the epoch started.
-      if (counterOf(first) !== 1n || earlier.length === 0 || epochOf(previous) === epoch) continue;
-      // One server may have lost a log that another one still has.
-      this.#starts.set(epoch, maxZxid([previous, this.#starts.get(epoch) ?? 0n]));
-    }
-  }
-
-  /** Returns whether an epoch is known to have started with all committed transactions. */
-  #isVerified(epoch: number): boolean {
-    return epoch <= epochOf(maxZxid(this.#committed));
+  constructor(evidence: Evidence) {
+    this.#evidence = evidence;
+    this.#forks = findForks(evidence);
   }
 
   /** Returns the forks that lead to a zxid, starting with the latest. */
-  #forksBefore(tip: bigint): Fork[] {
+  #forksBefore(tip: bigint): readonly Fork[] {
+    const known = this.#paths.get(epochOf(tip));
+    if (known) return known;
     const forks: Fork[] = [];
-    for (const fork of this.#forks) if (fork.epoch <= epochOf(forks.at(-1)?.from ?? tip)) forks.push(fork);
+    for (const fork of this.#forks.toReversed()) if (fork.epoch <= epochOf(forks.at(-1)?.from ?? tip)) forks.push(fork);
+    this.#paths.set(epochOf(tip), forks);
     return forks;
   }
 
-  /** Returns whether the history that ends at `tip` includes a transaction. */
-  includes(tip: bigint, zxid: bigint): boolean {
-    return zxid <= tip && this.#forksBefore(tip).every(({ epoch, from }) => zxid <= from || epochOf(zxid) >= epoch);
+  /** Returns the zxid up to which the history that ends at `tip` includes the transactions of an epoch. */
+  includedUntil(tip: bigint, epoch: number): bigint {
+    return this.#forksBefore(tip).findLast((fork) => fork.epoch > epoch)?.from ?? tip;
   }
 
-  /** Returns how far the history that ends at `tip` has left out nothing. */
+  /** Returns how far the history that ends at `tip` has left out nothing that was probably acknowledged. */
   intactUntil(tip: bigint): bigint {
-    return this.#forksBefore(tip).at(-1)?.from ?? tip;
+    return this.#forksBefore(tip).findLast(({ isLoss }) => isLoss)?.from ?? tip;
   }
 
-  /** Returns the transactions that the history of a zxid's epoch is known to include. */
-  reachedBy(zxid: bigint): bigint[] {
-    const epoch = epochOf(zxid);
-    return [this.#starts.get(epoch) ?? 0n, ...(this.#isVerified(epoch) ? this.#committed : [])];
+  /** Returns the failover that has dropped a transaction, if it was only a proposal. */
+  findFailover(zxid: bigint): Fork | undefined {
+    return findFailover(this.#forks, zxid);
+  }
+
+  /** Returns the zxid itself, or the last transaction before it that no failover has dropped. */
+  skipProposals(zxid: bigint): bigint {
+    const failover = this.findFailover(zxid);
+    return failover ? this.skipProposals(failover.from) : zxid;
+  }
+
+  /** Returns whether some log shows that `next` starts an epoch, and that this epoch continues from `last`. */
+  isKnownStart(last: bigint, next: bigint): boolean {
+    return counterOf(next) === 1n && this.#evidence.starts.get(epochOf(next)) === last;
+  }
+
+  /**
+   * Returns whether a server that was at `last` has nothing too much and nothing missing if it applies `next`.
+   * `isDirect` says that it did nothing in between, as far as its own files show.
+   */
+  continues(last: bigint, next: bigint, isDirect: boolean): boolean {
+    const start = counterOf(next) === 1n ? this.#evidence.starts.get(epochOf(next)) : undefined;
+    if (start === undefined || next <= last + 1n)
+      return checkContinuity(last, next, { reached: this.#evidence.reached, isLogIntact: isDirect }) === 'continuous';
+    const followsEmptyEpoch = last > start && !isTransaction(last);
+    return last === start || (isDirect && followsEmptyEpoch);
   }
 }

@@ -19,6 +19,8 @@ export interface Snapshot {
   /** The last change that a znode in the snapshot shows. */
   readonly lastChange: bigint;
   readonly sessions: ReadonlySet<bigint>;
+  /** The value of the znode with the list of members. */
+  readonly config: string;
   /** The uncompressed size. */
   readonly sizeBytes: number;
   /** The size without the digest and the last zxid. A server with any settings can read a snapshot that ends there. */
@@ -58,13 +60,15 @@ export async function readSnapshot(
     const acls = await input.readMap((record) => record.aclEntries());
     let maxZxid = 0n;
     let hasLegacyTtl = false;
+    let config = '';
     await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
       const { data, aclId, owner, zxid, nextSequence, version, createdMs } = readNode(record);
       treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
       // The zxid of the config znode is the version of the list of members, not a change of the tree.
-      if (path !== CONFIG_NODE && zxid > maxZxid) maxZxid = zxid;
+      if (path === CONFIG_NODE) config = data.toString();
+      else if (zxid > maxZxid) maxZxid = zxid;
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
       hasLegacyTtl ||= kind.kind === 'ttl' && owner >> 40n === LEGACY_TTL_MARK;
@@ -87,7 +91,8 @@ export async function readSnapshot(
       await input.verifySeal();
       if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
-    return { maxZxid, lastChange, sessions, sizeBytes: input.offset, treeBytes, hasDigestPart, hasLegacyTtl, digest };
+    const sizeBytes = input.offset;
+    return { maxZxid, lastChange, sessions, config, sizeBytes, treeBytes, hasDigestPart, hasLegacyTtl, digest };
   } finally {
     await chunks.return();
   }

@@ -1,44 +1,27 @@
-/** Compares the copies of an ensemble's data that several sources have, and finds the best one. Pure. */
+/** Compares the copies of an ensemble's data that several sources have. Pure. */
 import { compare } from '../../runtime/compare.js';
-import { counterOf, epochOf } from '../four-letter-words.js';
-import { checkContinuity } from './continuity.js';
-import { maxZxid, rangesOf, type Inventory, type LoggedRange, type SnapshotEntry, type Stamp } from './inventory.js';
-import { Lineage, type KnownHistory } from './lineage.js';
-import { areUnrelated, haveUnrelatedData, stampsOf, timelineOf, type Replayed, type Timeline } from './timeline.js';
-
-/** A server or a location that has files. */
-export interface Source {
-  readonly inventory: Inventory;
-  /** Whether a server is serving these files, so that later writes depend on the transactions after any gap. */
-  readonly isServed?: boolean;
-  /** Whether the data is known to differ from that of the other servers, at an unknown point. */
-  readonly isSuspect?: boolean;
-}
-
-/** The data that a server can load from one snapshot and the logs after it. */
-export interface DataState extends Replayed {
-  /** Undefined if there is no snapshot, and the logs start with the ensemble's first transaction. */
-  readonly snapshot: SnapshotEntry | undefined;
-  readonly zxid: bigint;
-  /** The time of the last transaction, or undefined if no log has it. */
-  readonly timeMs: number | undefined;
-  /** How far the state has all acknowledged transactions. It is less than `zxid` if some were left out. */
-  readonly intactUntil: bigint;
-  /** Whether the transactions that were left out are missing from this source only. */
-  readonly hasOwnGap: boolean;
-  /** False if the snapshot has parts of transactions that no log completes. */
-  readonly isExact: boolean;
-  /** The last change to a znode in each part of the state. */
-  readonly changes: readonly bigint[];
-}
+import { epochOf } from '../four-letter-words.js';
+import { collectEvidence, type KnownHistory } from './evidence.js';
+import { allRangesOf, maxZxid, rangesOf, type SnapshotEntry, type Source } from './inventory.js';
+import { Lineage } from './lineage.js';
+import { sliceOf, type LoggedRange } from './logged-range.js';
+import { listBases, replayFrom, type DataState, type Histories } from './replay.js';
+import { Timelines, type Timeline } from './timeline.js';
+import { sumUpWrites, type Writes } from './writes.js';
 
 /** A source with the best state that can be loaded from it, if any. */
-export type Copy<S extends Source = Source> = S & { readonly state: DataState | undefined };
-export type LoadableCopy<S extends Source = Source> = S & { readonly state: DataState };
+export type Copy<S extends Source = Source> = S & {
+  readonly state: DataState | undefined;
+  /** The best state, followed by those with writes that it does not have. */
+  readonly branches: readonly DataState[];
+  /** The state with the highest zxid, which the server itself would load. */
+  readonly latest: DataState | undefined;
+};
+export type LoadableCopy<S extends Source = Source> = Copy<S> & { readonly state: DataState };
 
 export const isLoadable = <S extends Source>(copy: Copy<S>): copy is LoadableCopy<S> => copy.state !== undefined;
 
-/** Returns whether a server would start from a snapshot that is later than the best state, and has less history. */
+/** Returns whether a server would start from a snapshot that is later than the state, and has another history. */
 export const hasLaterSnapshot = ({ inventory, state }: LoadableCopy): boolean =>
   inventory.snapshots.some(({ isIntact, zxid }) => isIntact && zxid > state.zxid);
 
@@ -49,169 +32,168 @@ const byHistory = (a: DataState, b: DataState): number =>
   Number(b.isExact) - Number(a.isExact) ||
   Number(b.snapshot !== undefined) - Number(a.snapshot !== undefined);
 
-export class Stock<S extends Source = Source> {
+interface Candidate {
+  readonly state: DataState;
+}
+
+export class Stock<S extends Source = Source> implements Histories {
   /** The sources, in their original order. */
   readonly copies: readonly Copy<S>[];
-  readonly #inventories: readonly Inventory[];
+  readonly timelines: Timelines;
+  readonly #sources: readonly Source[];
   readonly #known: KnownHistory;
   readonly #lineages = new Map<Timeline, Lineage>();
 
   constructor(sources: readonly S[], known: KnownHistory = { committed: [] }) {
-    this.#inventories = sources.map(({ inventory }) => inventory);
+    this.#sources = sources;
     this.#known = known;
-    this.copies = sources.map((source) => ({ ...source, state: this.#chooseState(source) }));
-  }
-
-  /**
-   * Returns the best copy, if it has the changes of all other candidates. Otherwise the histories have diverged, and
-   * the result has the best copy of each. Among equal copies, the earlier candidate wins.
-   */
-  findBest(candidates: readonly Copy<S>[] = this.copies): LoadableCopy<S>[] {
-    return this.#findBest(candidates.filter(isLoadable));
-  }
-
-  /**
-   * Returns the snapshots of one source with the logs of another. Returns undefined unless they reach further together
-   * than either source does alone.
-   */
-  combine(withSnapshots: Copy<S>, withLogs: Copy<S>): LoadableCopy<S> | undefined {
-    if (!withSnapshots.state?.snapshot || withSnapshots.state.hasOwnGap || withLogs.isSuspect) return undefined;
-    if (areUnrelated(withSnapshots.state.timeline, timelineOf(withLogs.inventory))) return undefined;
-    const inventory = { snapshots: withSnapshots.inventory.snapshots, logs: withLogs.inventory.logs };
-    const state = this.#chooseState({ inventory });
-    const alone = maxZxid([withSnapshots.state.zxid, withLogs.state?.zxid ?? 0n]);
-    // Only a log that continues the snapshot within an epoch is known to belong to the same history.
-    const next = (state?.snapshot?.zxid ?? 0n) + 1n;
-    const isContinued = rangesOf(inventory).some(({ first, last }) => first <= next && next <= last);
-    return state && isContinued && state.zxid > alone ? { ...withSnapshots, inventory, state } : undefined;
-  }
-
-  /**
-   * Returns the copies, each with the logs of another one if those take its snapshot further than its own. `markOrigin`
-   * returns the fields that say whose logs these are.
-   */
-  withBestLogs(copies: readonly Copy<S>[], markOrigin: (withLogs: Copy<S>) => Partial<S>): Copy<S>[] {
-    return copies.map((copy) => {
-      const combinations = copies.flatMap((other) => {
-        const combined = this.combine(copy, other);
-        return combined ? [{ ...combined, ...markOrigin(other) }] : [];
-      });
-      return this.findBest(combinations)[0] ?? copy;
+    this.timelines = new Timelines(sources.map(({ inventory }) => inventory));
+    this.copies = sources.map((source) => {
+      // A server that has followed a leader with less data may still have its own files, so every snapshot is tried.
+      const states = replayFrom(listBases(source.inventory), source, this);
+      const branches = this.findBranches(states.map((state) => ({ state }))).map(({ state }) =>
+        this.#withEarlierChanges(state, states),
+      );
+      const [latest] = states.toSorted((a, b) => compare(b.zxid, a.zxid));
+      return { ...source, state: branches[0], branches, latest };
     });
   }
 
-  /** Returns the lineage of one history. The zxids of unrelated histories say nothing about it. */
-  #lineageOf(timeline: Timeline): Lineage {
-    const isRelated = (inventory: Inventory): boolean => !areUnrelated(timeline, timelineOf(inventory));
-    const lineage = this.#lineages.get(timeline) ?? new Lineage(this.#inventories.filter(isRelated), this.#known);
+  /** Adds the writes of the states that lead to a state, because its snapshot does not show changes of ACLs. */
+  #withEarlierChanges(state: DataState, states: readonly DataState[]): DataState {
+    const changes = states.filter((other) => this.#hasAll(state, other)).flatMap((other) => other.changes);
+    return { ...state, changes: [...new Set(changes)] };
+  }
+
+  lineageOf(timeline: Timeline): Lineage {
+    const isRelated = (file: LoggedRange | SnapshotEntry): boolean =>
+      !this.timelines.areUnrelated(timeline, this.timelines.of(file));
+    const lineage = this.#lineages.get(timeline) ?? new Lineage(collectEvidence(this.#sources, this.#known, isRelated));
     this.#lineages.set(timeline, lineage);
     return lineage;
   }
 
-  /** Returns whether a state includes a transaction. */
-  includes({ zxid: tip, hasOwnGap, intactUntil, timeline }: DataState, zxid: bigint): boolean {
-    return this.#lineageOf(timeline).includes(tip, zxid) && (!hasOwnGap || zxid <= intactUntil);
-  }
-
-  /** Returns the last change in the files of a source that is missing from a state, or undefined if none is. */
-  findMissingChange(state: DataState | undefined, { inventory, state: own }: Copy<S>): bigint | undefined {
-    const all = [...inventory.snapshots, ...rangesOf(inventory)].map(({ lastChange }) => lastChange);
-    const changes = all.filter((zxid) => zxid > 0n);
-    const other = {
-      changes,
-      hasOwnGap: own?.hasOwnGap ?? false,
-      timeline: timelineOf(inventory),
-      stamps: own?.stamps ?? [],
+  /**
+   * Returns the best candidate, if it has the writes of all others. Otherwise the histories have diverged, and the
+   * result has the best candidate of each. Dropped proposals do not count. Among equals, the earlier candidate wins.
+   */
+  findBest<C extends Candidate>(candidates: readonly C[]): C[] {
+    const covers = ({ state }: C, { state: other }: C): boolean => {
+      const lineage = this.lineageOf(other.timeline);
+      const changes = other.changes.map((zxid) => lineage.skipProposals(zxid));
+      return this.#hasAll(state, { ...other, changes });
     };
-    const missing = state ? this.#selectMissing(state, other) : changes;
-    return missing.length > 0 ? maxZxid(missing) : undefined;
-  }
-
-  #selectMissing(state: DataState, other: Replayed & Pick<DataState, 'changes' | 'hasOwnGap'>): readonly bigint[] {
-    if (haveUnrelatedData(state, other)) return other.changes;
-    // Two copies that each have a gap can be compared only by their zxids.
-    const compared = other.hasOwnGap ? { ...state, hasOwnGap: false } : state;
-    return other.changes.filter((zxid) => !this.includes(compared, zxid));
-  }
-
-  #findBest<Candidate extends { readonly state: DataState }>(candidates: readonly Candidate[]): Candidate[] {
-    const covers = ({ state }: Candidate, { state: other }: Candidate): boolean =>
-      this.#selectMissing(state, other).length === 0;
     const ranked = candidates.toSorted((a, b) => byHistory(a.state, b.state));
     const complete = ranked.find((candidate) => ranked.every((other) => covers(candidate, other)));
-    // A copy without logs seems related to every history, but cannot have the changes of two unrelated ones.
-    if (complete && !hasUnrelatedChanges(ranked.map(({ state }) => state))) return [complete];
-    const best: Candidate[] = [];
+    // A copy without logs seems related to every history, but cannot have the writes of two unrelated ones.
+    const timelines = [
+      ...new Set(ranked.filter(({ state }) => state.changes.length > 0).map(({ state }) => state.timeline)),
+    ];
+    const isOneHistory = timelines.every((a) => timelines.every((b) => !this.timelines.areUnrelated(a, b)));
+    if (complete && isOneHistory) return [complete];
+    const best: C[] = [];
     for (const candidate of ranked) if (!best.some((better) => covers(better, candidate))) best.push(candidate);
     return best;
   }
 
-  /** Tries each snapshot, because a server that has followed a leader with less data may still have its own files. */
-  #chooseState(source: Source): DataState | undefined {
-    const { inventory } = source;
-    const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
-    const bases = snapshots.length === 0 && hasFirstTransaction(inventory) ? [undefined] : snapshots;
-    const timeline = timelineOf(inventory);
-    const states = bases.map((snapshot) => ({ state: this.#replay(source, snapshot, timeline) }));
-    return this.#findBest(states)[0]?.state;
+  /** Returns the result of {@link findBest}, followed by the candidates that have dropped proposals. */
+  findBranches<C extends Candidate>(candidates: readonly C[]): C[] {
+    const branches = this.findBest(candidates);
+    for (const candidate of candidates.toSorted((a, b) => byHistory(a.state, b.state)))
+      if (!branches.some(({ state }) => this.#hasAll(state, candidate.state))) branches.push(candidate);
+    return branches;
   }
 
-  /** Follows the logs after a snapshot, up to the first gap or damage. */
-  #replay(
-    { inventory, isServed, isSuspect }: Source,
-    snapshot: SnapshotEntry | undefined,
-    timeline: Timeline,
-  ): DataState {
-    const lineage = this.#lineageOf(timeline);
-    let zxid = snapshot?.zxid ?? 0n;
-    let timeMs: number | undefined;
-    let gapAt = isSuspect ? 0n : undefined;
-    const changes: bigint[] = [];
-    const stamps: Stamp[] = [];
-    for (const range of listRanges(inventory).filter(({ last }) => last >= zxid)) {
-      // Without the first condition, hundreds of logs and snapshots would take a minute.
-      const hasReceivedSnapshot =
-        range.first > zxid + 1n &&
-        inventory.snapshots.some((other) => other.isIntact && other.zxid > zxid && other.zxid < range.first);
-      const evidence = { reached: lineage.reachedBy(range.first), isLogIntact: !range.followsDamage };
-      const isGap = checkContinuity(zxid, range.first, evidence) !== 'continuous';
-      if (hasReceivedSnapshot || (isGap && !isServed)) break;
-      if (isGap) gapAt ??= zxid;
-      zxid = maxZxid([zxid, range.last]);
-      timeMs = range.timeMs;
-      changes.push(range.lastChange);
-      stamps.push(...stampsOf(range));
-    }
-    const inSnapshot = snapshot?.lastChange ?? 0n;
-    return {
-      snapshot,
-      zxid,
-      timeMs,
-      intactUntil: lineage.intactUntil(gapAt ?? zxid),
-      hasOwnGap: gapAt !== undefined,
-      isExact: zxid >= (snapshot?.maxZxid ?? 0n),
-      changes: [inSnapshot < zxid ? inSnapshot : zxid, ...changes].filter((change) => change > 0n),
-      timeline,
-      stamps,
+  #hasAll(state: DataState, { changes, timeline, hasOwnGap }: DataState): boolean {
+    // Two copies that each have a gap can be compared only by their zxids.
+    const compared = hasOwnGap ? { ...state, hasOwnGap: false } : state;
+    return changes.every((zxid) => zxid <= this.#includedUntil(compared, timeline, epochOf(zxid)));
+  }
+
+  /** Returns the zxid up to which a state includes the transactions of one epoch of a timeline. */
+  #includedUntil(state: DataState | undefined, timeline: Timeline, epoch: number): bigint {
+    if (!state || this.timelines.areUnrelated(state.timeline, timeline)) return 0n;
+    const until = this.lineageOf(state.timeline).includedUntil(state.zxid, epoch);
+    return state.hasOwnGap && state.intactUntil < until ? state.intactUntil : until;
+  }
+
+  /** Returns whether a state includes a transaction. */
+  includes(state: DataState, zxid: bigint): boolean {
+    return zxid <= this.#includedUntil(state, state.timeline, epochOf(zxid));
+  }
+
+  /** Returns the writes in the files of a copy that are missing from a state, without dropped proposals. */
+  findMissingWrites(state: DataState | undefined, copy: Copy<S>, until?: bigint): Writes | undefined {
+    const compared = state && copy.state?.hasOwnGap ? { ...state, hasOwnGap: false } : state;
+    return this.#sumUp([copy], (timeline, zxid) => ({
+      after: this.#includedUntil(compared, timeline, epochOf(zxid)),
+      until: this.lineageOf(timeline).skipProposals(until !== undefined && until < zxid ? until : zxid),
+    }));
+  }
+
+  /** Returns the proposals in the files of a copy that are missing from a state, for each failover that dropped any. */
+  findDroppedWrites(state: DataState | undefined, copy: Copy<S>): Writes[] {
+    const failovers = allRangesOf(copy.inventory).flatMap(
+      (range) => this.lineageOf(this.timelines.of(range)).findFailover(range.last)?.epoch ?? [],
+    );
+    return [...new Set(failovers)].flatMap((epoch) => {
+      const writes = this.#sumUp([copy], (timeline, zxid) => {
+        const failover = this.lineageOf(timeline).findFailover(zxid);
+        if (failover?.epoch !== epoch) return { after: zxid, until: zxid };
+        return { after: maxZxid([failover.from, this.#includedUntil(state, timeline, epochOf(zxid))]), until: zxid };
+      });
+      return writes ?? [];
+    });
+  }
+
+  /** Returns the writes of a state that none of the other states has, as far as the files of the copies show them. */
+  findOwnWrites(
+    state: DataState,
+    others: readonly DataState[],
+    copies: readonly Source[] = this.copies,
+  ): Writes | undefined {
+    return this.#sumUp(copies, (timeline, zxid) => ({
+      after: maxZxid(others.map((other) => this.#includedUntil(other, timeline, epochOf(zxid)))),
+      until: this.#includedUntil(state, timeline, epochOf(zxid)),
+    }));
+  }
+
+  /** Sums up a part of each range and snapshot. `select` gets its timeline and its last zxid. */
+  #sumUp(
+    copies: readonly Source[],
+    select: (timeline: Timeline, last: bigint) => { readonly after: bigint; readonly until: bigint },
+  ): Writes | undefined {
+    const slices = copies
+      .flatMap(({ inventory }) => allRangesOf(inventory))
+      .map((range) => {
+        const { after, until } = select(this.timelines.of(range), range.last);
+        return sliceOf(range, after, until);
+      });
+    const inSnapshots = copies
+      .flatMap(({ inventory }) => inventory.snapshots)
+      .filter((snapshot) => {
+        const { after, until } = select(this.timelines.of(snapshot), snapshot.lastChange);
+        return after < snapshot.lastChange && snapshot.lastChange <= until;
+      })
+      .map(({ lastChange }) => lastChange);
+    return sumUpWrites(slices, inSnapshots);
+  }
+
+  /** Returns the states that the snapshots of one copy reach with the logs of another, and that neither has alone. */
+  combine(withSnapshots: Copy<S>, withLogs: Copy<S>): DataState[] {
+    if (withSnapshots.state?.hasOwnGap || withLogs.isSuspect) return [];
+    const ranges = rangesOf(withLogs.inventory);
+    // Only a log that is known to continue a snapshot belongs to the same history.
+    const isContinued = (snapshot: SnapshotEntry): boolean => {
+      const { zxid } = snapshot;
+      const next = ranges.find(({ last }) => last > zxid);
+      if (!next) return false;
+      return next.first <= zxid + 1n || this.lineageOf(this.timelines.of(next)).isKnownStart(zxid, next.first);
     };
+    const snapshots = withSnapshots.inventory.snapshots.filter((each) => each.isIntact && isContinued(each)).reverse();
+    const alone = [...withSnapshots.branches, ...withLogs.branches];
+    return replayFrom(snapshots, { inventory: withLogs.inventory }, this).filter(
+      (state) => !alone.some((other) => this.#hasAll(other, { ...state, changes: [state.zxid] })),
+    );
   }
-}
-
-function hasUnrelatedChanges(states: readonly DataState[]): boolean {
-  // The states of one source have the same timeline, and there may be hundreds of them.
-  const changed = states.filter(({ changes }) => changes.length > 0);
-  const distinct = [...new Map(changed.map((state) => [state.timeline, state])).values()];
-  return distinct.some((state, index) => distinct.slice(0, index).some((other) => haveUnrelatedData(state, other)));
-}
-
-/** Lists the ranges of all logs. */
-const listRanges = ({ logs }: Inventory): (LoggedRange & { followsDamage: boolean })[] =>
-  logs.flatMap(({ ranges }, index) =>
-    ranges.map((range) => ({ ...range, followsDamage: logs[index - 1]?.end === 'damaged' })),
-  );
-
-/** Returns whether the logs start with the first transaction of a single server or of an ensemble. */
-function hasFirstTransaction(inventory: Inventory): boolean {
-  const [oldest] = rangesOf(inventory);
-  return oldest !== undefined && counterOf(oldest.first) === 1n && epochOf(oldest.first) <= 1;
 }

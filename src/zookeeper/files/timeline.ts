@@ -1,62 +1,129 @@
 /**
  * Recognises histories that use the same zxids for different transactions. Servers that restart without any files count
- * from the first epoch again, so only the times show that their writes are not the old ones. Pure.
+ * from the first epoch again, so only the times show that their writes are not the old ones. A server keeps its logs
+ * when it receives the snapshot of another history, so its files can belong to several timelines. Pure.
  */
-import { epochOf } from '../four-letter-words.js';
-import { rangesOf, type Inventory, type LoggedRange, type Stamp } from './inventory.js';
+import { compare } from '../../runtime/compare.js';
+import { epochOf, isTransaction } from '../four-letter-words.js';
+import { findEpochStarts } from './epoch-starts.js';
+import { allRangesOf, type Inventory, type SnapshotEntry, type Stamp } from './inventory.js';
+import { secondOf, timeAt, type LoggedRange } from './logged-range.js';
 
-/** Some transactions of a server, starting with the oldest. */
-export type Timeline = readonly (Stamp & { readonly isOrigin?: true })[];
+/** Logged transactions that are known to belong to one history. */
+export interface Timeline {
+  /** They are ordered by their first zxids. */
+  readonly ranges: readonly LoggedRange[];
+  /** The first transactions of older logs, which may be left from a history that a server has given up. */
+  readonly origins: readonly Stamp[];
+}
 
 /** How far the clocks of two leaders may differ. */
 const MAX_CLOCK_SKEW_MS = 5 * 60_000;
 /** How far the clock of one leader may be set back. */
 const MAX_CLOCK_STEP_MS = 10_000;
 
-export function timelineOf(inventory: Inventory): Timeline {
-  const stamps = rangesOf(inventory).flatMap(({ first, firstTimeMs }) =>
-    firstTimeMs === undefined ? [] : [{ zxid: first, timeMs: firstTimeMs }],
-  );
-  return inventory.origin ? [{ ...inventory.origin, isOrigin: true }, ...stamps] : stamps;
+/** It is related to every other timeline. */
+const UNKNOWN_TIMELINE: Timeline = { ranges: [], origins: [] };
+
+export class Timelines {
+  readonly #byFile = new Map<LoggedRange | SnapshotEntry, Timeline>();
+  readonly #unrelated = new Map<Timeline, Set<Timeline>>();
+
+  constructor(inventories: readonly Inventory[]) {
+    const timelines = mergeParts(inventories.flatMap(splitIntoParts));
+    for (const timeline of timelines) {
+      for (const range of timeline.ranges) this.#byFile.set(range, timeline);
+      const unrelated = timelines.filter((other) => other !== timeline && areUnrelated(timeline, other));
+      this.#unrelated.set(timeline, new Set(unrelated));
+    }
+    for (const inventory of inventories) this.#assignSnapshots(inventory, timelines);
+  }
+
+  of(file: LoggedRange | SnapshotEntry | undefined): Timeline {
+    return (file && this.#byFile.get(file)) ?? UNKNOWN_TIMELINE;
+  }
+
+  areUnrelated(a: Timeline, b: Timeline): boolean {
+    return this.#unrelated.get(a)?.has(b) ?? false;
+  }
+
+  /** A snapshot belongs to the logs that lead to it or continue it, preferably those of its own server. */
+  #assignSnapshots(inventory: Inventory, timelines: readonly Timeline[]): void {
+    const ranges = allRangesOf(inventory);
+    const starts = findEpochStarts(inventory);
+    for (const snapshot of inventory.snapshots) {
+      const { zxid } = snapshot;
+      const touches = ({ first, last }: LoggedRange): boolean => first - 1n <= zxid && zxid <= last;
+      const own = starts.find(({ from }) => from === zxid)?.range ?? ranges.findLast(touches);
+      const [only, ...others] = own ? [this.of(own)] : timelines.filter((timeline) => timeline.ranges.some(touches));
+      const nearest = this.of(ranges.findLast(({ last }) => last < zxid) ?? ranges[0]);
+      this.#byFile.set(snapshot, only && others.length === 0 ? only : nearest);
+    }
+  }
 }
 
-export const areUnrelated = (a: Timeline, b: Timeline): boolean => hasStartedOver(a, b) || hasStartedOver(b, a);
-
-/** Data that was loaded from a server's files. */
-export interface Replayed {
-  readonly timeline: Timeline;
-  /** Some of the transactions after the snapshot. */
-  readonly stamps: readonly Stamp[];
+/** Splits the logs of a server wherever it may have received a snapshot. */
+function splitIntoParts(inventory: Inventory): Timeline[] {
+  const starts = new Map(findEpochStarts(inventory).map(({ range, from }) => [range, from]));
+  const parts: LoggedRange[][] = [];
+  for (const range of allRangesOf(inventory).filter(({ index }) => index)) {
+    const part = parts.at(-1);
+    const predecessor = starts.get(range) ?? range.first - 1n;
+    if (part && leadsTo(inventory, part.at(-1)?.last, predecessor)) part.push(range);
+    else parts.push([range]);
+  }
+  const { origin } = inventory;
+  return parts.map((ranges, index) => ({ ranges, origins: origin && index === 0 ? [origin] : [] }));
 }
 
-/**
- * Returns whether two states belong to unrelated histories. A server keeps its old logs when it receives the snapshot
- * of another history, so these count only if the states have no transaction in common.
- */
-export function haveUnrelatedData(a: Replayed, b: Replayed): boolean {
-  if (!areUnrelated(a.timeline, b.timeline)) return false;
-  const times = new Map(a.stamps.map(({ zxid, timeMs }) => [zxid, timeMs]));
-  return !b.stamps.some(({ zxid, timeMs }) => times.get(zxid) === timeMs);
+/** The leader of an epoch without transactions has two snapshots of the same tree, from before and after it. */
+function leadsTo({ snapshots }: Inventory, last: bigint | undefined, zxid: bigint): boolean {
+  if (last === zxid) return true;
+  const lastChangeAt = (at: bigint | undefined): bigint | undefined =>
+    snapshots.find((snapshot) => snapshot.zxid === at)?.lastChange;
+  return !isTransaction(zxid) && lastChangeAt(zxid) !== undefined && lastChangeAt(zxid) === lastChangeAt(last);
 }
 
-export const stampsOf = ({ first, firstTimeMs, last, timeMs }: LoggedRange): Stamp[] => [
-  ...(firstTimeMs === undefined ? [] : [{ zxid: first, timeMs: firstTimeMs }]),
-  { zxid: last, timeMs },
-];
+/** Merges the parts that have a transaction in common. */
+function mergeParts(parts: readonly Timeline[]): Timeline[] {
+  let timelines: Timeline[] = [];
+  for (const part of parts) {
+    const joined = [part, ...timelines.filter((other) => hasCommonZxid(part, other, { isSameTime: true }))];
+    const ranges = joined.flatMap((each) => each.ranges).sort((a, b) => compare(a.first, b.first));
+    const origins = joined.flatMap((each) => each.origins);
+    timelines = [...timelines.filter((other) => !joined.includes(other)), { ranges, origins }];
+  }
+  return timelines;
+}
 
-/** The origin may be left from a history that the server has given up, so it does not show what it has now. */
-const withoutOrigin = (timeline: Timeline): Timeline => timeline.filter(({ isOrigin }) => !isOrigin);
+function hasCommonZxid(a: Timeline, b: Timeline, { isSameTime }: { readonly isSameTime: boolean }): boolean {
+  const matches = (one: LoggedRange, other: LoggedRange): boolean => {
+    const zxid = one.first > other.first ? one.first : other.first;
+    if (zxid > one.last || zxid > other.last) return false;
+    return (secondOf(timeAt(one, zxid)) === secondOf(timeAt(other, zxid))) === isSameTime;
+  };
+  return a.ranges.some((one) => b.ranges.some((other) => matches(one, other)));
+}
+
+const areUnrelated = (a: Timeline, b: Timeline): boolean =>
+  hasCommonZxid(a, b, { isSameTime: false }) || hasStartedOver(a, b) || hasStartedOver(b, a);
+
+/** Returns the first transaction in the logs of a timeline. */
+const startOfTimeline = ({ ranges: [range] }: Timeline): Stamp | undefined =>
+  range && { zxid: range.first, timeMs: timeAt(range, range.first) };
 
 function hasStartedOver(timeline: Timeline, other: Timeline): boolean {
-  const starts = [timeline[0], withoutOrigin(timeline)[0]];
-  return starts.some((start) => start !== undefined && wasReachedBefore(start, withoutOrigin(other)));
+  const start = startOfTimeline(timeline);
+  if (!start) return false;
+  const [earliest = start] = [start, ...timeline.origins].sort((a, b) => a.timeMs - b.timeMs);
+  return wasReachedBefore(start, other) || wasReachedBefore(earliest, other);
 }
 
 /** Returns whether another history had already reached the zxid of a transaction before that was written. */
 function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline): boolean {
-  const next = other.find((stamp) => stamp.zxid >= zxid);
+  const next = other.ranges.find(({ last }) => last >= zxid);
   if (!next) return false;
-  if (next.zxid === zxid) return next.timeMs < timeMs;
-  const toleranceMs = epochOf(next.zxid) === epochOf(zxid) ? MAX_CLOCK_STEP_MS : MAX_CLOCK_SKEW_MS;
-  return next.timeMs + toleranceMs < timeMs;
+  if (next.first <= zxid) return secondOf(timeAt(next, zxid)) < secondOf(timeMs);
+  const toleranceMs = epochOf(next.first) === epochOf(zxid) ? MAX_CLOCK_STEP_MS : MAX_CLOCK_SKEW_MS;
+  return timeAt(next, next.first) + toleranceMs < timeMs;
 }

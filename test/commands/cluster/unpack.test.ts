@@ -168,3 +168,75 @@ describe('unpacking the copies of servers', () => {
   it('rejects copies without data', async () =>
     expectRejection(await copies({ a: {}, b: { 'snapshot.0': snapshotOf('') } }), { code: 'refused' }));
 });
+
+describe('unpacking copies whose next epoch has left out some writes', () => {
+  const SECOND = 0x2_0000_0001n;
+  const continued: Files = { ...withWrites(2), 'log.200000001': logOf(SECOND, 3) };
+  const rejoined = (tail: number): Files => ({
+    ...withWrites(2 + tail),
+    'snapshot.200000002': snapshotOf('', { mzxid: SECOND + 1n }),
+    'log.200000003': logOf(SECOND + 2n, 8),
+  });
+
+  it('continues after a failover, and names the branch with the dropped writes', async () => {
+    const flags = await copies({ continued, rejoined: rejoined(2) });
+    const choice = `${at('rejoined')}@0x100000004`;
+    const expected = { source: at('rejoined'), zxid: '0x20000000a', losses: [] };
+    const { document } = await unpack(...flags, '--dry-run');
+    expect(document).toMatchObject({ ...expected, omitted: [{ kind: 'dropped', count: 2, choice }] });
+    expect((await unpack(...flags, '--dry-run', '--choose', at('rejoined'))).document).toMatchObject(expected);
+    const chosen = await unpack(...flags, '--choose', choice, '--accept-data-loss');
+    expect(chosen.document).toMatchObject({ zxid: '0x100000004', omitted: [{ count: 3 }, { count: 8 }] });
+    expect(await readLog('log.100000001')).toHaveLength(4);
+  });
+
+  it('lists both branches of a server after a loss, and can use each', async () => {
+    const flags = [...(await copies({ continued, rejoined: rejoined(100) })), '--accept-data-loss'];
+    const choices = [at('rejoined'), `${at('rejoined')}@0x20000000a`];
+    const message = expect.stringMatching(
+      /: 100 writes from .*, on \S+rejoined\n.*: 10 writes .*continued, \S+rejoined$/,
+    ) as string;
+    await expectRejection(flags, { message, details: { choices } });
+    const zxids = [];
+    for (const selection of [...choices.map((choice) => ['--choose', choice]), ['--before', '0x100000050']])
+      zxids.push((await unpack(...flags, ...selection, '--dry-run')).document['zxid']);
+    expect(zxids).toEqual(['0x100000066', '0x20000000a', '0x10000004f']);
+  });
+
+  it('measures the tail with the settings of the servers', async () => {
+    const flags = await copies({ continued, rejoined: rejoined(8) });
+    await expectRejection([...flags, '--set', 'tickTime=500', '--set', 'syncLimit=4'], {
+      details: { override: '--choose' },
+    });
+  });
+
+  it('recognises an observer by its myid and the members in its snapshot', async () => {
+    const config = 'server.1=a:1:2:participant\nserver.4=d:1:2:observer\nversion=0';
+    const observer = { ...withWrites(3), 'snapshot.0': snapshotOf(config, { path: '/zookeeper/config' }) };
+    const flags = await copies({ continued, observer });
+    const exitCodes = [];
+    for (const id of ['1', '4']) {
+      await writeFile(at('observer/data/myid'), id);
+      exitCodes.push((await unpack(...flags, '--dry-run')).exitCode);
+    }
+    expect(exitCodes).toEqual([0, 12]);
+  });
+});
+
+describe('unpacking a log with one wrong byte', () => {
+  const log = logOf(FIRST, 40);
+  const damaged = withLog(flipped(log, 8 * log.indexOf(String(FIRST + 9n))));
+
+  it('counts the lost writes behind the damage, and prints a command that lists them', async () => {
+    const argv = [...(await copies({ damaged })), '--accept-data-loss', '--data-dir', at('out')];
+    const { stdout } = await runCommand('cluster:unpack', argv, new Error('No engine'));
+    expect(stdout).toMatch(/^loss: \S+ has at least 30 writes from .* to 2023-11-14T22:13:53Z \(0x100000028\)/m);
+    const [, command = ''] = /^to list them: zkd znode history (.*)$/m.exec(stdout) ?? [];
+    const listing = await runCommand('znode:history', command.split(' '), new Error('No engine'));
+    expect(listing.stdout.match(/changed/g)).toHaveLength(30);
+  });
+
+  it('reports no loss if another copy has all of its writes', async () => {
+    expect((await unpack(...(await copies({ damaged, intact: withLog(log) })))).document).toMatchObject({ losses: [] });
+  });
+});

@@ -1,14 +1,16 @@
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import {
+  chooseCopy,
   describeCopy,
+  listOmissions,
   formatEmptySnapshot,
   readInventory,
   Stock,
   type Source,
 } from '../../../src/zookeeper/files/index.js';
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
-import type { KnownHistory } from '../../../src/zookeeper/files/lineage.js';
+import type { KnownHistory } from '../../../src/zookeeper/files/evidence.js';
 import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { flipped, logOf, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
 
@@ -41,7 +43,7 @@ async function stockOf(members: readonly Member[], known?: KnownHistory) {
 }
 
 async function bestOf(members: readonly Member[], known?: KnownHistory): Promise<[number, bigint][]> {
-  return (await stockOf(members, known)).findBest().map(({ id, state }) => [id, state.zxid]);
+  return chooseCopy(await stockOf(members, known)).map(({ id, state }) => [id, state.zxid]);
 }
 
 const FIRST_EPOCH: Files = { ...EMPTY, ...log(zxid(1, 1), 50) };
@@ -147,13 +149,17 @@ it.each<[string, Files, bigint | undefined]>([
 ])('a snapshot is combined with the logs of another member only if they continue it: they %s', async (_, logs, end) => {
   const stock = await stockOf([snapshot(zxid(1, 50), zxid(1, 55)), logs]);
   const [withSnapshot, withLogs] = stock.copies;
-  expect(withSnapshot && withLogs && stock.combine(withSnapshot, withLogs)?.state.zxid).toBe(end);
+  expect(withSnapshot && withLogs && stock.combine(withSnapshot, withLogs)[0]?.zxid).toBe(end);
 });
 
 it('the writes that a choice leaves behind include those in files that cannot be loaded', async () => {
   const stock = await stockOf([FIRST_EPOCH, log(zxid(1, 70), 10), { ...EMPTY, ...log(zxid(1, 1), 20) }]);
-  const state = stock.findBest()[0]?.state;
-  expect(stock.copies.map((copy) => stock.findMissingChange(state, copy))).toEqual([undefined, zxid(1, 79), undefined]);
+  const state = chooseCopy(stock)[0]?.state;
+  expect(stock.copies.map((copy) => stock.findMissingWrites(state, copy)?.last)).toEqual([
+    undefined,
+    zxid(1, 79),
+    undefined,
+  ]);
 });
 
 it.each<[Files, string]>([
@@ -179,15 +185,76 @@ describe('members that were emptied, and have written with the same zxids again'
   const emptied = { ...EMPTY, ...logAt(60, zxid(1, 1)) };
   const onlySnapshot = snapshot(zxid(2, 2));
 
-  it('have the same history as the survivor once they have received its snapshot', async () => {
+  it("have the survivor's history once they have received its snapshot, and their own as another branch", async () => {
     const together = logAt(70, zxid(3, 1));
     const rejoined = { ...emptied, ...onlySnapshot, ...together };
-    expect(await bestOf([rejoined, { ...survivor, ...together }])).toEqual([[1, zxid(3, 2)]]);
+    expect(await bestOf([rejoined, { ...survivor, ...together }])).toEqual([
+      [1, zxid(3, 2)],
+      [1, zxid(1, 2)],
+    ]);
   });
 
   it('do not let a copy without logs hide that there are two histories', async () => {
     const ahead = { ...survivor, ...logAt(3, zxid(3, 1)) };
     const best = await bestOf([ahead, { ...emptied, ...logAt(61, zxid(2, 1)) }, snapshot(zxid(3, 2))]);
     expect(best.map(([id]) => id)).toEqual([1, 2]);
+  });
+});
+
+describe('a tail of writes that the next epoch has left out', () => {
+  // These transactions are one second apart.
+  const continued = { ...EMPTY, ...log(zxid(1, 1), 10), ...log(zxid(2, 1), 5) };
+  const withTail = (count: number): Files => ({ ...EMPTY, ...log(zxid(1, 1), 10 + count) });
+  const rejoined = (count: number): Files => ({ ...withTail(count), ...snapshot(zxid(2, 5)), ...log(zxid(2, 6), 20) });
+
+  const selectFromSecond = (stock: Stock, selector?: bigint): bigint | undefined => {
+    const [, server] = stock.copies;
+    return server && chooseCopy(stock, { named: { server, selector } })[0]?.state.zxid;
+  };
+
+  it('is skipped after a failover, but is counted and can be chosen', async () => {
+    const stock = await stockOf([continued, rejoined(3)]);
+    const [best, ...others] = chooseCopy(stock);
+    expect([best?.id, best?.state.zxid, others]).toEqual([2, zxid(2, 25), []]);
+    expect(listOmissions(stock, best?.state)).toMatchObject([{ kind: 'dropped', writes: { count: 3 } }]);
+    const select = (selector?: bigint) => selectFromSecond(stock, selector);
+    expect([undefined, zxid(1, 13), zxid(2, 7), zxid(2, 99)].map(select)).toEqual([
+      zxid(2, 25),
+      zxid(1, 13),
+      zxid(2, 25),
+      undefined,
+    ]);
+  });
+
+  it('is what the bare name of a server selects if the server has nothing later', async () => {
+    const stock = await stockOf([continued, withTail(3)]);
+    expect(selectFromSecond(stock)).toBe(zxid(1, 13));
+  });
+
+  it.each<[string, Member]>([
+    ['an observer has logged it', [withTail(1), { isObserver: true }]],
+    ['it spans more than a minute', rejoined(62)],
+    ['it spans more than three times the syncLimit', [rejoined(5), { syncLimitMs: 1000 }]],
+    ['the server has written a snapshot in the middle of it', { ...withTail(3), ...snapshot(zxid(1, 12)) }],
+    ['only a snapshot has it', snapshot(zxid(1, 12))],
+  ])('lets the user choose if %s', async (_, member) => {
+    expect(await bestOf([continued, member])).toHaveLength(2);
+  });
+
+  it('lets the user choose if the record has it, and no later epoch', async () => {
+    expect(await bestOf([continued, withTail(3)], { committed: [zxid(1, 12)] })).toHaveLength(2);
+  });
+
+  it('is not replayed if the snapshot that replaced it is damaged', async () => {
+    const damaged = { 'snapshot.200000000': flipped(snapshotOf('x'), 300) };
+    const leader = { ...continued, ...snapshot(zxid(2, 3)) };
+    const stock = await stockOf([leader, { ...withTail(3), ...damaged, ...log(zxid(2, 1), 20) }]);
+    expect(stock.copies[1]?.state?.zxid).toBe(zxid(1, 13));
+    expect(chooseCopy(stock, { combines: 'always' })).toMatchObject([{ state: { zxid: zxid(2, 20) } }]);
+  });
+
+  it('is not invented by a server whose received snapshot was purged', async () => {
+    const purged = { ...log(zxid(1, 1), 10), ...log(zxid(2, 1), 50), ...snapshot(zxid(2, 40)) };
+    expect(await bestOf([purged, withTail(200)])).toEqual([[1, zxid(2, 50)]]);
   });
 });

@@ -3,6 +3,7 @@ import { custom } from '@oclif/core/flags';
 import { parseContainerName } from '../../../cluster/index.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { invalidValue } from '../../../errors.js';
+import { parseBranchName } from '../../../zookeeper/files/index.js';
 
 /** Parses the id of a member. If the input is the name of a member's container, the error suggests that member's id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {
@@ -42,12 +43,23 @@ export const rebuildFlag = {
   })(),
 };
 
+export interface NamedSource {
+  readonly fromMember: number;
+  readonly fromBranch: bigint | undefined;
+}
+
+async function parseSource(input: string, context: unknown, flag: { readonly name: string }): Promise<NamedSource> {
+  const { server, selector } = parseBranchName(input);
+  return { fromMember: await parseMember(server, context, flag), fromBranch: selector };
+}
+
 /** Names the source of a recovery. This flag has no variable, because it discards the data of the other members. */
 export const fromMemberFlag = (dependsOn: string[] = []) => ({
-  'from-member': custom<number>({
-    parse: parseMember,
+  'from-member': custom<NamedSource>({
+    parse: parseSource,
     dependsOn,
-    helpValue: 'ID',
-    summary: 'Continue with the data of this member instead of the best one. The files of the others are set aside.',
+    helpValue: 'ID[@ZXID]',
+    summary:
+      'Continue with this member, or this branch of its data, instead of the best one. The files of the others are set aside.',
   })(),
 });

@@ -29,6 +29,8 @@ export interface RescueRequest {
   readonly dryRun: boolean;
   /** The member to continue with, instead of the best one. */
   readonly fromMember?: number;
+  /** The write that selects one branch of that member's data. */
+  readonly fromBranch?: bigint;
 }
 
 export interface RescuePlan {
@@ -47,7 +49,7 @@ export interface RescuePlan {
 
 /** Plans the rescue. Rejects with `refused` if the ensemble can still regain its quorum, or if no data is left. */
 export async function planRescue(
-  { name, timeoutMs, fromMember }: RescueRequest,
+  { name, timeoutMs, fromMember, fromBranch }: RescueRequest,
   context: ActionContext,
 ): Promise<RescuePlan> {
   const { engine, observer, signal } = context;
@@ -73,7 +75,8 @@ export async function planRescue(
   if (!isServing) requireAvailableHosts(record, observed.hosts ?? []);
   const isNeeded = check.needsRecovery || voters.length - lost.length < quorumOf(voters.length);
   if (!isNeeded) throw rescueNotNeededError(name, voters.length, lost);
-  const recovery = await prepareRecovery(record, check, { command: 'rescue', fromMember, timeoutMs }, context);
+  const choice = { command: 'rescue', fromMember, fromBranch, timeoutMs } as const;
+  const recovery = await prepareRecovery(record, check, choice, context);
   const { source, stock } = recovery.planned;
   if (!source || source.state?.zxid === 0n) throw noDataLeftError(name, stock);
   const rotatesKeys = desiredMembers(record).length > 1 || keyStateOf(record.security).isExposed;

@@ -59,7 +59,8 @@ export async function setAsideReplacedFiles(
   const locations = others.flatMap((id) => planSetAside(observed, id) ?? []);
   if (locations.length === 0) return;
   const stock = await tryTakingStock(observed, timeoutMs, context);
-  const saved = stock?.members.copies.find(({ id }) => id === backedUp[0]);
+  const source = stock?.members.copies.find(({ id }) => id === backedUp[0]);
+  const saved = source && { ...source, state: source.latest };
   for (const location of locations) {
     const copy = stock?.members.copies.find(({ id }) => id === location.id);
     // A member that was running, but was not verified, may have had different data at the same zxid.
@@ -69,7 +70,7 @@ export async function setAsideReplacedFiles(
     await setAside(location, { ...(await observe(engine, record.cluster)), record }, context);
     const content = copy?.state && !saved ? describeState(copy.state) : writes;
     observer.warn(
-      advice`Member ${location.id} had ${content}, which may be in no backup, so its files were set aside. ${suggestOpening(record, copy, location)}`,
+      advice`Member ${location.id} had ${content}, which may be in no backup, so its files were set aside. ${suggestOpening(record, stock, { copy, location }, saved?.state)}`,
       'urgent',
     );
   }

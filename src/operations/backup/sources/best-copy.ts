@@ -4,7 +4,7 @@ import { step } from '../../../runtime/step-observer.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { Scope } from '../../../servers/access/index.js';
 import { compareServers, type Comparison, type NamedServer, type ServerCopy } from '../../../servers/copies/index.js';
-import { describeCopy, type Copy, type LoadableCopy } from '../../../zookeeper/files/index.js';
+import { chooseCopy, describeCopy, type Copy, type LoadableCopy } from '../../../zookeeper/files/index.js';
 import { describeUnconfirmed, type Unconfirmed } from '../formats/manifest.js';
 import type { DataSource, ReadContext } from './data-source.js';
 import { toDataSource } from './member-files.js';
@@ -29,10 +29,10 @@ export async function findBestCopy(
   const candidates = stock.copies.filter(
     ({ settings }) => member === undefined || settings.get('myid') === String(member),
   );
-  const [copy] = stock.findBest(candidates);
+  const [copy] = chooseCopy(stock, { candidates });
   if (!copy) throw noCopyError(comparison, member);
   const unread = [...listUnread(comparison), ...listOmittedMembers(copy, comparison)];
-  const hasOtherWrites = (other: Copy<ServerCopy>): boolean => stock.findMissingChange(copy.state, other) !== undefined;
+  const hasOtherWrites = (other: Copy<ServerCopy>): boolean => stock.findMissingWrites(copy.state, other) !== undefined;
   const withOtherWrites = stock.copies.filter(hasOtherWrites).map(({ name }) => name);
   const unconfirmed = { unread, withOtherWrites };
   const heading = `zkd uses the files of ${copy.name}. ${describeUnconfirmed(unconfirmed)}`;

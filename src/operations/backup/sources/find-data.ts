@@ -2,7 +2,7 @@
 import { join, posix } from 'node:path';
 import { ZkdError } from '../../../errors.js';
 import type { DataLocation } from '../../../servers/access/index.js';
-import { FOLDERS, isDataFile, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
+import { FOLDERS, Stock, type Folder } from '../../../zookeeper/files/index.js';
 import { sourceOf, type DataSource, type LocatedFolder, type ReadContext } from './data-source.js';
 import {
   removeAbandonedReaders,
@@ -11,9 +11,10 @@ import {
   openVolume,
   type SourceContext,
 } from './engine-locations.js';
+import { findFolders } from './find-folders.js';
 import { groupLocations, isSingleServer, type LocationContent } from './group-locations.js';
 import { openFolder } from './local-files.js';
-import { chooseServer, listServers, startsWithFirstTransaction, compareCopies, type Server } from './take-stock.js';
+import { chooseServer, listServers, startsWithFirstTransaction, readServers, type Server } from './take-stock.js';
 
 export interface NamedLocation {
   readonly kind: 'dir' | 'volume' | 'container';
@@ -85,8 +86,8 @@ async function openLocations(
 const searchLocation = (opened: OpenLocation, isRepeated: boolean): SearchedLocation => ({
   ...opened,
   isRepeated,
-  hasSnapshots: findCandidates(opened, 'data').length > 0,
-  hasLogs: findCandidates(opened, 'datalog').length > 0,
+  hasSnapshots: findFolders(opened, 'data').length > 0,
+  hasLogs: findFolders(opened, 'datalog').length > 0,
   isEntireServer: isRepeated || (opened.kind === 'container' && opened.root === '/'),
 });
 
@@ -100,7 +101,7 @@ async function locateServer(
   const logLocation = logLocations.find(({ hasLogs }) => hasLogs);
   const locate = async (opened: OpenLocation | undefined, folder: Folder): Promise<LocatedFolder | undefined> => {
     if (!opened) return undefined;
-    const [path = '', ...others] = findCandidates(opened, folder);
+    const [path = '', ...others] = findFolders(opened, folder);
     if (others.length > 0) throw await severalServersError(opened, folder, needsSnapshot, context);
     return { location: opened.location, path };
   };
@@ -139,19 +140,6 @@ async function openLocation(named: NamedLocation, context: SourceContext): Promi
   return { ...named, root, location, nameOf: (path) => `${name}:${path.slice(mountPoint.length)}` };
 }
 
-/**
- * Returns the folders that have files of this kind. It prefers the named folder itself, and then `version-2` folders.
- */
-function findCandidates({ location, root }: OpenLocation, folder: Folder): string[] {
-  const all = [...location.folders]
-    .filter(([, files]) => [...files.keys()].some((name) => isDataFile(folder, name)))
-    .map(([path]) => path);
-  const direct = [posix.join(root, VERSION_FOLDER), root].find((path) => all.includes(path));
-  if (direct !== undefined) return [direct];
-  const versionFolders = all.filter((path) => posix.basename(path) === VERSION_FOLDER);
-  return versionFolders.length > 0 ? versionFolders.sort() : all.sort();
-}
-
 /** Returns the error for a location with the folders of several servers. It says what each server has. */
 async function severalServersError(
   opened: OpenLocation,
@@ -160,12 +148,12 @@ async function severalServersError(
   context: ReadContext,
 ): Promise<ZkdError> {
   const { nameOf } = opened;
-  const paths = [...new Set(FOLDERS.flatMap((dataFolder) => findCandidates(opened, dataFolder)))].sort();
+  const paths = [...new Set(FOLDERS.flatMap((dataFolder) => findFolders(opened, dataFolder)))].sort();
   const folders = paths.map((path) => searchLocation(narrowTo(opened, path), false));
   const servers: Server[] = [];
   for (const group of groupLocations(folders) ?? folders.map((each) => [each]))
     servers.push(await locateServer(group, needsSnapshot, context));
-  const lines = listServers(await compareCopies(servers, needsSnapshot, context));
+  const lines = listServers(new Stock(await readServers(servers, needsSnapshot, context)));
   const heading = `Found ${FILE_KINDS[folder]}s in several subfolders of ${describeLocation(opened)}:`;
   return new ZkdError('usage', [heading, ...lines].join('\n'), {
     suggestions: ['Pass the flags of one of these lines, or of all lines to use the best one'],
@@ -183,7 +171,7 @@ function narrowTo(opened: OpenLocation, path: string): OpenLocation {
 
 function unpairedError(locations: readonly SearchedLocation[]): ZkdError {
   const lines = locations.map((location) => {
-    const kinds = FOLDERS.filter((folder) => findCandidates(location, folder).length > 0);
+    const kinds = FOLDERS.filter((folder) => findFolders(location, folder).length > 0);
     const content = kinds.map((folder) => `${FILE_KINDS[folder]}s`).join(' and ');
     return `  ${describeLocation(location)}: ${content || 'no data'}`;
   });

@@ -3,19 +3,22 @@ import { ZkdError } from '../../../errors.js';
 import { step } from '../../../runtime/step-observer.js';
 import { asShellWord } from '../../../runtime/text/encode-text.js';
 import {
+  chooseCopy,
   describeCopy,
+  describeHistory,
+  describeOmission,
   FOLDERS,
   formatEmptySnapshot,
   hasLaterSnapshot,
   isLoadable,
+  listOmissions,
   logsIn,
   maxZxid,
   readInventory,
   Stock,
   zxidsOf,
-  type Copy,
+  type Branch,
   type Inventory,
-  type LoadableCopy,
   type Source,
 } from '../../../zookeeper/files/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
@@ -27,7 +30,8 @@ export interface Server {
   readonly source: DataSource;
 }
 
-type ServerCopy = Copy<Server & Source>;
+export const DIVERGED_HEADING =
+  'The servers have different histories, and each history has writes that the others are missing:';
 
 const EMPTY_SNAPSHOT_NAME = 'snapshot.0';
 
@@ -60,11 +64,11 @@ export function withEmptySnapshot(source: DataSource): DataSource {
 }
 
 /** Reads all files of the servers. Unless `needsSnapshot` is set, logs count even if no snapshot precedes them. */
-export function compareCopies<S extends Server>(
+export function readServers<S extends Pick<Server, 'source'>>(
   servers: readonly S[],
   needsSnapshot: boolean,
   context: ReadContext,
-): Promise<Stock<S & Source>> {
+): Promise<(S & Source)[]> {
   const { observer, signal } = context;
   const stepName = 'compare the data of the servers';
   return step(context, stepName, async () => {
@@ -75,7 +79,7 @@ export function compareCopies<S extends Server>(
       );
       sources.push({ ...server, inventory: needsSnapshot ? inventory : assumeSnapshot(inventory) });
     }
-    return new Stock(sources);
+    return sources;
   });
 }
 
@@ -88,28 +92,15 @@ function assumeSnapshot(inventory: Inventory): Inventory {
 }
 
 const formatFlags = (flags: readonly string[]): string => flags.map(asShellWord).join(' ');
+const nameOf = ({ flags }: Server): string => formatFlags(flags);
 
-/** Returns the best copy of each history. Among equal copies, one whose files can all be loaded wins. */
-function findHistories<S extends Server & Source>(stock: Stock<S>): LoadableCopy<S>[] {
-  const isFaulty = ({ inventory, state }: ServerCopy): boolean =>
-    inventory.logs.length === 0 ||
-    inventory.logs.some(({ end }) => end === 'damaged') ||
-    maxZxid(zxidsOf(inventory)) > (state?.zxid ?? 0n);
-  return stock.findBest(stock.copies.toSorted((a, b) => Number(isFaulty(a)) - Number(isFaulty(b))));
-}
-
-/** Returns a line for each server, which says what it has and how that compares with the best one. */
-export function listServers<S extends Server & Source>(stock: Stock<S>): string[] {
-  const histories = findHistories(stock);
-  const compare = (copy: Copy<S>): string => {
-    const [best, ...others] = histories;
-    if (!best) return '';
-    if (others.length > 0) return histories.some((each) => each === copy) ? ' (the best of its history)' : '';
-    if (copy === best) return ' (the best)';
-    const missing = stock.findMissingChange(best.state, copy);
-    return missing === undefined ? '' : ` (has writes up to ${formatHex(missing)} that the best one does not have)`;
-  };
-  return stock.copies.map((copy) => `  ${formatFlags(copy.flags)}: ${describeCopy(copy)}${compare(copy)}`);
+/** Returns a line for each server, which says what it has and whether it is among the best. */
+export function listServers<S extends Server & Source>(stock: Stock<S>, histories = chooseCopy(stock)): string[] {
+  const rank = histories.length > 1 ? ' (the best of its history)' : ' (the best)';
+  return stock.copies.map((copy) => {
+    const isBest = histories.some((history) => history.copy === copy);
+    return `  ${nameOf(copy)}: ${describeCopy(copy)}${isBest ? rank : ''}`;
+  });
 }
 
 /**
@@ -121,35 +112,50 @@ export async function chooseServer<S extends Server>(
   needsSnapshot: boolean,
   context: ReadContext,
 ): Promise<S> {
-  const stock = await compareCopies(servers, needsSnapshot, context);
-  const lines = listServers(stock);
-  const histories = findHistories(stock);
+  const stock = new Stock(await readServers(servers, needsSnapshot, context));
+  const histories = chooseCopy(stock, { combines: needsSnapshot ? 'always' : 'never' });
+  const lines = listServers(stock, histories);
   const [best] = histories;
   if (!best)
     throw new ZkdError('refused', ['None of the servers has data that can be loaded:', ...lines].join('\n'), {
       suggestions: ['Pass the dataDir and the dataLogDir of each server, or use a backup'],
     });
   if (histories.length > 1) {
-    const choices = histories.map((copy) => formatChoice(copy, needsSnapshot));
-    const heading = 'The servers have different histories, and each history has writes that the others are missing:';
-    throw new ZkdError('refused', [heading, ...lines].join('\n'), {
-      suggestions: choices.map((choice) => `Run the same command with only this source: ${choice}`),
+    const choices = histories.map((history) => formatChoice(history, needsSnapshot));
+    const writes = histories.map(
+      (history, index) => `  only in ${choices[index]}: ${describeHistory(stock, history, histories, nameOf)}`,
+    );
+    throw new ZkdError('refused', [DIVERGED_HEADING, ...lines, ...writes].join('\n'), {
+      suggestions: [...new Set(choices)].map((choice) => `Run the same command with only this source: ${choice}`),
       details: { choices },
     });
   }
-  const isComplete = stock.copies.every((copy) => stock.findMissingChange(best.state, copy) === undefined);
-  const outcome = isComplete ? 'which has all writes of the others' : 'although other files have more writes';
-  context.observer.warn([`Using ${formatFlags(best.flags)}, ${outcome}:`, ...lines].join('\n'));
+  const omissions = listOmissions(stock, best.state);
+  const outcome =
+    omissions.length === 0 ? 'which has all writes of the others' : 'although other files have more writes';
+  const logs = best.logsFrom ? ` with the logs of ${nameOf(best.logsFrom)}` : '';
+  const writes = omissions.map((omission) => `  ${describeOmission(omission, omission.copies.map(nameOf))}`);
+  context.observer.warn([`Using ${nameOf(best)}${logs}, ${outcome}:`, ...lines, ...writes].join('\n'));
   const knownZxid = maxZxid(stock.copies.flatMap(({ inventory }) => zxidsOf(inventory)));
-  const endsAt = hasLaterSnapshot(best) ? best.state.zxid : undefined;
-  return { ...best, source: { ...best.source, knownZxid, endsAt } };
+  const endsAt = hasLaterSnapshot(best) || best.logsFrom ? best.state.zxid : undefined;
+  return { ...best, source: { ...filesOf(best), knownZxid, endsAt } };
+}
+
+/** Returns the snapshots and the logs of a branch, which may be those of two servers. */
+export function filesOf({ source, logsFrom }: Branch<Pick<Server, 'source'> & Source>): DataSource {
+  if (!logsFrom) return source;
+  const origins = { data: source, datalog: logsFrom.source };
+  return {
+    files: { data: source.files.data, datalog: logsFrom.source.files.datalog },
+    read: (folder, name) => origins[folder].read(folder, name),
+  };
 }
 
 /** Returns the flags that select a history. A single source is read from its newest snapshot, unless they say more. */
-function formatChoice(copy: LoadableCopy<Server & Source>, needsSnapshot: boolean): string {
-  const { flags, source, state } = copy;
+function formatChoice(branch: Branch<Server & Source>, needsSnapshot: boolean): string {
+  const { flags, source, state, logsFrom } = branch;
   if (!needsSnapshot) return formatFlags(flags);
   const confirmation = source.files.datalog.size === 0 ? flags : [];
-  const before = hasLaterSnapshot(copy) ? ['--before', formatHex(state.zxid + 1n)] : [];
-  return formatFlags([...flags, ...confirmation, ...before]);
+  const before = hasLaterSnapshot(branch) ? ['--before', formatHex(state.zxid + 1n)] : [];
+  return formatFlags([...flags, ...confirmation, ...(logsFrom?.flags ?? []), ...before]);
 }

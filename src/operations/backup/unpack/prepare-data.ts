@@ -1,7 +1,15 @@
 /** Prepares a backup, or the best of several copies, for servers that zkd does not manage. Changes nothing. */
 import type { ExplicitSettings } from '../../../cluster/index.js';
-import { describeCopy, epochAfter, maxZxid, zxidsOf, type Copy, type Stock } from '../../../zookeeper/files/index.js';
-import { epochOf, formatHex } from '../../../zookeeper/index.js';
+import {
+  describeCopy,
+  epochAfter,
+  maxZxid,
+  mayHaveHiddenWrites,
+  Stock,
+  zxidsOf,
+  type Copy,
+} from '../../../zookeeper/files/index.js';
+import { epochOf, formatHex, parseServerList } from '../../../zookeeper/index.js';
 import { checkRestoredVersion } from '../downgrade.js';
 import type { BackupManifest } from '../formats/manifest.js';
 import { incompleteDataError, loadData, type LoadedState, type LoadRequest } from '../load-data.js';
@@ -11,11 +19,19 @@ import { lastEpochIn } from '../restore.js';
 import type { DataSource } from '../sources/data-source.js';
 import type { SourceContext } from '../sources/engine-locations.js';
 import { openData } from '../sources/open-data.js';
-import { compareCopies } from '../sources/take-stock.js';
-import { chooseCopy, listLosses, mayBeIncomplete, trimToState, type ComparedServer } from './choose-copy.js';
+import { readServers } from '../sources/take-stock.js';
+import {
+  listLosses,
+  listOmittedWrites,
+  selectBranch,
+  trimToState,
+  type Candidates,
+  type ComparedServer,
+  type OmittedWrites,
+} from './select-branch.js';
 import { openCopiedServers, type CopiedServer } from './server-copies.js';
 
-/** A backup, or the copies of servers. `choice` is the folder of the copy that the user has chosen. */
+/** A backup, or the copies of servers. `choice` names the copy, or the branch of a copy, that the user has chosen. */
 export type UnpackOrigin =
   | { readonly file: string }
   | { readonly folders: readonly string[]; readonly choice?: string };
@@ -42,6 +58,7 @@ export interface DataSummary {
   readonly closedSessions: number;
   readonly copies: readonly ComparedCopy[];
   readonly losses: readonly string[];
+  readonly omitted: readonly OmittedWrites[];
   /** The settings that the servers need, and are not known to have. */
   readonly requiredSettings: readonly string[];
 }
@@ -56,9 +73,8 @@ export interface PreparedData {
   readonly summary: DataSummary;
 }
 
-interface SelectedData {
-  readonly stock: Stock<ComparedServer>;
-  readonly chosen: Copy<ComparedServer>;
+interface SelectedData extends Candidates {
+  readonly chosen: Copy<ComparedServer> & { readonly logsFrom?: CopiedServer };
   /** The copies of all servers, without the backup. */
   readonly copies: readonly Copy<ComparedServer>[];
   readonly source: DataSource;
@@ -70,7 +86,7 @@ export async function prepareData(request: PreparationRequest, context: SourceCo
   const { from, version, settings } = request;
   const replaced = await openCopiedServers(request.replaces);
   const selected = await ('file' in from
-    ? selectBackup(from.file, replaced, context)
+    ? selectBackup({ ...request, ...from }, replaced, context)
     : selectCopy({ ...request, ...from }, replaced, context));
   const { stock, chosen, copies, source, backup } = selected;
   const state = await loadData(source, request, () => new DataRequirements(), context);
@@ -82,6 +98,7 @@ export async function prepareData(request: PreparationRequest, context: SourceCo
   const required = requireSettings(state, { settings, explicit: settings, version });
   for (const { key, value, reason } of required)
     context.observer.warn(`The data contains ${reason}, so the servers need the setting ${key}=${value}`);
+  const kept = chosen.state && { ...chosen.state, zxid: state.zxid };
   const summary: DataSummary = {
     source: chosen.name,
     logsFrom: chosen.logsFrom?.name ?? null,
@@ -90,47 +107,59 @@ export async function prepareData(request: PreparationRequest, context: SourceCo
     epoch: chooseEpoch(selected, state),
     closedSessions: state.sessions.size,
     copies: copies.map((copy) => ({ folder: copy.name, content: describeCopy(copy) })),
-    losses: listLosses(stock, copies, chosen.state && { ...chosen.state, zxid: state.zxid }),
+    losses: listLosses(stock, copies, kept),
+    omitted: listOmittedWrites(selected, copies, kept),
     requiredSettings: required.map(({ key, value }) => `${key}=${value}`),
   };
   return { state, summary };
 }
 
-function compare(servers: readonly CopiedServer[], context: SourceContext): Promise<Stock<ComparedServer>> {
-  const labelled = servers.map((server) => ({ ...server, flags: [server.name] }));
-  return compareCopies(labelled, true, context);
+async function compare(
+  servers: readonly CopiedServer[],
+  { tickTimeMs, set }: ExplicitSettings,
+  context: SourceContext,
+): Promise<Stock<ComparedServer>> {
+  const syncLimitMs = Number(tickTimeMs) * Number(set?.['syncLimit']) || undefined;
+  const sources = await readServers(servers, true, context);
+  return new Stock(sources.map((server) => ({ ...server, syncLimitMs, isObserver: isObserver(server) })));
+}
+
+function isObserver({ id, inventory }: ComparedServer): boolean {
+  const { config = '' } = inventory.snapshots.findLast((snapshot) => snapshot.config) ?? {};
+  return parseServerList(config).get(id)?.role === 'observer';
 }
 
 async function selectBackup(
-  file: string,
+  { file, settings }: PreparationRequest & { readonly file: string },
   replaced: readonly CopiedServer[],
   context: SourceContext,
 ): Promise<SelectedData> {
   const { source, backup } = await openData({ file }, ['data', 'datalog'], context);
   if (backup) warnAboutBackup(backup, context.observer);
-  const stock = await compare([{ name: file, source, acceptedEpoch: 0 }, ...replaced], context);
+  const restored = { name: file, folders: [], source, id: 0, acceptedEpoch: 0 };
+  const stock = await compare([restored, ...replaced], settings, context);
   const [chosen, ...copies] = stock.copies as [Copy<ComparedServer>, ...Copy<ComparedServer>[]];
-  return { stock, chosen, copies, source, backup };
+  return { stock, candidates: [], chosen, copies, source, backup };
 }
 
 async function selectCopy(
-  { folders, choice, acceptDataLoss }: Exclude<UnpackOrigin, { file: string }> & LoadRequest,
+  { folders, choice, before, acceptDataLoss, settings }: PreparationRequest & Exclude<UnpackOrigin, { file: string }>,
   replaced: readonly CopiedServer[],
   context: SourceContext,
 ): Promise<SelectedData> {
   const servers = await openCopiedServers(folders);
-  const stock = await compare([...servers, ...replaced], context);
+  const stock = await compare([...servers, ...replaced], settings, context);
   const candidates = stock.copies.slice(0, servers.length);
-  const chosen = chooseCopy(stock, candidates, choice);
+  const chosen = selectBranch({ stock, candidates }, choice, before);
   // A user who chooses a copy has decided against the others.
   const relevant = choice === undefined ? candidates : [chosen];
-  const hasLoss = relevant.some((copy) => stock.findMissingChange(chosen.state, copy) !== undefined);
-  if ((hasLoss || mayBeIncomplete(chosen)) && !acceptDataLoss)
+  const hasLoss = relevant.some((copy) => stock.findMissingWrites(chosen.state, copy));
+  if ((hasLoss || mayHaveHiddenWrites(stock, chosen.state, chosen)) && !acceptDataLoss)
     throw incompleteDataError(listLosses(stock, relevant, chosen.state).join('; '));
-  return { stock, chosen, copies: stock.copies, source: trimToState(chosen) };
+  return { stock, candidates, chosen, copies: stock.copies, source: trimToState(chosen) };
 }
 
-/** Returns an epoch that none of the servers, and so none of their clients, can have reached. */
+/** Returns an epoch that is far above those in the backup and in the files of the servers. */
 function chooseEpoch({ stock, backup }: SelectedData, { timeMs }: LoadedState): number {
   const epochs = stock.copies.flatMap(({ acceptedEpoch, source, inventory }) => [
     acceptedEpoch,

@@ -1,19 +1,23 @@
 /** Opens the folders into which the files of servers were copied. A server may have lost some or all of its files. */
 import { readFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { hasSystemCode, ZkdError } from '../../../errors.js';
 import { isFolder } from '../../../runtime/folders.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { DataLocation } from '../../../servers/access/index.js';
-import { FOLDERS, isDataFile, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
+import { FOLDERS, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
 import { sourceOf, type DataSource, type LocatedFolder } from '../sources/data-source.js';
+import { findFolders } from '../sources/find-folders.js';
 import { groupLocations, type LocationContent } from '../sources/group-locations.js';
 import { openFolder } from '../sources/local-files.js';
 
 export interface CopiedServer {
   /** The folder that the user has passed, or the first of the two. */
   readonly name: string;
+  readonly folders: readonly string[];
   readonly source: DataSource;
+  /** The content of `myid`. It is 0 if unknown. */
+  readonly id: number;
   /** The highest epoch that the server has accepted, even if it has no transaction of it. It is 0 if unknown. */
   readonly acceptedEpoch: number;
 }
@@ -41,14 +45,8 @@ async function openCopiedFolder(root: string): Promise<CopiedFolder> {
   return { root, data, datalog, hasSnapshots: data !== undefined, hasLogs: datalog !== undefined, isEntireServer };
 }
 
-/** Finds the files of one kind. Those in a `version-2` folder win over any that were set aside. */
 function locate(root: string, location: DataLocation, folder: Folder): LocatedFolder | undefined {
-  const listings = [...location.folders].filter(([, files]) =>
-    [...files.keys()].some((name) => isDataFile(folder, name)),
-  );
-  const paths = listings.map(([path]) => path);
-  const current = paths.filter((path) => basename(path) === VERSION_FOLDER);
-  const [path, other] = current.length > 0 ? current : paths;
+  const [path, other] = findFolders({ location, root }, folder);
   if (other === undefined) return path === undefined ? undefined : { location, path };
   throw new ZkdError('usage', `Folder "${root}" has the files of several servers, such as ${path} and ${other}`, {
     suggestions: [LAYOUT_ADVICE],
@@ -62,14 +60,20 @@ async function toServer(group: readonly CopiedFolder[]): Promise<CopiedServer> {
   const dataDirs = roots.flatMap((root) => [root, join(root, 'data')]);
   const folders = data ? [data.path] : dataDirs.flatMap((folder) => [folder, join(folder, VERSION_FOLDER)]);
   const epochs = await Promise.all(
-    folders.flatMap((folder) => EPOCH_FILES.map((name) => readEpoch(join(folder, name)))),
+    folders.flatMap((folder) => EPOCH_FILES.map((name) => readNumber(join(folder, name)))),
   );
-  return { name: roots[0] ?? '', source: sourceOf({ data, datalog }), acceptedEpoch: Math.max(...epochs) };
+  const idFolders = data && basename(data.path) === VERSION_FOLDER ? [dirname(data.path)] : dataDirs;
+  const ids = await Promise.all(idFolders.map((folder) => readNumber(join(folder, 'myid'))));
+  const id = ids.find(Boolean) ?? 0;
+  const source = sourceOf({ data, datalog });
+  return { name: roots[0] ?? '', folders: roots, source, id, acceptedEpoch: Math.max(...epochs) };
 }
 
 /** Returns 0 if the file is missing or damaged. */
-async function readEpoch(file: string): Promise<number> {
+async function readNumber(file: string): Promise<number> {
   const only = (error: unknown): boolean => hasSystemCode(error, 'ENOENT') || hasSystemCode(error, 'ENOTDIR');
-  const text = await readFile(file, 'utf8').catch(ignoreError('A standalone server has no epoch files', { only }));
+  const text = await readFile(file, 'utf8').catch(
+    ignoreError('A standalone server has neither epoch files nor an id', { only }),
+  );
   return /^\d{1,9}\s*$/.test(text ?? '') ? Number(text) : 0;
 }

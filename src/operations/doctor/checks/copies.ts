@@ -5,34 +5,39 @@
 import { posix } from 'node:path';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { ifAvailable, Unavailable } from '../../../servers/access/index.js';
-import { findLostHistory, versionFoldersOf, type ServerCopy } from '../../../servers/copies/index.js';
+import { compareWithQuorum, versionFoldersOf, type ServerCopy } from '../../../servers/copies/index.js';
 import {
+  chooseCopy,
   describeCopy,
-  describeState,
   LOG_HEADER,
   maxZxid,
   Stock,
   zxidsOf,
   type Copy,
 } from '../../../zookeeper/files/index.js';
-import { formatHex } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, pass, ranked, unknown, warn, type Finding, type OptionalCheck } from '../finding.js';
 import { isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findOutageFault } from './log.js';
+import {
+  describeDropped,
+  reportLoss,
+  RESCUE,
+  suggestKeepingDropped,
+  type Comparison,
+  type ExaminedCopy,
+} from './lost-writes.js';
 import { hasQuorumWithout } from './remaining-quorum.js';
 import { suggestResync, suggestSetAside } from './set-aside.js';
 
-type Copies = Stock<ServerCopy & { readonly server: ServerFacts }>;
+type Copies = Stock<ExaminedCopy>;
 
 const DAMAGE_KINDS = ['epoch-files', 'snapshots-missing', 'log-gap', 'log-damaged', 'data-damaged'];
 /** What an empty server counts: the root twice, and /zookeeper with its two children. */
 const BUILT_IN_ZNODES = 5;
 
-const RESCUE = cmd`zkd cluster rescue --runbook recover.sh`;
 const RESTORE = cmd`zkd cluster restore BACKUP --runbook recover.sh`;
-const KEEP_DROPPED = advice`That is normal for a member that crashed during a write. If the others were reset or restored, do not start it, and run: ${RESCUE}`;
 const CHECK_SNAPSHOTS =
   'Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true';
 
@@ -48,15 +53,18 @@ export const checkCopies: OptionalCheck = (facts) => {
       return copy ? [{ ...copy, server, isServed: isAvailable(server) }] : [];
     }),
   );
-  if (servers.every(isAvailable)) return stock.copies.length > 0 ? checkEmptyTree(facts) : undefined;
-  const parts = servers.some(isAvailable) ? adviseWithQuorum(stock, facts) : adviseWithoutQuorum(stock, facts);
+  const comparison = compareWithQuorum(stock, ({ server }) => isAvailable(server));
+  const [loss] = comparison.lost;
+  if (servers.every(isAvailable) && !loss) return checkServedCopies(stock, comparison, facts);
+  const adviseOnDamage = servers.some(isAvailable) ? adviseWithQuorum : adviseWithoutQuorum;
+  const parts = loss ? [reportLoss(loss)] : adviseOnDamage(stock, facts);
   if (parts.length === 0 && stock.copies.length === 0) return undefined;
-  const listing = listCopies(stock, facts);
+  const listing = listCopies(stock, comparison, facts);
   const severity = parts.some(({ status }) => status === 'fail') ? fail : warn;
   if (parts.length > 0) return { ...severity(listing, ...parts.flatMap(({ cures }) => cures)), parts };
   const fixes = servers.flatMap(({ files }) => (files?.copy instanceof Unavailable ? (files.copy.fix ?? []) : []));
-  const dropped = listDroppedChanges(stock);
-  if (dropped.length > 0) return warn([listing, ...dropped].join('; '), KEEP_DROPPED, ...new Set(fixes));
+  const precautions = suggestKeepingDropped(comparison);
+  if (precautions.length > 0) return warn(listing, ...precautions, ...new Set(fixes));
   return stock.copies.length === servers.length ? pass(listing) : unknown(listing, ...new Set(fixes));
 };
 
@@ -66,7 +74,7 @@ const copyOf = (server: ServerFacts, { copies }: Copies): Copy<ServerCopy> | und
 const hasEmptyTree = ({ status }: ServerFacts): boolean => status?.nodeCount === BUILT_IN_ZNODES;
 const hasWrites = ({ state }: Copy): boolean => state !== undefined && state.changes.length > 0;
 
-function listCopies(stock: Copies, { servers }: Facts): string {
+function listCopies(stock: Copies, comparison: Comparison, { servers }: Facts): string {
   const lines = servers.map((server) => {
     const copy = copyOf(server, stock);
     const reason = server.files?.copy instanceof Unavailable ? server.files.copy.reason : '';
@@ -75,14 +83,22 @@ function listCopies(stock: Copies, { servers }: Facts): string {
       : `the files of ${labelOf(server)} are unknown: ${reason}`;
   });
   const serving = stock.copies.filter(({ server }) => isAvailable(server));
-  const isQuorumComplete = serving.length > 0 && !findRicherCopy(stock) && listDroppedChanges(stock).length === 0;
-  return [...lines, ...describeBest(stock, isQuorumComplete ? serving : stock.copies)].join('; ');
+  const isQuorumComplete = serving.length > 0 && comparison.lost.length === 0;
+  const best = describeBest(stock, isQuorumComplete ? serving : stock.copies);
+  return [...lines, ...best, ...describeDropped(comparison)].join('; ');
 }
 
 function describeBest(stock: Copies, candidates = stock.copies): string[] {
-  const names = stock.findBest(candidates).map(({ server }) => labelOf(server));
-  if (names.length > 1) return [`${names.join(' and ')} have different histories`];
+  const histories = chooseCopy(stock, { candidates });
+  const names = [...new Set(histories.map(({ server }) => labelOf(server)))];
+  if (histories.length > 1) return [`the files of ${names.join(' and ')} have different histories`];
   return names.map((name) => `the most complete copy that zkd has read is on ${name}`);
+}
+
+function checkServedCopies({ copies }: Copies, comparison: Comparison, facts: Facts): Finding | undefined {
+  if (copies.length === 0) return undefined;
+  const dropped = describeDropped(comparison);
+  return checkEmptyTree(facts) ?? (dropped.length > 0 ? pass(dropped.join('; ')) : undefined);
 }
 
 /** An ensemble that has lost all volumes looks healthy. Only its clients show that it was not always empty. */
@@ -105,33 +121,7 @@ function findDamage(server: ServerFacts, stock: Copies): string | undefined {
     : undefined;
 }
 
-/** Returns a copy with writes that the quorum has lost, even if it is too damaged to be loaded. */
-function findRicherCopy(stock: Copies): Copies['copies'][number] | undefined {
-  const serving = stock.copies.filter(({ server }) => isAvailable(server));
-  if (serving.length === 0 || serving.some(({ server }) => server.files?.restartLoss !== undefined)) return undefined;
-  const servedZxid = maxZxid(serving.flatMap(({ inventory }) => zxidsOf(inventory)));
-  const ahead = stock.copies.find((copy) => (stock.findMissingChange(undefined, copy) ?? 0n) > servedZxid);
-  return findLostHistory(stock, ({ server }) => isAvailable(server)) ?? ahead;
-}
-
-/** Lists the changes that members lose when they join. The files do not show whether these were acknowledged. */
-function listDroppedChanges(stock: Copies): string[] {
-  const serving = stock.copies.filter(({ server }) => isAvailable(server));
-  const [served] = stock.findBest(serving.filter(({ server }) => server.files?.restartLoss === undefined));
-  if (!served) return [];
-  return stock.copies.flatMap((copy) => {
-    const zxid = serving.includes(copy) ? undefined : stock.findMissingChange(served.state, copy);
-    if (zxid === undefined) return [];
-    return `${labelOf(copy.server)} has changes up to ${formatHex(zxid)} that the quorum does not have`;
-  });
-}
-
 function adviseWithQuorum(stock: Copies, facts: Facts): Finding[] {
-  const richer = findRicherCopy(stock);
-  if (richer) {
-    const data = richer.state ? describeState(richer.state) : 'later transactions';
-    return [dataFailure(`the quorum has lost writes, and ${labelOf(richer.server)} still has ${data}`, [RESCUE])];
-  }
   return facts.servers.flatMap((server) => {
     const damage = findDamage(server, stock);
     if (damage === undefined) return warnAboutUnreadCopy(server, stock, facts);
@@ -194,7 +184,7 @@ function findEmptyLog(server: ServerFacts, stock: Copies): string | undefined {
   const newest = copy?.inventory.logs.at(-1);
   if (!copy?.state || !newest) return undefined;
   // A log that was truncated later had writes, which two such members would elect away.
-  if (stock.copies.some((other) => stock.findMissingChange(copy.state, other) !== undefined)) return undefined;
+  if (stock.copies.some((other) => stock.findMissingWrites(copy.state, other))) return undefined;
   const { datalog } = versionFoldersOf(copy);
   const size = copy.location.folders.get(datalog)?.get(newest.name) ?? Infinity;
   return size < LOG_HEADER.length ? posix.join(datalog, newest.name) : undefined;

@@ -142,7 +142,7 @@ describe('the files that a restore replaces', () => {
     world.put('zkd-zk-1', '/datalog/version-2/log.1', logOf(0x1_0000_0001n, 20));
     await replace(world);
     expect(await setAsideIn(world)).toEqual(['1']);
-    expect(world.progressLines.join('\n')).toMatch(/Member 1 had other writes, up to 0x100000014.*zkd-zk-1-old-/);
+    expect(world.progressLines.join('\n')).toMatch(/Member 1 had 13 writes .*0x100000014.*zkd-zk-1-old-/);
   });
 
   it('are all set aside if no backup can be made', async () => {

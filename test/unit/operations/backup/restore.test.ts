@@ -436,7 +436,7 @@ describe('the data of external servers', () => {
       ['one', 'usage', 'No ZooKeeper transaction log'],
       ['logs', 'usage', 'No ZooKeeper snapshot'],
       ['none', 'usage', 'no such file'],
-      ['', 'usage', `--from-dir ${root}/two/version-2: only an empty tree; damaged: log.1`],
+      ['', 'usage', `--from-dir ${root}/two/version-2: only an empty tree; after a gap, its files reach`],
       ['two', 'refused', 'log.1 is damaged at byte 16'],
     ] as const)
       expect(await failureOf(world.restore({ from: dirs(join(root, name)), replace: true }))).toMatchObject({

@@ -144,7 +144,7 @@ it('a stopped member with changes that the quorum has dropped gets a warning', a
   const { checks } = await examine([restored, restored, ['down', upTo(50)]]);
   expect(checks.find(({ id }) => id === 'copies')).toMatchObject({
     status: 'warn',
-    message: expect.stringMatching(/different histories; zk3:2181 has changes up to 0x100000032/) as string,
+    message: expect.stringMatching(/zk3:2181 has 48 writes .*0x100000032/) as string,
   });
 });
 
@@ -171,5 +171,36 @@ describe('the files of a server at 0x100000005', () => {
     ['damaged: log.100000001', DAMAGED],
   ])('do not survive it with "%s"', async (text, files) => {
     expect(await findLoss(files)).toContain(text);
+  });
+});
+
+describe('a member that has received a snapshot in place of its last writes', () => {
+  const continued: Files = { ...upTo(2), 'log.200000001': logOf(0x2_0000_0001n, 9) };
+  const rejoined = (tail: number): Files => ({
+    ...upTo(2 + tail),
+    'snapshot.200000004': snapshotOf('', { mzxid: 0x2_0000_0004n }),
+    'log.200000005': logOf(0x2_0000_0005n, 5),
+  });
+
+  it.each<[Server[0], Server[0]]>([
+    ['serving', 'serving'],
+    ['serving', 'down'],
+    ['down', 'serving'],
+  ])('raises an alarm only after a loss, if it is %s and another member is %s', async (state, other) => {
+    const examineTail = (tail: number) =>
+      examine([
+        [state, rejoined(tail)],
+        [other, continued],
+        ['serving', continued],
+      ]);
+    const failover = await examineTail(1);
+    expect(failover.checks.find(({ id }) => id === 'copies')).toMatchObject({
+      status: 'pass',
+      message: expect.stringContaining('zk1:2181 has 1 write at') as string,
+    });
+    const loss = await examineTail(100);
+    expect(loss.checks.find(({ id }) => id === 'copies')?.status).toBe('fail');
+    expect(JSON.stringify(loss.conclusion)).toContain('the quorum has lost writes: zk1:2181 still has 100 writes');
+    expect(String(loss.conclusion.nextSteps[0])).toBe('zkd cluster rescue --runbook recover.sh');
   });
 });

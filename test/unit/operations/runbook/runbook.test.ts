@@ -13,7 +13,7 @@ import { findOwnVote } from '../../../../src/operations/runbook/memory-clues.js'
 import type { Site } from '../../../../src/operations/runbook/site.js';
 import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
-import { findLostHistory, type ServerCopy } from '../../../../src/servers/copies/index.js';
+import { compareWithQuorum, type ServerCopy } from '../../../../src/servers/copies/index.js';
 import { Kubectl } from '../../../../src/servers/kubernetes/kubectl.js';
 import { asShellWord } from '../../../../src/runtime/text/encode-text.js';
 import { cmd } from '../../../../src/runtime/text/suggestion.js';
@@ -147,7 +147,7 @@ describe('a rescue', () => {
     const emptied = { ...FOLLOWER, files: { ...withWrites(0), 'log.100000001': log } };
     const survey = await surveyOf([emptied, emptied, STOPPED]);
     expect(checkRescueIsNeeded(survey)).toContain('zk-2');
-    expect(findLostHistory(survey.stock, ({ name }) => name !== 'zk-2')?.name).toBe('zk-2');
+    expect(compareWithQuorum(survey.stock, ({ name }) => name !== 'zk-2').lost[0]?.copy.name).toBe('zk-2');
   });
 });
 

@@ -5,7 +5,7 @@ import { describeCurrentProcess } from '../../../../../src/cluster/observe/proce
 import { dataOf, LOG, SNAPSHOT } from '../../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { interceptEngine } from '../../../../fakes/intercepted-engine.js';
-import { flipped, logOf } from '../../../../support/data-files.js';
+import { flipped, logOf, snapshotOf } from '../../../../support/data-files.js';
 import { failureOf } from '../../../../support/failure-of.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { loseData, makeUnloadable } from '../../../../support/scenarios/lost-members.js';
@@ -55,6 +55,58 @@ async function createDiverged(): Promise<World> {
   return world;
 }
 
+/** Member 1 has a tail that the second epoch has left out, and has received a snapshot since. Three are lost. */
+async function createWithTail(length: number): Promise<World> {
+  const world = createWorld();
+  await world.up({ explicitSettings: { size: 5 } });
+  await world.stop();
+  await loseData(world, [3, 4, 5]);
+  const putLog = (id: number, first: bigint, count: number) =>
+    filesOf(world, id).put({
+      path: `/datalog/version-2/log.${first.toString(16)}`,
+      content: logOf(first, count),
+      ...OWNER,
+    });
+  for (const id of [1, 2]) filesOf(world, id).delete(LOG);
+  putLog(1, 0x1_0000_0001n, 5 + length);
+  putLog(2, 0x1_0000_0001n, 5);
+  putLog(2, 0x2_0000_0001n, 3);
+  const content = snapshotOf('', { mzxid: 0x2_0000_0003n });
+  filesOf(world, 1).put({ path: '/data/version-2/snapshot.200000003', content, ...OWNER });
+  putLog(1, 0x2_0000_0004n, 20);
+  return world;
+}
+
+describe('a member with two branches', () => {
+  it('continues with the later one after a failover, and keeps the files with the other', async () => {
+    const world = await createWithTail(1);
+    await world.up(ACCEPT);
+    expect(warningsOf(world)).toContain('member 1 (data up to 0x200000017');
+    expect(warningsOf(world)).toMatch(
+      /Member 1 has 1 write at .*--from-member 1@0x100000006.*--from-volume zkd-zk-1-old-/,
+    );
+  });
+
+  it('can continue with the dropped one', async () => {
+    const world = await createWithTail(1);
+    await world.up({ ...ACCEPT, fromMember: 1, fromBranch: 0x1_0000_0006n });
+    expect(warningsOf(world)).toContain('member 1 (data up to 0x100000006');
+    expect(filesOf(world, 1).get('/data/version-2/snapshot.200000003')).toBeUndefined();
+  });
+
+  it('offers both after a loss, and says how to open the one that was not chosen', async () => {
+    const world = await createWithTail(100);
+    const { message, suggestions } = await failureOf(world.up(ACCEPT));
+    expect(message).toMatch(
+      /only in member 1: 100 writes .*\n.*only in member 1@0x200000017: 23 writes .*member 1, member 2$/,
+    );
+    expect(suggestions.map((text) => String(text).split(' ').at(-1))).toEqual(['1', '1@0x200000017']);
+    await world.up({ ...ACCEPT, fromMember: 1, fromBranch: 0x2_0000_0017n });
+    expect(warningsOf(world)).toContain('member 1 (data up to 0x200000017');
+    expect(warningsOf(world)).toMatch(/Member 1 has 100 writes .*restore zk-old1 .*--before 0x10000006a /);
+  });
+});
+
 describe('an accepted loss', () => {
   it('is announced with the stock of all members, and changes nothing until it is accepted', async () => {
     const world = await createWithoutSnapshots();
@@ -78,7 +130,7 @@ describe('an accepted loss', () => {
     const world = await createWithoutSnapshots();
     await world.up({ ...ACCEPT, fromMember: 1 });
     expect(znodesOf(world, 3)).toEqual(['old']);
-    expect(warningsOf(world)).toMatch(/Member 2 has other writes.* --from-volume zkd-zk-2-old-/);
+    expect(warningsOf(world)).toMatch(/Member 2 has 1 write .* --from-volume zkd-zk-2-old-/);
   });
 
   it('raises the epoch even if no data is left', async () => {
@@ -115,7 +167,7 @@ describe('an accepted loss', () => {
     });
     expect(await world.inventory()).toEqual(before);
     await world.up({ ...ACCEPT, fromMember: 2 });
-    expect(warningsOf(world)).toContain('Member 1 has other writes, up to 0x100000005');
+    expect(warningsOf(world)).toMatch(/Member 1 has 5 writes .*0x100000005/);
   });
 
   it('raises the epoch if it lets the only copy of ephemeral data be replaced', async () => {

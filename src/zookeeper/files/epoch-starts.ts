@@ -1,0 +1,46 @@
+/** Finds the transactions from which epochs have continued, as far as the files of one server show them. Pure. */
+import { counterOf, epochOf } from '../four-letter-words.js';
+import { maxZxid, snapshotZxidsOf, type Inventory } from './inventory.js';
+import type { LoggedRange } from './logged-range.js';
+
+export interface ListedRange {
+  readonly range: LoggedRange;
+  /** Whether the server may have logged transactions just before this range that were not read. */
+  readonly mayFollowOthers: boolean;
+  readonly isBehindDamage: boolean;
+}
+
+/** Lists the ranges of all logs in order. */
+export function listRanges({ logs }: Inventory): ListedRange[] {
+  return logs.flatMap(({ ranges, damage, followsUnread = false }, position) => {
+    const followsUnknown = followsUnread || logs[position - 1]?.damage?.hidesEnd === true;
+    return [
+      ...ranges.map((range, index) => ({
+        range,
+        mayFollowOthers: index === 0 && followsUnknown,
+        isBehindDamage: false,
+      })),
+      ...(damage?.ranges ?? []).map((range) => ({ range, mayFollowOthers: true, isBehindDamage: true })),
+    ];
+  });
+}
+
+export interface EpochStart {
+  /** The range with the first transaction of the epoch. */
+  readonly range: LoggedRange;
+  /** The zxid that the server had before. */
+  readonly from: bigint;
+}
+
+export function findEpochStarts(inventory: Inventory): EpochStart[] {
+  const snapshots = snapshotZxidsOf(inventory);
+  return listRanges(inventory).flatMap(({ range, mayFollowOthers }, index, all) => {
+    if (counterOf(range.first) !== 1n || mayFollowOthers) return [];
+    const earlier = snapshots.filter((zxid) => zxid < range.first);
+    // Snapshots are purged oldest first. Without an earlier one, the server may have received one that is gone now.
+    if (earlier.length === 0) return [];
+    const from = maxZxid([...earlier, all[index - 1]?.range.last ?? 0n]);
+    // A server that has received a snapshot in this epoch does not show how the epoch started.
+    return epochOf(from) === epochOf(range.first) ? [] : [{ range, from }];
+  });
+}

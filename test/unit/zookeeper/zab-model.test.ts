@@ -1,0 +1,144 @@
+/** A model of Zab knows which writes were acknowledged. It checks the comparison of copies on random histories. */
+import { describe, expect, it } from 'vitest';
+import { compareWithQuorum } from '../../../src/servers/copies/index.js';
+import { chooseCopy, listOmissions, Stock, type Branch, type Source } from '../../../src/zookeeper/files/index.js';
+import { isSoak } from '../../support/run/long-forms.js';
+import { SYNC_LIMIT_MS, type Ensemble } from '../../support/zab/ensemble.js';
+import { acknowledgedIn, isAcknowledgedWrite, listReplayable, loggedBy, replay } from '../../support/zab/ledger.js';
+import { simulate, type Accident } from '../../support/zab/scenario.js';
+import { historyOf, type Server, type Txn } from '../../support/zab/server.js';
+
+const FIRST_SEED = Number(process.env['ZKD_SEED']) || 1;
+const HISTORIES = isSoak ? 20_000 : 750;
+
+type ModelSource = Source & { readonly server: Server };
+
+/** What zkd concludes from the files of an ensemble. */
+class Conclusion {
+  readonly stock: Stock<ModelSource>;
+  readonly histories: Branch<ModelSource>[];
+
+  constructor(readonly ensemble: Ensemble) {
+    const sources = ensemble.servers.map((server) => {
+      const { inventory, isObserver, state } = server;
+      return { server, inventory, isObserver, isServed: state === 'serving', syncLimitMs: SYNC_LIMIT_MS };
+    });
+    this.stock = new Stock(sources);
+    this.histories = chooseCopy(this.stock, { combines: 'always' });
+  }
+
+  get isAlarmed(): boolean {
+    return compareWithQuorum(this.stock, ({ server }) => server.state === 'serving').lost.length > 0;
+  }
+
+  /** The branches that zkd chooses, or whose names it prints. */
+  get offered(): Branch<ModelSource>[] {
+    const dropped = listOmissions(this.stock, this.histories[0]?.state).filter(({ kind }) => kind === 'dropped');
+    const named = dropped.flatMap(({ copies, writes }) =>
+      copies.flatMap((server) =>
+        chooseCopy(this.stock, { combines: 'always', named: { server, selector: writes.last } }),
+      ),
+    );
+    return [...this.histories, ...named];
+  }
+}
+
+/** Returns the tree that a server gets from the files of a branch, after checking that they are one history. */
+function load({ server, logsFrom, state }: Branch<ModelSource>): Txn | undefined {
+  const snapshot = server.snapshots.find(({ zxid }) => zxid === state.snapshot?.zxid);
+  const { tree, zxid } = replay(snapshot, (logsFrom?.server ?? server).logs, state.zxid);
+  expect(zxid, `the logs of ${server.name} continue its snapshot`).toBe(state.zxid);
+  return tree;
+}
+
+const hasAll = (tree: Txn | undefined, writes: readonly Txn[]): boolean => {
+  const history = new Set(historyOf(tree));
+  return writes.every((write) => history.has(write));
+};
+
+function expectEveryStateIn(branches: readonly Branch<ModelSource>[], ensemble: Ensemble): void {
+  const trees = branches.map(load);
+  for (const writes of listReplayable(ensemble.servers).map(acknowledgedIn)) {
+    const isOffered = writes.length === 0 || trees.some((tree) => hasAll(tree, writes));
+    expect(isOffered, `a branch has the writes up to 0x${writes.at(-1)?.zxid.toString(16)}`).toBe(true);
+  }
+}
+
+function expectEveryOmissionCounted({ stock, histories: [chosen] }: Conclusion): void {
+  const kept = new Set(historyOf(chosen && load(chosen)));
+  for (const copy of stock.copies) {
+    const missing = loggedBy(copy.server).filter((txn) => txn.effect !== 'none' && !kept.has(txn));
+    const reported = listOmissions(stock, chosen?.state, [copy]).reduce((sum, { writes }) => sum + writes.count, 0);
+    expect(reported, `the acknowledged writes of ${copy.server.name}`).toBeGreaterThanOrEqual(
+      missing.filter(isAcknowledgedWrite).length,
+    );
+    expect(reported, `the writes of ${copy.server.name}`).toBeLessThanOrEqual(missing.length);
+  }
+}
+
+/** Returns whether a log has lost writes that a failover cannot have left. */
+function showsLoss({ servers, leader }: Ensemble): boolean {
+  const served = new Set(historyOf(leader?.tree));
+  const hasStartedEmpty = historyOf(leader?.tree).every((txn) => txn.followsAccident);
+  return servers.some((server) => {
+    const lost = loggedBy(server).filter((txn) => isAcknowledgedWrite(txn) && !served.has(txn));
+    const spanMs = (lost.at(-1)?.timeMs ?? 0) - (lost[0]?.timeMs ?? 0);
+    return lost.length > 0 && (server.isObserver || hasStartedEmpty || spanMs > 4 * SYNC_LIMIT_MS);
+  });
+}
+
+/** Without the log, such a snapshot looks like the only remains of acknowledged writes, so the user has to choose. */
+const hasProposalOnlyInSnapshot = (server: Server): boolean =>
+  server.snapshots.some(({ tree }) =>
+    historyOf(tree).some((txn) => !txn.isAcknowledged && !loggedBy(server).includes(txn)),
+  );
+
+function checkHistories(accident: Accident, check: (conclusion: Conclusion) => void): void {
+  const failures: string[] = [];
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES; seed += 1) {
+    const ensemble = simulate(seed, accident);
+    try {
+      check(new Conclusion(ensemble));
+    } catch (error) {
+      failures.push([`ZKD_SEED=${seed}: ${String(error)}`, ...ensemble.events].join('\n  '));
+    }
+  }
+  const [shortest] = failures.sort((a, b) => a.length - b.length);
+  expect(failures.length, shortest).toBe(0);
+}
+
+describe('without a loss', { timeout: 600_000 }, () => {
+  it('there is no alarm, and the best copy has all acknowledged writes', () =>
+    checkHistories('nothing', (conclusion) => {
+      const { ensemble, histories, isAlarmed, stock } = conclusion;
+      expect(isAlarmed, 'an alarm').toBe(false);
+      expect(histories.map(load)).toEqual([expect.toSatisfy((tree) => tree === ensemble.leader?.tree)]);
+      const bare = stock.copies.filter(({ server }) => server.state === 'serving');
+      for (const server of bare)
+        expect(chooseCopy(stock, { named: { server } }).map(load)[0] === ensemble.leader?.tree, 'a name').toBe(true);
+      expectEveryOmissionCounted(conclusion);
+    }));
+
+  it('damaged files give one history, with all that can be replayed', () =>
+    checkHistories('damaged files', (conclusion) => {
+      const { ensemble, histories } = conclusion;
+      expectEveryStateIn(histories, ensemble);
+      if (ensemble.servers.some(hasProposalOnlyInSnapshot)) return;
+      expect(histories.length, 'the number of histories').toBeLessThanOrEqual(1);
+      expectEveryOmissionCounted(conclusion);
+    }));
+});
+
+describe.each<Accident>(['an emptied majority', 'a majority with older data'])(
+  'after %s',
+  { timeout: 600_000 },
+  (accident) => {
+    it('a loss that the files show is reported, every state can be chosen, and none is preferred silently', () =>
+      checkHistories(accident, (conclusion) => {
+        const { ensemble, histories, isAlarmed } = conclusion;
+        if (showsLoss(ensemble)) expect(isAlarmed, 'an alarm').toBe(true);
+        expectEveryStateIn(conclusion.offered, ensemble);
+        if (histories.length === 1) expectEveryOmissionCounted(conclusion);
+      }));
+  },
+);
