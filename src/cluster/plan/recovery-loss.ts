@@ -110,11 +110,14 @@ export function suggestOpening(
   const omissions = listOmissions(stock.members, kept, [copy]);
   const suggestListing = (period: readonly string[]): Suggestion =>
     advice`To list the writes: ${cmd`zkd znode history ${period} --from-volume ${to}`}`;
-  const periods = omissions.flatMap(({ writes }) => (writes.logged ? [formatHistoryArguments(writes) ?? []] : []));
-  const [branch] = chooseCopy(stock.members, { named: { server: copy, selector: omissions[0]?.writes.last } });
-  const [best] = branch ? [branch] : chooseCopy(stock.members, { named: { server: copy } });
-  const hasOtherData = best !== undefined && best.state !== kept;
-  const steps = [...periods.map(suggestListing), ...(hasOtherData ? [suggestRestoring(record, location, best)] : [])];
+  const periods = omissions
+    .map(({ writes }) => formatHistoryArguments(writes))
+    .filter((period) => period !== undefined);
+  const select = (selector?: bigint): LoadableCopy | undefined =>
+    chooseCopy(stock.members, { named: { server: copy, selector } })[0];
+  const branch = select(omissions[0]?.writes.last) ?? select();
+  const hasOtherData = branch !== undefined && branch.state !== kept;
+  const steps = [...periods.map(suggestListing), ...(hasOtherData ? [suggestRestoring(record, location, branch)] : [])];
   return steps.length > 0 ? joinSuggestions(steps, '. ') : suggestListing(['/', '--recursive']);
 }
 

@@ -3,6 +3,9 @@ import { counterOf, epochOf } from '../four-letter-words.js';
 import { maxZxid, snapshotZxidsOf, type Inventory } from './inventory.js';
 import type { LoggedRange } from './logged-range.js';
 
+/** Returns whether a zxid is the first one of a single server or of an ensemble. */
+export const isFirstTransaction = (zxid: bigint): boolean => counterOf(zxid) === 1n && epochOf(zxid) <= 1;
+
 export interface ListedRange {
   readonly range: LoggedRange;
   /** Whether the server may have logged transactions just before this range that were not read. */

@@ -52,7 +52,7 @@ export function mayHaveHiddenWrites(stock: Stock, state: DataState | undefined, 
 const formatPoint = (zxid: bigint, timeMs: number): string =>
   `${new Date(timeMs).toISOString().replace(/\.\d+/, '')} (${formatHex(zxid)})`;
 
-/** Returns a phrase such as "2 writes from 2026-12-27T04:34:52Z (0x100000041) to 2026-12-27T04:35:07Z (0x100000042)". */
+/** Returns a phrase such as "2 writes from 2026-12-27T04:34:52Z (0x41) to 2026-12-27T04:35:07Z (0x42)". */
 export function describeWrites({ count, isCountComplete, logged, last }: Writes): string {
   if (!logged) return `writes up to ${formatHex(last)}`;
   const amount = `${isCountComplete ? '' : 'at least '}${formatCount(count, 'write')}`;

@@ -1,6 +1,6 @@
 /** Finds the states that a server can load from its files. Pure. */
-import { counterOf, epochOf } from '../four-letter-words.js';
-import { listRanges, type ListedRange } from './epoch-starts.js';
+import { epochOf } from '../four-letter-words.js';
+import { isFirstTransaction, listRanges, type ListedRange } from './epoch-starts.js';
 import { maxZxid, rangesOf, snapshotZxidsOf, type Inventory, type SnapshotEntry, type Source } from './inventory.js';
 import type { Lineage } from './lineage.js';
 import type { LoggedRange } from './logged-range.js';
@@ -34,7 +34,7 @@ export interface Histories {
 export function listBases(inventory: Inventory): (SnapshotEntry | undefined)[] {
   const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
   const [oldest] = rangesOf(inventory);
-  const hasFirstTransaction = oldest !== undefined && counterOf(oldest.first) === 1n && epochOf(oldest.first) <= 1;
+  const hasFirstTransaction = oldest !== undefined && isFirstTransaction(oldest.first);
   return hasFirstTransaction && snapshots.at(-1)?.zxid !== 0n ? [...snapshots, undefined] : snapshots;
 }
 

@@ -5,7 +5,7 @@
  */
 import { compare } from '../../runtime/compare.js';
 import { epochOf, isTransaction } from '../four-letter-words.js';
-import { findEpochStarts } from './epoch-starts.js';
+import { findEpochStarts, isFirstTransaction } from './epoch-starts.js';
 import { allRangesOf, type Inventory, type SnapshotEntry, type Stamp } from './inventory.js';
 import { secondOf, timeAt, type LoggedRange } from './logged-range.js';
 
@@ -124,6 +124,8 @@ function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline): boolean {
   const next = other.ranges.find(({ last }) => last >= zxid);
   if (!next) return false;
   if (next.first <= zxid) return secondOf(timeAt(next, zxid)) < secondOf(timeMs);
+  // Logs that no longer reach back to the creation of their ensemble are further from it than clocks differ.
+  if (isFirstTransaction(zxid)) return timeAt(next, next.first) < timeMs;
   const toleranceMs = epochOf(next.first) === epochOf(zxid) ? MAX_CLOCK_STEP_MS : MAX_CLOCK_SKEW_MS;
   return timeAt(next, next.first) + toleranceMs < timeMs;
 }

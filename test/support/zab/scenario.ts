@@ -121,7 +121,7 @@ function continueWithLess(ensemble: Ensemble, lose: (server: Server) => void): v
   for (const server of majority) lose(server);
   ensemble.note('lost data on', majority);
   ensemble.hadAccident = true;
-  ensemble.nowMs += 600_000;
+  ensemble.nowMs += random.pick([0, 600_000]);
   for (let elections = 1 + random.below(3); elections > 0; elections -= 1) {
     ensemble.elect(majority);
     ensemble.write(random.below(6), { writeShare: random.pick([0, 0.7]) });
