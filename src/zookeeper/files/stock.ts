@@ -1,6 +1,6 @@
 /** Compares the copies of an ensemble's data that several sources have. Pure. */
 import { compare } from '../../runtime/compare.js';
-import { epochOf } from '../four-letter-words.js';
+import { counterOf, epochOf } from '../four-letter-words.js';
 import { collectEvidence, type KnownHistory } from './evidence.js';
 import { allRangesOf, maxZxid, rangesOf, type SnapshotEntry, type Source } from './inventory.js';
 import { Lineage } from './lineage.js';
@@ -167,7 +167,8 @@ export class Stock<S extends Source = Source> implements Histories {
       .flatMap(({ inventory }) => allRangesOf(inventory))
       .map((range) => {
         const { after, until } = select(this.timelines.of(range), range.last);
-        return sliceOf(range, after, until);
+        const hasPredecessor = counterOf(range.first) > 1n && after < range.first - 1n;
+        return { ...sliceOf(range, after, until), hasPredecessor };
       });
     const inSnapshots = copies
       .flatMap(({ inventory }) => inventory.snapshots)
@@ -182,7 +183,11 @@ export class Stock<S extends Source = Source> implements Histories {
   /** Returns the states that the snapshots of one copy reach with the logs of another, and that neither has alone. */
   combine(withSnapshots: Copy<S>, withLogs: Copy<S>): DataState[] {
     if (withSnapshots.state?.hasOwnGap || withLogs.isSuspect) return [];
+    const alone = [...withSnapshots.branches, ...withLogs.branches];
+    const isNew = (timeline: Timeline, zxid: bigint): boolean =>
+      alone.every((state) => zxid > this.#includedUntil(state, timeline, epochOf(zxid)));
     const ranges = rangesOf(withLogs.inventory);
+    if (!ranges.some((range) => isNew(this.timelines.of(range), range.last))) return [];
     // Only a log that is known to continue a snapshot belongs to the same history.
     const isContinued = (snapshot: SnapshotEntry): boolean => {
       const { zxid } = snapshot;
@@ -191,9 +196,8 @@ export class Stock<S extends Source = Source> implements Histories {
       return next.first <= zxid + 1n || this.lineageOf(this.timelines.of(next)).isKnownStart(zxid, next.first);
     };
     const snapshots = withSnapshots.inventory.snapshots.filter((each) => each.isIntact && isContinued(each)).reverse();
-    const alone = [...withSnapshots.branches, ...withLogs.branches];
-    return replayFrom(snapshots, { inventory: withLogs.inventory }, this).filter(
-      (state) => !alone.some((other) => this.#hasAll(other, { ...state, changes: [state.zxid] })),
+    return replayFrom(snapshots, { inventory: withLogs.inventory }, this).filter(({ timeline, zxid }) =>
+      isNew(timeline, zxid),
     );
   }
 }

@@ -258,3 +258,14 @@ describe('a tail of writes that the next epoch has left out', () => {
     expect(await bestOf([purged, withTail(200)])).toEqual([[1, zxid(2, 50)]]);
   });
 });
+
+it.each<[string, Files, boolean]>([
+  ['continue the state', { ...snapshot(zxid(1, 55)), ...log(zxid(1, 45), 20) }, true],
+  ['start after a purge', { ...snapshot(zxid(1, 75)), ...log(zxid(1, 70), 14) }, false],
+])(
+  'the number of missing writes is complete only if the logs have all of them: they %s',
+  async (_, files, isCountComplete) => {
+    const stock = await stockOf([FIRST_EPOCH, files]);
+    expect(listOmissions(stock, stock.copies[0]?.state)).toMatchObject([{ writes: { count: 14, isCountComplete } }]);
+  },
+);

@@ -150,12 +150,14 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
     return cause === undefined ? [] : { server, cause, emptyLog: findEmptyLog(server, stock) };
   });
   const hasReadAll = stock.copies.length >= Math.max(facts.voters, facts.servers.length);
-  if (damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
+  // An election would keep one history without asking.
+  const hasOneHistory = chooseCopy(stock).length <= 1;
+  if (hasOneHistory && damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
     return damaged.map(({ server, cause, emptyLog = '' }) =>
       dataFailure(cause, suggestSetAside(server, [emptyLog], facts), server.name),
     );
   const servers = damaged.map(({ server }) => server);
-  if (hasQuorumWithout(servers, facts)) {
+  if (hasOneHistory && hasQuorumWithout(servers, facts)) {
     const wait = advice`Bring the other members back first, and then run ${cmd`zkd doctor`} again`;
     const crashed = damaged.filter(({ server }) => !isResponding(server));
     return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));

@@ -13,7 +13,7 @@ export type Comparison = QuorumComparison<ExaminedCopy>;
 export const RESCUE = cmd`zkd cluster rescue --runbook recover.sh`;
 
 export function reportLoss({ copy: { server }, writes }: UnservedWrites<ExaminedCopy>): Finding {
-  const cause = `the quorum has lost writes: ${labelOf(server)} still has ${describeWrites(writes)}`;
+  const cause = `the quorum has lost writes that were probably acknowledged: ${labelOf(server)} still has ${describeWrites(writes)}`;
   const keepCurrent = `To keep the current data instead, copy the files of ${labelOf(server)} before a purge removes these writes`;
   const finding = fail(cause, RESCUE, ...(isAvailable(server) ? [keepCurrent] : []));
   return ranked(finding, { rank: 'data', explains: OUTAGE_SYMPTOMS });

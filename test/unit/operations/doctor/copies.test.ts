@@ -200,7 +200,20 @@ describe('a member that has received a snapshot in place of its last writes', ()
     });
     const loss = await examineTail(100);
     expect(loss.checks.find(({ id }) => id === 'copies')?.status).toBe('fail');
-    expect(JSON.stringify(loss.conclusion)).toContain('the quorum has lost writes: zk1:2181 still has 100 writes');
+    expect(JSON.stringify(loss.conclusion)).toContain('were probably acknowledged: zk1:2181 still has 100 writes');
     expect(String(loss.conclusion.nextSteps[0])).toBe('zkd cluster rescue --runbook recover.sh');
+  });
+
+  it('raises an alarm only after a loss if all servers are stopped', async () => {
+    const stepsAfter = async (tail: number) =>
+      (
+        await examine([
+          ['down', rejoined(tail)],
+          ['down', continued],
+          ['down', continued],
+        ])
+      ).conclusion.nextSteps.join();
+    expect(await stepsAfter(1)).not.toContain('rescue');
+    expect(await stepsAfter(100)).toContain('zkd cluster rescue');
   });
 });
