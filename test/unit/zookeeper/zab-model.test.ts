@@ -1,9 +1,11 @@
 /** A model of Zab knows which writes were acknowledged. It checks the comparison of copies on random histories. */
 import { describe, expect, it } from 'vitest';
 import { compareWithQuorum } from '../../../src/servers/copies/index.js';
+import { readRecentFiles, type Purpose } from '../../../src/servers/copies/recent-files.js';
 import { chooseCopy, listOmissions, Stock, type Branch, type Source } from '../../../src/zookeeper/files/index.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { SYNC_LIMIT_MS, type Ensemble } from '../../support/zab/ensemble.js';
+import { foldersOf } from '../../support/zab/folders.js';
 import { acknowledgedIn, isAcknowledgedWrite, listReplayable, loggedBy, replay } from '../../support/zab/ledger.js';
 import { simulate, type Accident } from '../../support/zab/scenario.js';
 import { historyOf, type Server, type Txn } from '../../support/zab/server.js';
@@ -13,22 +15,22 @@ const HISTORIES = isSoak ? 20_000 : 750;
 
 type ModelSource = Source & { readonly server: Server };
 
+function toSource(server: Server): ModelSource {
+  const { inventory, isObserver, state } = server;
+  return { server, inventory, isObserver, isServed: state === 'serving', syncLimitMs: SYNC_LIMIT_MS };
+}
+
+const isAlarmed = (stock: Stock<ModelSource>): boolean =>
+  compareWithQuorum(stock, ({ server }) => server.state === 'serving').lost.length > 0;
+
 /** What zkd concludes from the files of an ensemble. */
 class Conclusion {
   readonly stock: Stock<ModelSource>;
   readonly histories: Branch<ModelSource>[];
 
   constructor(readonly ensemble: Ensemble) {
-    const sources = ensemble.servers.map((server) => {
-      const { inventory, isObserver, state } = server;
-      return { server, inventory, isObserver, isServed: state === 'serving', syncLimitMs: SYNC_LIMIT_MS };
-    });
-    this.stock = new Stock(sources);
+    this.stock = new Stock(ensemble.servers.map(toSource));
     this.histories = chooseCopy(this.stock, { combines: 'always' });
-  }
-
-  get isAlarmed(): boolean {
-    return compareWithQuorum(this.stock, ({ server }) => server.state === 'serving').lost.length > 0;
   }
 
   /** The branches that zkd chooses, or whose names it prints. */
@@ -110,8 +112,8 @@ function checkHistories(accident: Accident, check: (conclusion: Conclusion) => v
 describe('without a loss', { timeout: 600_000 }, () => {
   it('there is no alarm, and the best copy has all acknowledged writes', () =>
     checkHistories('nothing', (conclusion) => {
-      const { ensemble, histories, isAlarmed, stock } = conclusion;
-      expect(isAlarmed, 'an alarm').toBe(false);
+      const { ensemble, histories, stock } = conclusion;
+      expect(isAlarmed(stock), 'an alarm').toBe(false);
       expect(histories.map(load)).toEqual([expect.toSatisfy((tree) => tree === ensemble.leader?.tree)]);
       const bare = stock.copies.filter(({ server }) => server.state === 'serving');
       for (const server of bare)
@@ -135,10 +137,25 @@ describe.each<Accident>(['an emptied majority', 'a majority with older data'])(
   (accident) => {
     it('a loss that the files show is reported, every state can be chosen, and none is preferred silently', () =>
       checkHistories(accident, (conclusion) => {
-        const { ensemble, histories, isAlarmed } = conclusion;
-        if (showsLoss(ensemble)) expect(isAlarmed, 'an alarm').toBe(true);
+        const { ensemble, histories, stock } = conclusion;
+        if (showsLoss(ensemble)) expect(isAlarmed(stock), 'an alarm').toBe(true);
         expectEveryStateIn(conclusion.offered, ensemble);
         if (histories.length === 1) expectEveryOmissionCounted(conclusion);
       }));
   },
 );
+
+describe.each<Purpose>(['check', 'recovery'])('the recent files that a %s reads', { timeout: 600_000 }, (purpose) => {
+  it('raise no alarm without a loss', async () => {
+    const alarms: number[] = [];
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES / 5; seed += 1) {
+      const sources = simulate(seed, 'nothing').servers.map(async (server) => {
+        const inventory = await readRecentFiles(foldersOf(server), purpose);
+        return { ...toSource(server), inventory };
+      });
+      const stock = new Stock(await Promise.all(sources));
+      if (isAlarmed(stock) || chooseCopy(stock).length > 1) alarms.push(seed);
+    }
+    expect(alarms).toEqual([]);
+  });
+});
