@@ -113,11 +113,13 @@ export function suggestOpening(
   const periods = omissions
     .map(({ writes }) => formatHistoryArguments(writes))
     .filter((period) => period !== undefined);
-  const select = (selector?: bigint): LoadableCopy | undefined =>
-    chooseCopy(stock.members, { named: { server: copy, selector } })[0];
-  const branch = select(omissions[0]?.writes.last) ?? select();
-  const hasOtherData = branch !== undefined && branch.state !== kept;
-  const steps = [...periods.map(suggestListing), ...(hasOtherData ? [suggestRestoring(record, location, branch)] : [])];
+  const hasOtherWrites = (state: DataState): boolean =>
+    omissions.length === 0 || stock.members.findOwnWrites(state, kept ? [kept] : [], [copy]) !== undefined;
+  const state = copy.branches.find((branch) => branch !== kept && hasOtherWrites(branch));
+  const steps = [
+    ...periods.map(suggestListing),
+    ...(state ? [suggestRestoring(record, location, { ...copy, state })] : []),
+  ];
   return steps.length > 0 ? joinSuggestions(steps, '. ') : suggestListing(['/', '--recursive']);
 }
 

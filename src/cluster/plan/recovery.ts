@@ -87,7 +87,7 @@ export function planRecovery(observed: ObservedEnsemble, stock: EnsembleStock, c
   });
   if (best.length > 1) throw divergedError(observed.name, stock, best, choice);
   const source: RecoverySource | undefined = best[0] ?? unread[0];
-  if (named && !source) throw unusableSourceError(observed.name, stock, formatBranchName(named.id, fromBranch), named);
+  if (named && !source) throw unusableSourceError(observed.name, stock, named, fromBranch);
   const trim = planTrim(source);
   const hasOtherWrites =
     listOmissions(
@@ -145,10 +145,8 @@ function planTrim(source: MemberCopy | undefined): Trim {
   if (!source?.state) return { files: [], needsSnapshot: source === undefined };
   const { snapshots, logs } = source.inventory;
   const { zxid, snapshot } = source.state;
-  // The older snapshots could be used to load a branch that was not chosen.
-  const keepsOlder = source.branches.length === 1;
   const removedSnapshots = snapshots
-    .filter((other) => !snapshot || other.zxid > snapshot.zxid || (other !== snapshot && !keepsOlder))
+    .filter((other) => !snapshot || other.zxid > snapshot.zxid)
     .map(({ name }) => ({ path: `${SNAPSHOT_FOLDER}/${name}`, keptBytes: 0 }));
   const shortenedLogs = logs.flatMap(({ name, ranges, end }) => {
     const kept = ranges.filter(({ last }) => last <= zxid);
@@ -193,8 +191,14 @@ function divergedError(
   });
 }
 
-function unusableSourceError(name: string, stock: EnsembleStock, source: string, { id }: MemberCopy): ZkdError {
-  const summary = `Ensemble "${name}" cannot continue from member ${source}, which has no data that a server can load`;
+function unusableSourceError(
+  name: string,
+  stock: EnsembleStock,
+  { id }: MemberCopy,
+  branch: bigint | undefined,
+): ZkdError {
+  const reason = branch === undefined ? 'has no data' : 'does not name exactly one branch';
+  const summary = `Ensemble "${name}" cannot continue from member ${formatBranchName(id, branch)}, which ${reason} that a server can load`;
   return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
     suggestions: ['Name another member, or run the same command without --from-member'],
     details: { cluster: name, member: id },

@@ -2,6 +2,7 @@
 import { describeCopy, Stock, zxidIn, type Copy, type Inventory, type Source } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
+import { compareWithQuorum, findElectionLoss } from '../../servers/copies/index.js';
 import { isVoter } from '../../servers/health/index.js';
 import {
   emptyProgress,
@@ -76,6 +77,15 @@ function toSource(member: MemberView, files: MemberFiles, progress: Progress): M
   const isSuspect = hasServedGap || (progress.suspects?.includes(id) ?? false);
   const role = { isVoter: isVoter(member), isObserver: !isVoter(member) };
   return { ...files, ...role, id, isServing, isServed: isServing || hasServedGap, isSuspect };
+}
+
+/** Returns whether the files show that a quorum has lost writes, or that no quorum can start with all of them. */
+export function hasLostWrites({ members }: EnsembleStock, quorum: number): boolean {
+  if (members.copies.some(({ isServing }) => isServing))
+    return compareWithQuorum(members, ({ isServing }) => isServing).lost.length > 0;
+  const damaged = members.copies.filter((copy) => copy.isVoter && copy.inventory.logs.at(-1)?.end === 'damaged');
+  const voters = members.copies.filter((copy) => copy.isVoter);
+  return voters.length - damaged.length < quorum || findElectionLoss(members) !== undefined;
 }
 
 /** Describes what a member has. The text completes "member 1: ...". */

@@ -124,7 +124,9 @@ export class HistoryScan {
   /** Returns whether the gap between the last replayable transaction and `next` overlaps the requested period. */
   isGapInPeriod(next: TransactionStamp | undefined): boolean {
     if (next && this.#isBeforePeriod(next)) return false;
-    return !this.#lastReplayable || !this.#isAfterPeriod(this.#lastReplayable);
+    const last = this.#lastReplayable;
+    // The gap starts with the next zxid.
+    return !last || !this.#isAfterPeriod({ zxid: last.zxid + 1n, timeMs: last.timeMs });
   }
 
   #isBeforePeriod(change: TransactionStamp): boolean {

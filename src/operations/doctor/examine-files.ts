@@ -26,11 +26,7 @@ export async function examineFiles(
   context: ExaminationContext,
 ): Promise<ServerFacts[]> {
   if (servers.some(({ isKeeper, status }) => isKeeper || status?.version?.startsWith('3.4.'))) return [...servers];
-  // `cluster status` compares the members of a managed ensemble.
-  const isManaged = servers.some(({ runtime }) => runtime?.ensemble !== undefined);
-  const comparison = servers.every(isAvailable) ? 'check' : 'recovery';
-  const purpose = isManaged ? 'restart' : comparison;
-  const selected = isManaged ? servers.filter(isResponding) : servers;
+  const purpose = servers.every(isAvailable) ? 'check' : 'recovery';
   const files = new Map<ServerFacts, FileFacts>();
   const examineAll = (group: readonly ServerFacts[]): Promise<unknown> =>
     settleAll(
@@ -39,8 +35,8 @@ export async function examineFiles(
       ),
     );
   // In the other order, a member that is catching up could seem to be ahead of the quorum.
-  await examineAll(selected.filter((server) => !isAvailable(server)));
-  await examineAll(selected.filter(isAvailable));
+  await examineAll(servers.filter((server) => !isAvailable(server)));
+  await examineAll(servers.filter(isAvailable));
   return servers.map((server) => ({ ...server, files: files.get(server) }));
 }
 

@@ -1,6 +1,8 @@
 /** Finds the data that a restart would lose, or that a quorum has lost. Pure. */
 import {
+  chooseCopy,
   describeCopy,
+  isNewBeginning,
   logsSince,
   maxZxid,
   rangesOf,
@@ -12,7 +14,7 @@ import {
   type Writes,
 } from '../../zookeeper/files/index.js';
 import { compare } from '../../runtime/compare.js';
-import { formatHex, isTransaction } from '../../zookeeper/index.js';
+import { epochOf, formatHex, isTransaction } from '../../zookeeper/index.js';
 
 /**
  * Returns why a server would not start with all of its data, or undefined if it would. `applied` is a zxid that the
@@ -67,8 +69,22 @@ export function compareWithQuorum<S extends Source>(
     if (!state) continue;
     // A log looks damaged where its server is writing, and has later transactions behind that point.
     const writes = stock.findMissingWrites(state, copy, isServing(copy) ? state.zxid : undefined);
-    if (writes) lost.push({ copy, writes });
+    // The source of a recovery keeps logs with the writes that the user has decided against.
+    const isSettled = writes && isServing(copy) && isNewBeginning(epochOf(writes.last), epochOf(state.zxid));
+    if (writes && !isSettled) lost.push({ copy, writes });
     for (const proposals of stock.findDroppedWrites(state, copy)) dropped.push({ copy, writes: proposals });
   }
   return { lost: lost.sort((a, b) => b.writes.count - a.writes.count), dropped };
+}
+
+/** Returns writes that could be recovered, but that would be lost if the servers were started and elected a leader. */
+export function findElectionLoss<S extends Source>(stock: Stock<S>): UnservedWrites<S> | undefined {
+  const states = stock.copies.flatMap(({ isObserver, latest }) => (isObserver ? [] : (latest ?? [])));
+  const [elected] = states.toSorted((a, b) => compare(b.zxid, a.zxid));
+  if (!elected) return undefined;
+  for (const { state, copy } of chooseCopy(stock)) {
+    const writes = stock.findMissingWrites(elected, copy) && stock.findOwnWrites(state, [elected], [copy]);
+    if (writes) return { copy, writes };
+  }
+  return undefined;
 }

@@ -15,12 +15,12 @@ import type { ServerFolders } from '../access/index.js';
 import { versionFoldersOf } from './server-folders.js';
 
 /**
- * - `restart` reads the newest intact snapshot, and the logs after it.
- * - `check` adds the logs around the recent elections, where a server keeps writes that its quorum has left out.
+ * - `check` reads what a restart needs: the newest intact snapshot, and the logs after it. It adds the logs around the
+ *   recent elections, where a server keeps writes that its quorum has left out.
  * - `recovery` also reads the older snapshots from which such writes can be loaded, and the logs around earlier
  *   elections, which a stopped server may have missed.
  */
-export type Purpose = 'restart' | 'check' | 'recovery';
+export type Purpose = 'check' | 'recovery';
 
 /** As many as a purge keeps by default. The files since the oldest of them count as recent. */
 const RECENT_SNAPSHOTS = 3;
@@ -35,7 +35,7 @@ export async function readRecentFiles(folders: ServerFolders, purpose: Purpose):
   const { logs } = await readInventory(openFiles(folders, 'datalog', logsIn(selected)));
   const followsUnread = (name: string): boolean => !selected.includes(allLogs[allLogs.indexOf(name) - 1] ?? name);
   const [oldest] = allLogs;
-  const needsOrigin = purpose !== 'restart' && oldest !== undefined && !selected.includes(oldest);
+  const needsOrigin = oldest !== undefined && !selected.includes(oldest);
   return {
     snapshots,
     logs: logs.map((log) => ({ ...log, followsUnread: followsUnread(log.name) })),
@@ -46,7 +46,6 @@ export async function readRecentFiles(folders: ServerFolders, purpose: Purpose):
 
 /** Selects by the names of the files, so an ensemble without a recent election costs no additional read. */
 function selectOlderLogs(logs: readonly string[], snapshots: readonly string[], purpose: Purpose): string[] {
-  if (purpose === 'restart') return [];
   const recentSnapshots = snapshots.slice(0, RECENT_SNAPSHOTS);
   const recent = logsSince(logs, zxidIn(recentSnapshots.at(-1) ?? null));
   const lastEpoch = Math.max(...[...recentSnapshots, ...recent].map((name) => epochOf(zxidIn(name))));

@@ -1,8 +1,9 @@
 /** Chooses the data with which to continue among the copies of several servers. All commands use this choice. Pure. */
 import { formatHex } from '../four-letter-words.js';
-import { maxZxid, zxidsOf, type Source } from './inventory.js';
+import { maxZxid, rangesOf, zxidsOf, type Source } from './inventory.js';
 import type { DataState } from './replay.js';
 import type { Copy, LoadableCopy, Stock } from './stock.js';
+import { includesZxid } from './zxid-ranges.js';
 
 /** One history in the files of a server. Its inventory has the files that it is loaded from. */
 export type Branch<S extends Source = Source> = LoadableCopy<S> & {
@@ -44,7 +45,7 @@ const selectorOf = ({ changes, zxid }: DataState): bigint => maxZxid(changes) ||
 
 /**
  * Returns the named branch, or else the one that has the writes of all others. If the histories have diverged, it
- * returns the best branch of each. It returns none if no data can be loaded.
+ * returns the best branch of each. It returns none if no data can be loaded, or if the name fits no single branch.
  */
 export function chooseCopy<S extends Source>(stock: Stock<S>, options: ChoiceOptions<S> = {}): Branch<S>[] {
   const { candidates = stock.copies, combines = 'never', named } = options;
@@ -74,7 +75,7 @@ function listBranches<S extends Source>(
   return [bare, ...others.map((branch) => ({ ...branch, selector: selectorOf(branch.state) }))];
 }
 
-/** A branch may have grown since it got its name, so any write that it includes selects it. */
+/** A branch may have grown since it got its name, so any transaction in its files selects it, unless others have it. */
 function selectBranch<S extends Source>(
   stock: Stock<S>,
   branches: readonly Branch<S>[],
@@ -82,7 +83,14 @@ function selectBranch<S extends Source>(
 ): Branch<S>[] {
   if (selector === undefined) return branches.slice(0, 1);
   const exact = branches.findLast(({ state }) => selectorOf(state) === selector);
-  return exact ? [exact] : stock.findBest(branches.filter(({ state }) => stock.includes(state, selector))).slice(0, 1);
+  if (exact) return [exact];
+  const isInFiles = ({ inventory }: Source): boolean =>
+    includesZxid(rangesOf(inventory), selector) ||
+    inventory.snapshots.some(({ lastChange }) => lastChange === selector);
+  const matches = stock.findBest(
+    branches.filter((branch) => isInFiles(branch) && stock.includes(branch.state, selector)),
+  );
+  return matches.length === 1 ? matches : [];
 }
 
 /** Returns whether a server could start from the files as they are, and would have the state. */

@@ -10,6 +10,8 @@ export interface KnownHistory {
   readonly committed: readonly bigint[];
   /** Set if the servers are known to have restarted with less data: the zxid from which they continued. */
   readonly restartedFrom?: bigint;
+  /** Set for a history that has replaced the recorded one, and has none of its transactions. */
+  readonly hasStartedOver?: boolean;
 }
 
 export interface Evidence extends KnownHistory {

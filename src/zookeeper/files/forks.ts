@@ -30,9 +30,9 @@ export const findFailover = (forks: readonly Fork[], zxid: bigint): Fork | undef
 
 /** Returns the forks, starting with the earliest. */
 export function findForks(evidence: Evidence): Fork[] {
-  const { starts, snapshots, reached, restartedFrom, verifiedEpoch } = evidence;
+  const { starts, snapshots, reached, restartedFrom, verifiedEpoch, hasStartedOver } = evidence;
   const epochs = new Set([...starts.keys(), ...snapshots.map(({ zxid }) => epochOf(zxid))]);
-  const forks: Fork[] = [];
+  const forks: Fork[] = hasStartedOver ? [{ epoch: 0, from: 0n, isLoss: true }] : [];
   for (const epoch of [...epochs].sort((a, b) => a - b)) {
     const from = starts.get(epoch) ?? inferStart(epoch, forks, evidence);
     if (from === undefined || !reached.some((zxid) => leavesOut({ epoch, from }, zxid))) continue;

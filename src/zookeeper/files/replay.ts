@@ -1,9 +1,10 @@
 /** Finds the states that a server can load from its files. Pure. */
 import { epochOf } from '../four-letter-words.js';
-import { isFirstTransaction, listRanges, type ListedRange } from './epoch-starts.js';
+import { findEpochStarts, isFirstTransaction, listRanges, type ListedRange } from './epoch-starts.js';
 import { maxZxid, rangesOf, snapshotZxidsOf, type Inventory, type SnapshotEntry, type Source } from './inventory.js';
 import type { Lineage } from './lineage.js';
 import type { LoggedRange } from './logged-range.js';
+import { isNewBeginning } from './restore-log.js';
 import type { Timeline, Timelines } from './timeline.js';
 
 /** The data that a server can load from one snapshot and the logs after it. */
@@ -46,6 +47,15 @@ export function replayFrom(
 ): DataState[] {
   const ranges = listRanges(source.inventory).filter(({ isBehindDamage }) => !isBehindDamage);
   return snapshots.map((snapshot) => replay(snapshot, ranges, source, histories));
+}
+
+/** The source of a recovery keeps the files of the branches that the user has decided against. */
+export function skipRejected(states: readonly DataState[], { inventory }: Source): readonly DataState[] {
+  const recovery = findEpochStarts(inventory).findLast(({ range, from }) =>
+    isNewBeginning(epochOf(from), epochOf(range.first)),
+  );
+  const recovered = states.filter(({ zxid }) => recovery && zxid >= recovery.range.first);
+  return recovered.length > 0 ? recovered : states;
 }
 
 function replay(

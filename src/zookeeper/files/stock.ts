@@ -5,7 +5,7 @@ import { collectEvidence, type KnownHistory } from './evidence.js';
 import { allRangesOf, maxZxid, rangesOf, type SnapshotEntry, type Source } from './inventory.js';
 import { Lineage } from './lineage.js';
 import { sliceOf, type LoggedRange } from './logged-range.js';
-import { listBases, replayFrom, type DataState, type Histories } from './replay.js';
+import { listBases, replayFrom, skipRejected, type DataState, type Histories } from './replay.js';
 import { Timelines, type Timeline } from './timeline.js';
 import { sumUpWrites, type Writes } from './writes.js';
 
@@ -50,7 +50,7 @@ export class Stock<S extends Source = Source> implements Histories {
     this.timelines = new Timelines(sources.map(({ inventory }) => inventory));
     this.copies = sources.map((source) => {
       // A server that has followed a leader with less data may still have its own files, so every snapshot is tried.
-      const states = replayFrom(listBases(source.inventory), source, this);
+      const states = skipRejected(replayFrom(listBases(source.inventory), source, this), source);
       const branches = this.findBranches(states.map((state) => ({ state }))).map(({ state }) =>
         this.#withEarlierChanges(state, states),
       );
@@ -66,11 +66,19 @@ export class Stock<S extends Source = Source> implements Histories {
   }
 
   lineageOf(timeline: Timeline): Lineage {
-    const isRelated = (file: LoggedRange | SnapshotEntry): boolean =>
-      !this.timelines.areUnrelated(timeline, this.timelines.of(file));
-    const lineage = this.#lineages.get(timeline) ?? new Lineage(collectEvidence(this.#sources, this.#known, isRelated));
+    const lineage = this.#lineages.get(timeline) ?? this.#createLineage(timeline);
     this.#lineages.set(timeline, lineage);
     return lineage;
+  }
+
+  #createLineage(timeline: Timeline): Lineage {
+    const { timelines } = this;
+    const isRelated = (file: LoggedRange | SnapshotEntry): boolean =>
+      !timelines.areUnrelated(timeline, timelines.of(file));
+    // The recorded zxids mean other transactions in a history that has used them again.
+    const hasStartedOver = this.#known.committed.length > 0 && timelines.hasStartedOver(timeline);
+    const known = hasStartedOver ? { committed: [], hasStartedOver } : this.#known;
+    return new Lineage(collectEvidence(this.#sources, known, isRelated));
   }
 
   /**

@@ -47,6 +47,12 @@ export class Timelines {
     return this.#unrelated.get(a)?.has(b) ?? false;
   }
 
+  /** Returns whether an unrelated history is older than this one. */
+  hasStartedOver(timeline: Timeline): boolean {
+    const startMs = (each: Timeline): number => startOfTimeline(each)?.timeMs ?? NaN;
+    return [...(this.#unrelated.get(timeline) ?? [])].some((other) => startMs(other) < startMs(timeline));
+  }
+
   /** A snapshot belongs to the logs that lead to it or continue it, preferably those of its own server. */
   #assignSnapshots(inventory: Inventory, timelines: readonly Timeline[]): void {
     const ranges = allRangesOf(inventory);

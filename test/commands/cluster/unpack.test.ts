@@ -190,6 +190,17 @@ describe('unpacking copies whose next epoch has left out some writes', () => {
     expect(await readLog('log.100000001')).toHaveLength(4);
   });
 
+  it('prints a command that lists the dropped writes without an error about the gap after them', async () => {
+    const { document } = await unpack(...(await copies({ continued, rejoined: rejoined(2) })));
+    const [{ listCommand }] = document['omitted'] as [{ listCommand: string }];
+    const { stdout, exitCode } = await runCommand(
+      'znode:history',
+      listCommand.split(' ').slice(3),
+      new Error('No engine'),
+    );
+    expect([stdout.match(/changed/g)?.length, exitCode]).toEqual([2, 0]);
+  });
+
   it('lists both branches of a server after a loss, and can use each', async () => {
     const flags = [...(await copies({ continued, rejoined: rejoined(100) })), '--accept-data-loss'];
     const choices = [at('rejoined'), `${at('rejoined')}@0x20000000a`];
@@ -201,6 +212,14 @@ describe('unpacking copies whose next epoch has left out some writes', () => {
     for (const selection of [...choices.map((choice) => ['--choose', choice]), ['--before', '0x100000050']])
       zxids.push((await unpack(...flags, ...selection, '--dry-run')).document['zxid']);
     expect(zxids).toEqual(['0x100000066', '0x20000000a', '0x10000004f']);
+  });
+
+  it('needs no other consent for the name of a branch, and rejects a name that fits none or both', async () => {
+    const flags = [...(await copies({ continued, rejoined: rejoined(100) })), '--dry-run', '--choose'];
+    const exitCodes = [];
+    for (const zxid of ['0x20000000a', '0x20000000', '0x100000001'])
+      exitCodes.push((await unpack(...flags, `${at('rejoined')}@${zxid}`)).exitCode);
+    expect(exitCodes).toEqual([0, 12, 12]);
   });
 
   it('measures the tail with the settings of the servers', async () => {

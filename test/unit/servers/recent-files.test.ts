@@ -28,7 +28,12 @@ const inEpoch = (epoch: bigint, count: number): bigint[] =>
 const OLD = [1n, 2n, 3n, 4n, 5n, 6n].flatMap((epoch) => inEpoch(epoch, 50));
 
 it('the check of an old server adds only the start of its oldest log to what a restart needs', async () => {
-  expect(await listRead(OLD, 'check')).toEqual([...(await listRead(OLD, 'restart')), 'log.100000001']);
+  expect(await listRead(OLD, 'check')).toEqual([
+    'snapshot.600000310',
+    'log.600000301',
+    'log.600000311',
+    'log.100000001',
+  ]);
 });
 
 it('the check of a server reads the logs around a recent election, but only one snapshot', async () => {

@@ -194,6 +194,15 @@ describe('members that were emptied, and have written with the same zxids again'
     ]);
   });
 
+  it('are one history, although the record has a restart after their first epoch', async () => {
+    const restarted = { ...emptied, ...logAt(61, zxid(2, 1)) };
+    const original = { ...EMPTY, ...logAt(1, zxid(1, 1)), ...logAt(2, zxid(1, 3)) };
+    expect(await bestOf([restarted, original, emptied], { committed: [zxid(1, 1)], restartedFrom: 0n })).toEqual([
+      [2, zxid(1, 4)],
+      [1, zxid(2, 2)],
+    ]);
+  });
+
   it('do not let a copy without logs hide that there are two histories', async () => {
     const ahead = { ...survivor, ...logAt(3, zxid(3, 1)) };
     const best = await bestOf([ahead, { ...emptied, ...logAt(61, zxid(2, 1)) }, snapshot(zxid(3, 2))]);
@@ -218,10 +227,11 @@ describe('a tail of writes that the next epoch has left out', () => {
     expect([best?.id, best?.state.zxid, others]).toEqual([2, zxid(2, 25), []]);
     expect(listOmissions(stock, best?.state)).toMatchObject([{ kind: 'dropped', writes: { count: 3 } }]);
     const select = (selector?: bigint) => selectFromSecond(stock, selector);
-    expect([undefined, zxid(1, 13), zxid(2, 7), zxid(2, 99)].map(select)).toEqual([
+    expect([undefined, zxid(1, 13), zxid(2, 7), zxid(2, 99), 0x999n].map(select)).toEqual([
       zxid(2, 25),
       zxid(1, 13),
       zxid(2, 25),
+      undefined,
       undefined,
     ]);
   });
@@ -251,6 +261,11 @@ describe('a tail of writes that the next epoch has left out', () => {
     const stock = await stockOf([leader, { ...withTail(3), ...damaged, ...log(zxid(2, 1), 20) }]);
     expect(stock.copies[1]?.state?.zxid).toBe(zxid(1, 13));
     expect(chooseCopy(stock, { combines: 'always' })).toMatchObject([{ state: { zxid: zxid(2, 20) } }]);
+  });
+
+  it('is not offered again after a recovery has chosen the other branch', async () => {
+    expect(await bestOf([continued, { ...rejoined(100), ...log(zxid(1002, 1), 1) }])).toEqual([[2, zxid(1002, 1)]]);
+    expect(await bestOf([continued, { ...rejoined(100), ...snapshot(zxid(1002, 1), zxid(2, 25)) }])).toHaveLength(2);
   });
 
   it('is not invented by a server whose received snapshot was purged', async () => {

@@ -5,6 +5,7 @@ import { rejectOtherRecovery } from '../../apply/process-lock.js';
 import { warnAboutRecordProblem } from '../../gather/recover-record.js';
 import { prepareRecovery } from '../../gather/recovery.js';
 import { readLockouts } from '../../gather/rotation.js';
+import { takeStock } from '../../gather/stock.js';
 import { checkMemberData } from '../../gather/unusable-data.js';
 import type { ActionContext } from '../../../action-context.js';
 import { findLostVoters } from '../../health/checks/diagnose.js';
@@ -19,7 +20,8 @@ import { requireAvailableHosts } from '../../placement/seed-record.js';
 import { keepSecure } from '../../plan/lost-record.js';
 import { refuseUnfinishedRestore } from '../../plan/plan-guards.js';
 import type { PreparedRecovery } from '../../plan/recovery.js';
-import { listStock, type EnsembleStock } from '../../plan/stock.js';
+import { hasLostWrites, listStock, type EnsembleStock } from '../../plan/stock.js';
+import { topologyOf } from '../../topology/topology-of.js';
 import { waitUntilIdle } from '../wait-until-idle.js';
 
 export interface RescueRequest {
@@ -74,10 +76,17 @@ export async function planRescue(
   }
   if (!isServing) requireAvailableHosts(record, observed.hosts ?? []);
   const isNeeded = check.needsRecovery || voters.length - lost.length < quorumOf(voters.length);
-  if (!isNeeded) throw rescueNotNeededError(name, voters.length, lost);
+  const showsLoss = (stock: EnsembleStock): boolean => hasLostWrites(stock, quorumOf(voters.length));
+  // The progress record knows nothing of the writes since zkd last ran. On a swarm, zkd cannot read the files.
+  const readStock = (): Promise<EnsembleStock> =>
+    takeStock({ record, view: check.view, progress: check.running.progress, timeoutMs }, context);
+  const mayBeNeeded = isNeeded || (topologyOf(record.settings).hasFileAccess && showsLoss(await readStock()));
+  if (!mayBeNeeded) throw rescueNotNeededError(name, voters.length, lost);
   const choice = { command: 'rescue', fromMember, fromBranch, timeoutMs } as const;
   const recovery = await prepareRecovery(record, check, choice, context);
   const { source, stock } = recovery.planned;
+  // A member that was catching up can seem to be ahead of the quorum once.
+  if (!isNeeded && !showsLoss(stock)) throw rescueNotNeededError(name, voters.length, lost);
   if (!source || source.state?.zxid === 0n) throw noDataLeftError(name, stock);
   const rotatesKeys = desiredMembers(record).length > 1 || keyStateOf(record.security).isExposed;
   return { lost, recovery, lockouts: rotatesKeys ? await readLockouts(observed, context) : [] };

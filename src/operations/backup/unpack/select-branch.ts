@@ -53,6 +53,12 @@ export function selectBranch(
   const [best, ...others] = covering.length === 1 ? covering : histories;
   if (best && others.length === 0) return best;
   const lines = candidates.map((copy) => `  ${copy.name}: ${describeCopy(copy)}`);
+  if (named?.selector !== undefined) {
+    const summary = `"${choice}" does not name exactly one branch that a server can load:`;
+    throw new ZkdError('refused', [summary, ...lines].join('\n'), {
+      suggestions: ['Run the same command without --choose, which prints the names of the branches'],
+    });
+  }
   if (!best) {
     const finding = choice === undefined ? 'None of the copies has data' : `"${choice}" has no data`;
     throw new ZkdError('refused', [`${finding} that a server can load:`, ...lines].join('\n'), {

@@ -46,7 +46,7 @@ const dataFailure = (cause: string, fixes: readonly Suggestion[], server?: strin
 
 export const checkCopies: OptionalCheck = (facts) => {
   const { servers } = facts;
-  if (servers.some(({ runtime, files }) => runtime?.ensemble !== undefined || !files)) return undefined;
+  if (servers.some(({ files }) => !files)) return undefined;
   const stock: Copies = new Stock(
     servers.flatMap((server) => {
       const copy = ifAvailable(server.files?.copy);
@@ -54,10 +54,12 @@ export const checkCopies: OptionalCheck = (facts) => {
     }),
   );
   const comparison = compareWithQuorum(stock, ({ server }) => isAvailable(server));
-  const [loss] = comparison.lost;
+  const loss = reportLoss(stock, comparison, facts);
+  // `cluster status` finds the damaged members of a managed ensemble.
+  if (servers.some(({ runtime }) => runtime?.ensemble !== undefined)) return loss;
   if (servers.every(isAvailable) && !loss) return checkServedCopies(stock, comparison, facts);
   const adviseOnDamage = servers.some(isAvailable) ? adviseWithQuorum : adviseWithoutQuorum;
-  const parts = loss ? [reportLoss(loss)] : adviseOnDamage(stock, facts);
+  const parts = loss ? [loss] : adviseOnDamage(stock, facts);
   if (parts.length === 0 && stock.copies.length === 0) return undefined;
   const listing = listCopies(stock, comparison, facts);
   const severity = parts.some(({ status }) => status === 'fail') ? fail : warn;
@@ -150,14 +152,12 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
     return cause === undefined ? [] : { server, cause, emptyLog: findEmptyLog(server, stock) };
   });
   const hasReadAll = stock.copies.length >= Math.max(facts.voters, facts.servers.length);
-  // An election would keep one history without asking.
-  const hasOneHistory = chooseCopy(stock).length <= 1;
-  if (hasOneHistory && damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
+  if (damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
     return damaged.map(({ server, cause, emptyLog = '' }) =>
       dataFailure(cause, suggestSetAside(server, [emptyLog], facts), server.name),
     );
   const servers = damaged.map(({ server }) => server);
-  if (hasOneHistory && hasQuorumWithout(servers, facts)) {
+  if (hasQuorumWithout(servers, facts)) {
     const wait = advice`Bring the other members back first, and then run ${cmd`zkd doctor`} again`;
     const crashed = damaged.filter(({ server }) => !isResponding(server));
     return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));

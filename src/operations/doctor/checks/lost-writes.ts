@@ -1,8 +1,14 @@
 /** Reports the writes that are in the files of a server, but not in the data of the quorum. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { QuorumComparison, ServerCopy, UnservedWrites } from '../../../servers/copies/index.js';
-import { describeOmission, describeWrites, formatBranchName } from '../../../zookeeper/files/index.js';
+import {
+  findElectionLoss,
+  type QuorumComparison,
+  type ServerCopy,
+  type UnservedWrites,
+} from '../../../servers/copies/index.js';
+import { describeOmission, describeWrites, formatBranchName, type Stock } from '../../../zookeeper/files/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
+import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, type Finding } from '../finding.js';
 import { isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
@@ -12,10 +18,24 @@ export type Comparison = QuorumComparison<ExaminedCopy>;
 
 export const RESCUE = cmd`zkd cluster rescue --runbook recover.sh`;
 
-export function reportLoss({ copy: { server }, writes }: UnservedWrites<ExaminedCopy>): Finding {
-  const cause = `the quorum has lost writes that were probably acknowledged: ${labelOf(server)} still has ${describeWrites(writes)}`;
+/** Returns the failure for writes that the quorum has lost, or that the next one would lose. */
+export function reportLoss(
+  stock: Stock<ExaminedCopy>,
+  { lost }: Comparison,
+  { servers, voters }: Facts,
+): Finding | undefined {
+  const hasQuorum = servers.some(isAvailable);
+  const loss = hasQuorum ? lost[0] : findElectionLoss(stock);
+  if (!loss) return undefined;
+  const { server, isObserver } = loss.copy;
+  const hasAllVoters = stock.copies.filter((copy) => !copy.isObserver).length >= voters;
+  if (!hasQuorum && isObserver && !hasAllVoters) return undefined;
+  const subject = hasQuorum ? 'the quorum has lost' : 'the next election would lose';
+  const cause = `${subject} writes that were probably acknowledged: ${labelOf(server)} still has ${describeWrites(loss.writes)}`;
+  const ensemble = server.runtime?.ensemble;
+  const rescue = ensemble === undefined ? RESCUE : cmd`zkd cluster rescue ${ensemble}`;
   const keepCurrent = `To keep the current data instead, copy the files of ${labelOf(server)} before a purge removes these writes`;
-  const finding = fail(cause, RESCUE, ...(isAvailable(server) ? [keepCurrent] : []));
+  const finding = fail(cause, rescue, ...(isAvailable(server) ? [keepCurrent] : []));
   return ranked(finding, { rank: 'data', explains: OUTAGE_SYMPTOMS });
 }
 

@@ -217,3 +217,29 @@ describe('a member that has received a snapshot in place of its last writes', ()
     expect(await stepsAfter(100)).toContain('zkd cluster rescue');
   });
 });
+
+describe('an observer with writes that no voter has', () => {
+  const examineObserver = async (voters: Server, observer: Server[0], runtime?: object) => {
+    const servers = await Promise.all([voters, voters, voters, [observer, upTo(9)] as const].map(toFacts));
+    Object.assign(servers[3]?.files?.copy ?? {}, { isObserver: true });
+    const report = createReport(
+      factsWith({}, { servers: servers.map((server) => ({ ...server, runtime }) as ServerFacts) }),
+    );
+    return report.conclusion.nextSteps.map(String);
+  };
+
+  it('leads to a rescue before the voters start', async () => {
+    expect(await examineObserver(['down', upTo(5)], 'down')).toEqual(['zkd cluster rescue --runbook recover.sh']);
+  });
+
+  it('leads to a rescue in an ensemble that zkd manages', async () => {
+    const runtime = { ...HEALTHY.runtime, ensemble: 'zk' };
+    expect((await examineObserver(['serving', upTo(5)], 'down', runtime))[0]).toBe('zkd cluster rescue zk');
+  });
+});
+
+it('writes that a recovery has left out raise no alarm afterwards', async () => {
+  const recovered: Server = ['serving', { ...upTo(200), 'snapshot.3e900000005': snapshotOf('', { mzxid: FIRST }) }];
+  const { checks } = await examine([recovered, recovered, recovered]);
+  expect(checks.find(({ id }) => id === 'copies')).toBeUndefined();
+});

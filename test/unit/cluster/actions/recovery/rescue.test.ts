@@ -67,6 +67,12 @@ async function createObserved(last: number): Promise<World> {
 }
 
 describe('a rescue with an observer', () => {
+  it('is possible if only its files show that the stopped voters have lost writes', async () => {
+    const world = await createObserved(33);
+    await world.stop();
+    expect(await rescueIn(world, { dryRun: true })).toMatchObject({ from: 4, lost: [] });
+  });
+
   it('continues with its data if that is the most recent, and keeps the numbers of both roles', async () => {
     const world = await createObserved(33);
     await loseData(world, [1, 3]);
