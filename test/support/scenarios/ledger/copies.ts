@@ -1,0 +1,45 @@
+/** Copies of the files that an accident has left, and what `cluster unpack` makes of them. */
+import { rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { zkd } from '../../zkd.js';
+import { copyFiles, searchFiles } from './files.js';
+import { SYNC_LIMIT, TICK_TIME_MS, type Servers } from './servers.js';
+
+export interface Unpacked {
+  readonly exitCode: number;
+  readonly output: string;
+  /** The names of the writes in the prepared files. */
+  readonly tree: ReadonlySet<string>;
+}
+
+export class Copies {
+  private constructor(
+    private readonly parent: string,
+    readonly folders: readonly string[],
+  ) {}
+
+  /** Copies the files of each server into a folder with the name under which a recovery offers that server. */
+  static async take(servers: Servers, parent: string): Promise<Copies> {
+    const folders: string[] = [];
+    for (const server of servers.all) {
+      const folder = join(parent, servers.cluster === undefined ? server.container : String(server.id));
+      await copyFiles(server, folder);
+      folders.push(folder);
+    }
+    return new Copies(parent, folders);
+  }
+
+  /** Prepares the data as a runbook does. `choice` is a name from the output of any recovery of these servers. */
+  async unpack(choice?: string): Promise<Unpacked> {
+    const prepared = join(this.parent, 'prepared');
+    const { exitCode, stdout, stderr } = await zkd([
+      ...['cluster', 'unpack', '--accept-data-loss', '--data-dir', prepared],
+      ...['--set', `tickTime=${TICK_TIME_MS}`, '--set', `syncLimit=${SYNC_LIMIT}`],
+      ...this.folders.flatMap((folder) => ['--from-dir', folder]),
+      ...(choice === undefined ? [] : ['--choose', join(this.parent, basename(choice))]),
+    ]);
+    const tree = exitCode === 0 ? searchFiles(prepared) : new Set<string>();
+    rmSync(prepared, { recursive: true, force: true });
+    return { exitCode, output: `${stdout}\n${stderr}`.trim(), tree };
+  }
+}
