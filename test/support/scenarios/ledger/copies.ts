@@ -1,9 +1,14 @@
 /** Copies of the files that an accident has left, and what `cluster unpack` makes of them. */
 import { rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { expect } from 'vitest';
+import { splitWords } from '../../../../src/cli/shell/words.js';
 import { zkd } from '../../zkd.js';
+import { writesIn } from '../drill-recovery.js';
 import { copyFiles, searchFiles } from './files.js';
 import { SYNC_LIMIT, TICK_TIME_MS, type Servers } from './servers.js';
+
+const PARTIAL = 9;
 
 export interface Unpacked {
   readonly exitCode: number;
@@ -29,6 +34,11 @@ export class Copies {
     return new Copies(parent, folders);
   }
 
+  /** Returns the names of the writes in all logs, including those behind damage. */
+  searchLogs(): Set<string> {
+    return searchFiles(this.parent, ['log.']);
+  }
+
   /** Prepares the data as a runbook does. `choice` is a name from the output of any recovery of these servers. */
   async unpack(choice?: string): Promise<Unpacked> {
     const prepared = join(this.parent, 'prepared');
@@ -42,4 +52,16 @@ export class Copies {
     rmSync(prepared, { recursive: true, force: true });
     return { exitCode, output: `${stdout}\n${stderr}`.trim(), tree };
   }
+}
+
+/** Runs the commands with which an output offers to list the writes that it leaves out, and returns their names. */
+export async function listOmittedWrites(output: string): Promise<Set<string>> {
+  const names: string[] = [];
+  for (const [, command = ''] of output.matchAll(/^to list them: zkd (.*)/gm)) {
+    const { exitCode, stdout, stderr } = await zkd(splitWords(command).map(({ text }) => text));
+    // A gap follows each dropped tail, so the history may count as incomplete.
+    expect([0, PARTIAL], `${command}\n${stderr}`).toContain(exitCode);
+    names.push(...writesIn(stdout));
+  }
+  return new Set(names);
 }

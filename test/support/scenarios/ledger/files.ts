@@ -21,14 +21,16 @@ export async function copyFiles({ container }: Server, folder: string): Promise<
   await Promise.all(['/data', '/datalog'].map((source) => docker('cp', `${container}:${source}`, folder)));
 }
 
-const readFiles = (folder: string, prefix: 'log.' | 'snapshot.'): Buffer[] =>
+type Prefix = 'log.' | 'snapshot.';
+
+const readFiles = (folder: string, prefix: Prefix): Buffer[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => /(^|\/)version-2\//.test(path) && basename(path).startsWith(prefix))
     .map((path) => readFileSync(join(folder, path)));
 
 /** Returns the names of all writes that appear in the snapshots and logs below a folder. */
-export function searchFiles(folder: string): Set<string> {
-  const files = [...readFiles(folder, 'snapshot.'), ...readFiles(folder, 'log.')];
+export function searchFiles(folder: string, prefixes: readonly Prefix[] = ['snapshot.', 'log.']): Set<string> {
+  const files = prefixes.flatMap((prefix) => readFiles(folder, prefix));
   return new Set(files.flatMap((file) => writesIn(file.toString('latin1'))));
 }
 

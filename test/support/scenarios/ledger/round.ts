@@ -8,7 +8,7 @@ import { fetchStatus } from '../../scenario.js';
 import { generatePlan } from '../drill-rounds.js';
 import { ACCIDENTS, type Accident, type Outcome } from './accidents.js';
 import { Client, readTree } from './client.js';
-import { Copies } from './copies.js';
+import { Copies, listOmittedWrites, type Unpacked } from './copies.js';
 import { findBestStates, findMissing, summarize, type State } from './files.js';
 import { AdviceFollower, listChoices, listCommands, REFUSED, type Diagnosis } from './operator.js';
 import { EVENTS, FAILOVERS, growFromStandalone, type Scene } from './past.js';
@@ -164,18 +164,28 @@ export class Round {
   }
 
   /** Checks that `unpack` prepares or offers each of the best states, and prompts only after a loss. */
-  async #checkUnpack({ outcome, copies, best, required }: Truth): Promise<void> {
+  async #checkUnpack(truth: Truth): Promise<void> {
+    const { outcome, copies, best } = truth;
     const { exitCode, output, tree } = await copies.unpack();
     this.#note([`$ zkd cluster unpack: exit code ${exitCode}`, ...output.split('\n')].join('\n  '));
     expect(outcome.kind === 'loss' ? [0, REFUSED] : [0], 'the exit code of unpack').toContain(exitCode);
-    if (exitCode === 0) expect(summarize(findMissing(required, tree)), 'writes that unpack omits').toBe('none');
-    if (exitCode === 0 && outcome.kind === 'outage' && findMissing(this.client.ledger, tree).length > 1)
-      expect(output, 'unpack counts the lost writes').toMatch(/^loss: .*\b\d+ writes?\b/m);
+    if (exitCode === 0) await this.#checkPreparedData({ exitCode, output, tree }, truth);
     const trees = [tree];
     for (const choice of listChoices(output)) trees.push((await copies.unpack(choice)).tree);
     const unreachable = best.filter((state) => trees.every((each) => findMissing(state, each).length > 0));
     const descriptions = unreachable.map((state) => summarize(state.map(({ name }) => name)));
     expect(descriptions, 'replayable states that unpack neither prepares nor offers').toEqual([]);
+  }
+
+  /** Checks that the data has the required writes, and that the output accounts for the others in the logs. */
+  async #checkPreparedData({ output, tree }: Unpacked, { outcome, copies, required }: Truth): Promise<void> {
+    expect(summarize(findMissing(required, tree)), 'required writes that unpack omits').toBe('none');
+    const logged = copies.searchLogs();
+    const omitted = this.client.ledger.filter(({ name }) => logged.has(name) && !tree.has(name));
+    const unlisted = findMissing(omitted, await listOmittedWrites(output));
+    expect(summarize(unlisted), 'omitted writes that no suggested command lists').toBe('none');
+    if (outcome.kind === 'outage' && omitted.length > 0)
+      expect(output, 'unpack counts the lost writes').toMatch(/^loss: .*\b\d+ writes?\b/m);
   }
 
   async #checkAdvice(servers: Servers, truth: Truth): Promise<void> {
