@@ -25,7 +25,12 @@ const MAX_BASE_NAME_LENGTH = 25;
 export function describeOutcome(subject: string, recovery: Recovery): string[] {
   const isInexact = !recovery.isProvisional && recovery.source?.state?.isExact === false;
   const inexact = 'A snapshot alone is not exact: it has only parts of the writes that were made while it was written';
-  return [`${subject} with ${describeSource(recovery)}`, describeLostWrites(recovery), ...(isInexact ? [inexact] : [])];
+  return [
+    `${subject} with ${describeSource(recovery)}`,
+    ...describeCertainLoss(recovery),
+    describeLostWrites(recovery),
+    ...(isInexact ? [inexact] : []),
+  ];
 }
 
 /** Returns the sentences about a recovery that has not started, including the files that it would set aside. */
@@ -39,6 +44,12 @@ export const previewOutcome = (subject: string, recovery: Recovery): string[] =>
 /** Returns the warning of a dry run. */
 export const previewRecovery = (name: string, recovery: Recovery): string =>
   previewOutcome(`Ensemble "${name}" would continue`, recovery).join('. ');
+
+function describeCertainLoss({ source, isProvisional, stock: { members } }: Recovery): string[] {
+  const writes =
+    isProvisional || source?.isUnread ? undefined : members.findMissingWrites(source?.state, members.copies);
+  return writes ? [`It loses ${describeWrites(writes)}`] : [];
+}
 
 function describeLostWrites({ source, isProvisional, stock: { members, progress } }: Recovery): string {
   const committed = progress ? committedZxid(progress) : 0n;

@@ -68,7 +68,7 @@ export function compareWithQuorum<S extends Source>(
     const state = isServing(copy) ? servedBy(copy) : served;
     if (!state) continue;
     // A log looks damaged where its server is writing, and has later transactions behind that point.
-    const writes = stock.findMissingWrites(state, copy, isServing(copy) ? state.zxid : undefined);
+    const writes = stock.findMissingWrites(state, [copy], isServing(copy) ? state.zxid : undefined);
     // The source of a recovery keeps logs with the writes that the user has decided against.
     const isSettled = writes && isServing(copy) && isNewBeginning(epochOf(writes.last), epochOf(state.zxid));
     if (writes && !isSettled) lost.push({ copy, writes });
@@ -83,7 +83,7 @@ export function findElectionLoss<S extends Source>(stock: Stock<S>): UnservedWri
   const [elected] = states.toSorted((a, b) => compare(b.zxid, a.zxid));
   if (!elected) return undefined;
   for (const { state, copy } of chooseCopy(stock)) {
-    const writes = stock.findMissingWrites(elected, copy) && stock.findOwnWrites(state, [elected], [copy]);
+    const writes = stock.findMissingWrites(elected, [copy]) && stock.findOwnWrites(state, [elected], [copy]);
     if (writes) return { copy, writes };
   }
   return undefined;

@@ -1,7 +1,7 @@
 /** Chooses the data with which to continue among the copies of several servers. All commands use this choice. Pure. */
 import { formatHex } from '../four-letter-words.js';
 import { maxZxid, rangesOf, zxidsOf, type Source } from './inventory.js';
-import type { DataState } from './replay.js';
+import { lastChangeOf, type DataState } from './replay.js';
 import type { Copy, LoadableCopy, Stock } from './stock.js';
 import { includesZxid } from './zxid-ranges.js';
 
@@ -41,8 +41,6 @@ export function parseBranchName(name: string): BranchName<string> {
 export const formatBranchName = (server: string | number, selector: bigint | undefined): string =>
   selector === undefined ? String(server) : `${server}@${formatHex(selector)}`;
 
-const selectorOf = ({ changes, zxid }: DataState): bigint => maxZxid(changes) || zxid;
-
 /**
  * Returns the named branch, or else the one that has the writes of all others. If the histories have diverged, it
  * returns the best branch of each. It returns none if no data can be loaded, or if the name fits no single branch.
@@ -62,7 +60,8 @@ function listBranches<S extends Source>(
   candidates: readonly Copy<S>[],
   combines: ChoiceOptions<S>['combines'],
 ): Branch<S>[] {
-  const own = copy.branches.map((state): Branch<S> => ({ ...copy, state, copy }));
+  const toBranch = (state: DataState): Branch<S> => ({ ...copy, state, copy });
+  const own = copy.branches.map(toBranch);
   const lenders = combines === 'never' ? [] : candidates.filter((other) => other !== copy);
   const combined = lenders.flatMap((logsFrom) => {
     const inventory = { snapshots: copy.inventory.snapshots, logs: logsFrom.inventory.logs };
@@ -71,8 +70,8 @@ function listBranches<S extends Source>(
   const branches = stock.findBranches([...own, ...combined]);
   const [bare] = combines === 'always' ? branches : own;
   if (!bare) return [];
-  const others = branches.filter((branch) => branch !== bare);
-  return [bare, ...others.map((branch) => ({ ...branch, selector: selectorOf(branch.state) }))];
+  const others = [...branches.filter((branch) => branch !== bare), ...copy.possibleBranches.map(toBranch)];
+  return [bare, ...others.map((branch) => ({ ...branch, selector: lastChangeOf(branch.state) }))];
 }
 
 /** A branch may have grown since it got its name, so any transaction in its files selects it, unless others have it. */
@@ -82,14 +81,12 @@ function selectBranch<S extends Source>(
   selector: bigint | undefined,
 ): Branch<S>[] {
   if (selector === undefined) return branches.slice(0, 1);
-  const exact = branches.findLast(({ state }) => selectorOf(state) === selector);
+  const exact = branches.findLast(({ state }) => lastChangeOf(state) === selector);
   if (exact) return [exact];
   const isInFiles = ({ inventory }: Source): boolean =>
     includesZxid(rangesOf(inventory), selector) ||
     inventory.snapshots.some(({ lastChange }) => lastChange === selector);
-  const matches = stock.findBest(
-    branches.filter((branch) => isInFiles(branch) && stock.includes(branch.state, selector)),
-  );
+  const matches = branches.filter((branch) => isInFiles(branch) && stock.includes(branch.state, selector));
   return matches.length === 1 ? matches : [];
 }
 

@@ -1,7 +1,7 @@
 /** Describes what a source has. Pure. */
 import { formatHex } from '../four-letter-words.js';
 import { maxZxid, rangesOf, zxidsOf } from './inventory.js';
-import type { DataState } from './replay.js';
+import { lastChangeOf, type DataState } from './replay.js';
 import type { Copy } from './stock.js';
 
 /** Returns a phrase such as "data up to 0x100000042 at 2026-12-27T04:34:52.000Z". */
@@ -22,13 +22,18 @@ const describeGap = (intactUntil: bigint): string =>
   intactUntil === 0n ? 'with earlier writes missing' : `with writes missing after ${formatHex(intactUntil)}`;
 
 /** Describes the data that can be loaded from a source, and the files that cannot. */
-export function describeCopy({ inventory, state, branches, latest }: Copy): string {
+export function describeCopy({ inventory, state, branches, possibleBranches, latest }: Copy): string {
   const { snapshots, logs } = inventory;
   const last = maxZxid(zxidsOf(inventory));
   const damaged = [...snapshots.filter(({ isIntact }) => !isIntact), ...logs.filter(({ end }) => end === 'damaged')];
   const damage = damaged.length > 0 ? `; damaged: ${damaged.map(({ name }) => name).join(', ')}` : '';
   if (state) {
-    const others = branches.slice(1).map((branch) => `; another branch up to ${formatHex(branch.zxid)}`);
+    const others = [
+      ...branches.slice(1).map((branch) => `; another branch up to the write ${formatHex(lastChangeOf(branch))}`),
+      ...possibleBranches.map(
+        (branch) => `; possibly another branch up to the write ${formatHex(lastChangeOf(branch))}`,
+      ),
+    ];
     const isLoadable = last <= maxZxid([state.zxid, latest?.zxid ?? 0n]);
     const unusable = isLoadable ? '' : `; after a gap, its files reach ${formatHex(last)}`;
     return `${describeState(state)}${others.join('')}${unusable}${damage}`;

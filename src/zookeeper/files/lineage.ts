@@ -49,6 +49,12 @@ export class Lineage {
     return failover ? this.skipProposals(failover.from) : zxid;
   }
 
+  /** Returns whether the files show how much of an epoch a later one has kept. */
+  hasKnownEnd(epoch: number): boolean {
+    const starts = [...Array.from(this.#evidence.starts, ([later, from]) => ({ epoch: later, from })), ...this.#forks];
+    return starts.some((start) => epochOf(start.from) <= epoch && epoch < start.epoch);
+  }
+
   /** Returns whether some log shows that `next` starts an epoch, and that this epoch continues from `last`. */
   isKnownStart(last: bigint, next: bigint): boolean {
     return counterOf(next) === 1n && this.#evidence.starts.get(epochOf(next)) === last;

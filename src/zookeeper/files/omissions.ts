@@ -28,7 +28,7 @@ export function listOmissions<S extends Source>(
     omissions.set(key, { kind, writes, copies: same ? [...same.copies, copy] : [copy] });
   };
   for (const copy of copies) {
-    const writes = stock.findMissingWrites(state, copy);
+    const writes = stock.findMissingWrites(state, [copy]);
     const isCountComplete = !mayHaveHiddenWrites(stock, state, copy);
     if (writes) add('lost', isCountComplete ? writes : { ...writes, isCountComplete }, copy);
   }

@@ -36,7 +36,8 @@ export function listBases(inventory: Inventory): (SnapshotEntry | undefined)[] {
   const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
   const [oldest] = rangesOf(inventory);
   const hasFirstTransaction = oldest !== undefined && isFirstTransaction(oldest.first);
-  return hasFirstTransaction && snapshots.at(-1)?.zxid !== 0n ? [...snapshots, undefined] : snapshots;
+  const hasEmptySnapshot = snapshots.at(-1)?.zxid === 0n || inventory.unreadSnapshots?.includes(0n);
+  return hasFirstTransaction && !hasEmptySnapshot ? [...snapshots, undefined] : snapshots;
 }
 
 /** Follows the logs of a source from each snapshot, up to the first gap, damage or dropped proposal. */
@@ -57,6 +58,23 @@ export function skipRejected(states: readonly DataState[], { inventory }: Source
   const recovered = states.filter(({ zxid }) => recovery && zxid >= recovery.range.first);
   return recovered.length > 0 ? recovered : states;
 }
+
+/** Returns the states that end before a snapshot of a later epoch, if no file shows whether that includes them. */
+export function findPossibleBranches(
+  states: readonly DataState[],
+  { inventory }: Source,
+  histories: Histories,
+): DataState[] {
+  const distinct = states.filter((state, index) => states.findIndex(({ zxid }) => zxid === state.zxid) === index);
+  return distinct.filter(({ zxid, changes, timeline }) => {
+    const next = inventory.snapshots.find((snapshot) => snapshot.isIntact && snapshot.zxid > zxid);
+    const endsEpoch = next !== undefined && epochOf(next.zxid) > epochOf(zxid);
+    return endsEpoch && changes.length > 0 && !histories.lineageOf(timeline).hasKnownEnd(epochOf(zxid));
+  });
+}
+
+/** Returns the last write of a state, which also names it as a branch. */
+export const lastChangeOf = ({ changes, zxid }: DataState): bigint => maxZxid(changes) || zxid;
 
 function replay(
   snapshot: SnapshotEntry | undefined,

@@ -5,7 +5,15 @@ import { collectEvidence, type KnownHistory } from './evidence.js';
 import { allRangesOf, maxZxid, rangesOf, type SnapshotEntry, type Source } from './inventory.js';
 import { Lineage } from './lineage.js';
 import { sliceOf, type LoggedRange } from './logged-range.js';
-import { listBases, replayFrom, skipRejected, type DataState, type Histories } from './replay.js';
+import {
+  findPossibleBranches,
+  lastChangeOf,
+  listBases,
+  replayFrom,
+  skipRejected,
+  type DataState,
+  type Histories,
+} from './replay.js';
 import { Timelines, type Timeline } from './timeline.js';
 import { sumUpWrites, type Writes } from './writes.js';
 
@@ -14,6 +22,8 @@ export type Copy<S extends Source = Source> = S & {
   readonly state: DataState | undefined;
   /** The best state, followed by those with writes that it does not have. */
   readonly branches: readonly DataState[];
+  /** Earlier states that may or may not be part of a branch. */
+  readonly possibleBranches: readonly DataState[];
   /** The state with the highest zxid, which the server itself would load. */
   readonly latest: DataState | undefined;
 };
@@ -55,7 +65,10 @@ export class Stock<S extends Source = Source> implements Histories {
         this.#withEarlierChanges(state, states),
       );
       const [latest] = states.toSorted((a, b) => compare(b.zxid, a.zxid));
-      return { ...source, state: branches[0], branches, latest };
+      const isListed = (state: DataState): boolean =>
+        branches.some((branch) => lastChangeOf(branch) === lastChangeOf(state));
+      const possibleBranches = findPossibleBranches(states, source, this).filter((state) => !isListed(state));
+      return { ...source, state: branches[0], branches, possibleBranches, latest };
     });
   }
 
@@ -130,10 +143,10 @@ export class Stock<S extends Source = Source> implements Histories {
     return zxid <= this.#includedUntil(state, state.timeline, epochOf(zxid));
   }
 
-  /** Returns the writes in the files of a copy that are missing from a state, without dropped proposals. */
-  findMissingWrites(state: DataState | undefined, copy: Copy<S>, until?: bigint): Writes | undefined {
-    const compared = state && copy.state?.hasOwnGap ? { ...state, hasOwnGap: false } : state;
-    return this.#sumUp([copy], (timeline, zxid) => ({
+  /** Returns the writes in the files of the copies that are missing from a state, without dropped proposals. */
+  findMissingWrites(state: DataState | undefined, copies: readonly Copy<S>[], until?: bigint): Writes | undefined {
+    const compared = state && copies.some((copy) => copy.state?.hasOwnGap) ? { ...state, hasOwnGap: false } : state;
+    return this.#sumUp(copies, (timeline, zxid) => ({
       after: this.#includedUntil(compared, timeline, epochOf(zxid)),
       until: this.lineageOf(timeline).skipProposals(until !== undefined && until < zxid ? until : zxid),
     }));

@@ -214,6 +214,14 @@ describe('unpacking copies whose next epoch has left out some writes', () => {
     expect(zxids).toEqual(['0x100000066', '0x20000000a', '0x10000004f']);
   });
 
+  it('suggests commands that succeed', async () => {
+    const flags = [...(await copies({ continued, rejoined: rejoined(100) })), '--dry-run'];
+    const { suggestions } = (await unpack(...flags)).document['error'] as { suggestions: string[] };
+    const added = suggestions.map((text) => text.replace('Run the same command with ', '').split(' '));
+    for (const choice of added) expect((await unpack(...flags, ...choice)).exitCode).toBe(0);
+    expect(added).toHaveLength(2);
+  });
+
   it('needs no other consent for the name of a branch, and rejects a name that fits none or both', async () => {
     const flags = [...(await copies({ continued, rejoined: rejoined(100) })), '--dry-run', '--choose'];
     const exitCodes = [];
@@ -253,6 +261,12 @@ describe('unpacking a log with one wrong byte', () => {
     const [, command = ''] = /^to list them: zkd znode history (.*)$/m.exec(stdout) ?? [];
     const listing = await runCommand('znode:history', command.split(' '), new Error('No engine'));
     expect(listing.stdout.match(/changed/g)).toHaveLength(30);
+  });
+
+  it('counts a write that is in several copies once', async () => {
+    const later = withLog(flipped(log, 8 * log.indexOf(String(FIRST + 19n))));
+    const { document } = await unpack(...(await copies({ damaged, later })), '--accept-data-loss');
+    expect((document['losses'] as string[]).at(-1)).toMatch(/^in total, at least 21 writes /);
   });
 
   it('reports no loss if another copy has all of its writes', async () => {

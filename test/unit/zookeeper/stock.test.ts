@@ -155,7 +155,7 @@ it.each<[string, Files, bigint | undefined]>([
 it('the writes that a choice leaves behind include those in files that cannot be loaded', async () => {
   const stock = await stockOf([FIRST_EPOCH, log(zxid(1, 70), 10), { ...EMPTY, ...log(zxid(1, 1), 20) }]);
   const state = chooseCopy(stock)[0]?.state;
-  expect(stock.copies.map((copy) => stock.findMissingWrites(state, copy)?.last)).toEqual([
+  expect(stock.copies.map((copy) => stock.findMissingWrites(state, [copy])?.last)).toEqual([
     undefined,
     zxid(1, 79),
     undefined,
@@ -266,6 +266,13 @@ describe('a tail of writes that the next epoch has left out', () => {
   it('is not offered again after a recovery has chosen the other branch', async () => {
     expect(await bestOf([continued, { ...rejoined(100), ...log(zxid(1002, 1), 1) }])).toEqual([[2, zxid(1002, 1)]]);
     expect(await bestOf([continued, { ...rejoined(100), ...snapshot(zxid(1002, 1), zxid(2, 25)) }])).toHaveLength(2);
+  });
+
+  it('is mentioned and can be chosen although no other server shows whether it was left out', async () => {
+    const stock = await stockOf([{}, rejoined(3)]);
+    expect(stock.copies.map(describeCopy)[1]).toContain('possibly another branch up to the write 0x10000000d');
+    const selected = [undefined, zxid(1, 13), zxid(1, 12)].map((selector) => selectFromSecond(stock, selector));
+    expect(selected).toEqual([zxid(2, 25), zxid(1, 13), undefined]);
   });
 
   it('is not invented by a server whose received snapshot was purged', async () => {

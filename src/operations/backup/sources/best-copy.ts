@@ -32,7 +32,8 @@ export async function findBestCopy(
   const [copy] = chooseCopy(stock, { candidates });
   if (!copy) throw noCopyError(comparison, member);
   const unread = [...listUnread(comparison), ...listOmittedMembers(copy, comparison)];
-  const hasOtherWrites = (other: Copy<ServerCopy>): boolean => stock.findMissingWrites(copy.state, other) !== undefined;
+  const hasOtherWrites = (other: Copy<ServerCopy>): boolean =>
+    stock.findMissingWrites(copy.state, [other]) !== undefined;
   const withOtherWrites = stock.copies.filter(hasOtherWrites).map(({ name }) => name);
   const unconfirmed = { unread, withOtherWrites };
   const heading = `zkd uses the files of ${copy.name}. ${describeUnconfirmed(unconfirmed)}`;

@@ -150,11 +150,11 @@ async function selectCopy(
   const servers = await openCopiedServers(folders);
   const stock = await compare([...servers, ...replaced], settings, context);
   const candidates = stock.copies.slice(0, servers.length);
-  const chosen = selectBranch({ stock, candidates }, choice, before);
+  const chosen = selectBranch({ stock, candidates }, { choice, before, acceptDataLoss });
   // A user who chooses a copy has decided against the others, and against its older branches.
   const relevant = choice === undefined ? candidates : [chosen];
   const acceptedUntil = choice === undefined ? 0n : chosen.state.zxid;
-  const hasLoss = relevant.some((copy) => (stock.findMissingWrites(chosen.state, copy)?.last ?? 0n) > acceptedUntil);
+  const hasLoss = relevant.some((copy) => (stock.findMissingWrites(chosen.state, [copy])?.last ?? 0n) > acceptedUntil);
   if ((hasLoss || mayHaveHiddenWrites(stock, chosen.state, chosen)) && !acceptDataLoss)
     throw incompleteDataError(listLosses(stock, relevant, chosen.state).join('; '));
   return { stock, candidates, chosen, copies: stock.copies, source: trimToState(chosen) };

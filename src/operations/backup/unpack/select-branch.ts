@@ -8,6 +8,7 @@ import {
   describeCopy,
   describeHistory,
   describeOmission,
+  describeWrites,
   formatBranchName,
   formatHistoryArguments,
   listOmissions,
@@ -21,7 +22,7 @@ import {
   type Source,
   type Stock,
 } from '../../../zookeeper/files/index.js';
-import type { LogPoint } from '../log-point.js';
+import type { LoadRequest } from '../load-data.js';
 import { takeBytes, type DataSource } from '../sources/data-source.js';
 import { DIVERGED_HEADING, filesOf, withEmptySnapshot } from '../sources/take-stock.js';
 import type { CopiedServer } from './server-copies.js';
@@ -41,8 +42,7 @@ const suggestChoice = (name: string): string => `Run the same command with --cho
 /** Returns the best branch, or the one that `choice` names. Throws `refused` if there is no single best one. */
 export function selectBranch(
   { stock, candidates }: Candidates,
-  choice: string | undefined,
-  before: LogPoint | undefined,
+  { choice, before, acceptDataLoss }: LoadRequest & { readonly choice?: string },
 ): Branch<ComparedServer> {
   const named = choice === undefined ? undefined : resolveChoice(candidates, choice);
   const histories = chooseCopy(stock, { candidates, combines: 'always', named }).filter(({ state }) => state.zxid > 0n);
@@ -56,7 +56,7 @@ export function selectBranch(
   if (named?.selector !== undefined) {
     const summary = `"${choice}" does not name exactly one branch that a server can load:`;
     throw new ZkdError('refused', [summary, ...lines].join('\n'), {
-      suggestions: ['Run the same command without --choose, which prints the names of the branches'],
+      suggestions: ['Name a branch by its copy and its last write, as in --choose DIR@0x100000005'],
     });
   }
   if (!best) {
@@ -69,7 +69,7 @@ export function selectBranch(
     `  only in ${nameOf(history)}: ${describeHistory(stock, history, histories, ({ name }) => name)}`;
   const choices = histories.map(nameOf);
   throw new ZkdError('refused', [DIVERGED_HEADING, ...lines, ...histories.map(describe)].join('\n'), {
-    suggestions: choices.map(suggestChoice),
+    suggestions: choices.map((name) => `${suggestChoice(name)}${acceptDataLoss ? '' : ' --accept-data-loss'}`),
     details: { choices, override: '--choose' },
   });
 }
@@ -134,11 +134,13 @@ export function listLosses(
   state: DataState | undefined,
 ): string[] {
   const lost = listOmittedWrites({ stock, candidates: [] }, copies, state).filter(({ kind }) => kind === 'lost');
+  const total = stock.findMissingWrites(state, copies);
   const uncertain = copies.filter(
-    (copy) => !stock.findMissingWrites(state, copy) && mayHaveHiddenWrites(stock, state, copy),
+    (copy) => !stock.findMissingWrites(state, [copy]) && mayHaveHiddenWrites(stock, state, copy),
   );
   return [
     ...lost.map(({ message }) => message),
+    ...(total && lost.length > 1 ? [`in total, ${describeWrites({ ...total, isCountComplete: false })}`] : []),
     ...uncertain.map(({ name }) => `${name} has damaged or missing files, which may have had later writes`),
   ];
 }

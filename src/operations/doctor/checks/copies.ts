@@ -186,7 +186,7 @@ function findEmptyLog(server: ServerFacts, stock: Copies): string | undefined {
   const newest = copy?.inventory.logs.at(-1);
   if (!copy?.state || !newest) return undefined;
   // A log that was truncated later had writes, which two such members would elect away.
-  if (stock.copies.some((other) => stock.findMissingWrites(copy.state, other))) return undefined;
+  if (stock.copies.some((other) => stock.findMissingWrites(copy.state, [other]))) return undefined;
   const { datalog } = versionFoldersOf(copy);
   const size = copy.location.folders.get(datalog)?.get(newest.name) ?? Infinity;
   return size < LOG_HEADER.length ? posix.join(datalog, newest.name) : undefined;

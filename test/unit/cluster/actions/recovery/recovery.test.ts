@@ -167,7 +167,7 @@ describe('an accepted loss', () => {
     });
     expect(await world.inventory()).toEqual(before);
     await world.up({ ...ACCEPT, fromMember: 2 });
-    expect(warningsOf(world)).toMatch(/Member 1 has 5 writes .*0x100000005/);
+    expect(warningsOf(world)).toMatch(/It loses 5 writes from .*\n.*Member 1 has 5 writes .*0x100000005/);
   });
 
   it('raises the epoch if it lets the only copy of ephemeral data be replaced', async () => {
