@@ -59,7 +59,7 @@ export async function listOmittedWrites(output: string): Promise<Set<string>> {
   const names: string[] = [];
   for (const [, command = ''] of output.matchAll(/^to list them: zkd (.*)/gm)) {
     const { exitCode, stdout, stderr } = await zkd(splitWords(command).map(({ text }) => text));
-    // A gap follows each dropped tail, so the history may count as incomplete.
+    // The history is incomplete if the writes are behind damage or another gap.
     expect([0, PARTIAL], `${command}\n${stderr}`).toContain(exitCode);
     names.push(...writesIn(stdout));
   }

@@ -9,6 +9,8 @@ import { observe } from '../../../../../src/cluster/observe/observe.js';
 import { withImage } from '../../../../../src/cluster/plan/plan-adoption.js';
 import { readStatus, rescueEnsemble, type RescueResult } from '../../../../../src/cluster/index.js';
 import { OP } from '../../../../../src/zookeeper/jute/index.js';
+import { LOG } from '../../../../fakes/fake-data.js';
+import { flipped } from '../../../../support/data-files.js';
 import { EPOCH_LOG, OPEN_SESSION_ID } from '../../../../fakes/fake-epoch.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../../fakes/intercepted-engine.js';
@@ -65,6 +67,22 @@ async function createObserved(last: number): Promise<World> {
   setLastWrite(world, 4, last);
   return world;
 }
+
+it('a rescue is possible before a start if the last logs of most voters are damaged', async () => {
+  const world = createWorld();
+  await world.up(TIMEOUT);
+  world.zooKeeper.write('zk', 'last');
+  await world.stop();
+  const damage = (id: number): void => {
+    const { files } = world.engine.container(`zkd-zk-${id}`);
+    const content = files.get(LOG)?.content ?? Buffer.alloc(0);
+    files.put({ path: LOG, content: flipped(content, 8 * (content.length - 10)), mode: 0o644, uid: 1000, gid: 1000 });
+  };
+  damage(1);
+  expect(await failureOf(rescueIn(world, { dryRun: true }))).toMatchObject({ code: 'refused' });
+  damage(2);
+  expect(await rescueIn(world, { dryRun: true })).toMatchObject({ from: 3 });
+});
 
 describe('a rescue with an observer', () => {
   it('is possible if only its files show that the stopped voters have lost writes', async () => {
