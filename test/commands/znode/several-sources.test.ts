@@ -64,7 +64,23 @@ describe('of several servers, a restore uses', () => {
     const flags = await flagsOf(server(5), { ...server(3), 'log.100000008': logOf(0x1_0000_0008n, 2) });
     const { stderr } = await restore(flags);
     expect(stderr).toContain(`Using --from-dir ${flags[1]}`);
-    expect(stderr).toContain('has writes up to 0x100000009');
+    expect(stderr).toMatch(/has at least 2 writes .*0x100000009/);
+  });
+
+  it("one's snapshot with another's logs, which needs consent only if both servers are damaged", async () => {
+    const snapshot = { 'snapshot.100000004': snapshotOf('', { mzxid: 0x1_0000_0004n }) };
+    const log = logOf(0x1_0000_0005n, 5);
+    const damaged = flipped(log, 8 * log.indexOf(String(0x1_0000_0008n)));
+    const restoreWith = async (own: Buffer, other: Buffer) =>
+      restore(
+        await flagsOf(
+          { ...snapshot, 'log.100000001': own },
+          { 'snapshot.0': Buffer.from('ZKSN'), 'log.100000005': other },
+        ),
+      );
+    expect(await restoreWith(damagedAfter(4), log)).toMatchObject({ exitCode: 0, zxid: '0x100000009' });
+    expect(await restoreWith(logUpTo(4), damaged)).toMatchObject({ exitCode: 0, zxid: '0x100000007' });
+    expect(await restoreWith(damagedAfter(4), damaged)).toMatchObject({ exitCode: 12 });
   });
 
   it('none if the histories have diverged, and each choice opens one history', async () => {

@@ -137,8 +137,18 @@ export async function chooseServer<S extends Server>(
   const writes = omissions.map((omission) => `  ${describeOmission(omission, omission.copies.map(nameOf))}`);
   context.observer.warn([`Using ${nameOf(best)}${logs}, ${outcome}:`, ...lines, ...writes].join('\n'));
   const knownZxid = maxZxid(stock.copies.flatMap(({ inventory }) => zxidsOf(inventory)));
-  const endsAt = hasLaterSnapshot(best) || best.logsFrom ? best.state.zxid : undefined;
+  const endsAt = needsCutoff(best) ? best.state.zxid : undefined;
   return { ...best, source: { ...filesOf(best), knownZxid, endsAt } };
+}
+
+/** Returns whether a restore has to stop at the end of a branch. Otherwise it requires consent for any damage there. */
+function needsCutoff(branch: Branch): boolean {
+  const { state, copy, logsFrom } = branch;
+  if (hasLaterSnapshot(branch)) return true;
+  if (!logsFrom) return false;
+  const { logs } = copy.inventory;
+  const isUsableAlone = logs.length > 0 && logs.every(({ end }) => end !== 'damaged');
+  return isUsableAlone || hasLaterSnapshot({ ...logsFrom, state });
 }
 
 /** Returns the snapshots and the logs of a branch, which may be those of two servers. */
