@@ -1,6 +1,8 @@
 /** `up --accept-data-loss` on fakes. On real servers: test/e2e/cluster/recovery.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { bringUp, readStatus, UP_WITH_STORED_SETTINGS, type UpContext } from '../../../../../src/cluster/index.js';
+import { emptyProgress, PROGRESS_FILE } from '../../../../../src/cluster/model/progress.js';
+import { observe } from '../../../../../src/cluster/observe/observe.js';
 import { describeCurrentProcess } from '../../../../../src/cluster/observe/process-owner.js';
 import { dataOf, LOG, SNAPSHOT } from '../../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
@@ -92,6 +94,16 @@ describe('a member with two branches', () => {
     await world.up({ ...ACCEPT, fromMember: 1, fromBranch: 0x1_0000_0006n });
     expect(warningsOf(world)).toContain('member 1 (data up to 0x100000006');
     expect(filesOf(world, 1).get('/data/version-2/snapshot.200000003')).toBeUndefined();
+  });
+
+  it('continues with the branch that the record of an interrupted recovery names', async () => {
+    const world = await createWithTail(1);
+    const { record } = await observe(world.engine, 'zk');
+    const recovery = { epoch: 2, source: 1, branch: '0x100000006' };
+    const content = JSON.stringify({ ...emptyProgress(record?.ensemble ?? '', 100), recovery });
+    filesOf(world, 1).put({ path: PROGRESS_FILE, content, ...OWNER });
+    await world.up(ACCEPT);
+    expect(warningsOf(world)).toContain('member 1 (data up to 0x100000006');
   });
 
   it('offers both after a loss, and says how to open the one that was not chosen', async () => {
