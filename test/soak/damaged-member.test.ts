@@ -78,7 +78,7 @@ it('a pod in a crash loop gets the data of the quorum', { tags: ['kubernetes'], 
   await inPod(DAMAGE);
   await node.kubectl('delete', '--namespace=damaged', 'pod', pod);
   let steps = '';
-  await expect.poll(async () => (steps = await readSteps(target, options)), { timeout: 240_000 }).toContain(' debug ');
+  await expect.poll(async () => (steps = await readSteps(target, options)), { timeout: 240_000 }).toContain(' run ');
   await execa('sh', ['-ec', steps], options);
   await zooKeeper.waitUntilServing();
   expect(await inPod('ls "$0"/damaged-*')).toContain('log.');

@@ -5,6 +5,8 @@ import type { Unavailable } from './unavailable.js';
 export interface PodState {
   /** Why the pod cannot run the server's container. A crash of that container is no obstacle. */
   readonly obstacle: PodObstacle | undefined;
+  /** How a pod that is not ready gets the current template, if it has an earlier one. */
+  readonly replacement: readonly Suggestion[];
   /** When the running container has started. */
   readonly startedAtMs: number | undefined;
   /** Since when the pod has been ready, or undefined if it is not. */
@@ -16,16 +18,26 @@ export interface PodState {
   readonly mounts: readonly PodMount[];
   /** The command with which the user can see the pod's status and events. */
   readonly describeCommand: Suggestion;
-  /** The name of the server's container. */
-  readonly container: string;
-  /** Returns a command for the pod's context and namespace. */
-  readonly suggestKubectl: (args: readonly string[]) => Suggestion;
+  /** Returns the commands that run code for `sh` on the server's volumes, and then restart the server. */
+  readonly suggestRepair: (script: string) => Suggestion[];
 }
 
 export interface PodObstacle {
-  readonly kind: 'missing' | 'terminating' | 'failed' | 'unscheduled' | 'image' | 'init' | 'blocked' | 'starting';
-  /** The explanation of Kubernetes, if it has one. */
-  readonly detail: string | undefined;
+  readonly kind:
+    | 'missing'
+    | 'held-back'
+    | 'terminating'
+    | 'failed'
+    | 'unscheduled'
+    | 'image'
+    | 'init'
+    | 'blocked'
+    | 'starting';
+  /** A text such as "its pod cannot get its image", with the explanation of Kubernetes if it has one. */
+  readonly cause: string;
+  readonly fixes: readonly Suggestion[];
+  /** The pod that has to be ready before Kubernetes creates one that is `held-back`. */
+  readonly waitsFor?: string;
 }
 
 export interface ContainerExit {
@@ -46,6 +58,7 @@ export interface ProbeFailure {
 }
 
 export interface PodMount {
+  readonly volume: string;
   readonly path: string;
   /** Only a `persistent` volume outlives the pod. */
   readonly storage: 'persistent' | 'emptyDir' | 'ephemeral';

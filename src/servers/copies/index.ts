@@ -9,3 +9,4 @@ export {
   type UnservedWrites,
 } from './losses.js';
 export type { Purpose } from './recent-files.js';
+export { suggestFreshStart, suggestSetAside } from './set-aside.js';

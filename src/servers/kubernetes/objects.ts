@@ -6,6 +6,14 @@ export interface Metadata {
   readonly uid?: string;
   readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly Owner[];
+}
+
+export interface Owner {
+  readonly apiVersion?: string;
+  readonly kind: string;
+  readonly name: string;
 }
 
 export interface List<Item> {
@@ -24,17 +32,32 @@ export interface Container {
   readonly command?: readonly string[];
   readonly args?: readonly string[];
   /** A variable from a Secret or a ConfigMap has no value here. */
-  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly env?: readonly { readonly name: string; readonly value?: string; readonly valueFrom?: object }[];
   readonly resources?: { readonly limits?: { readonly memory?: string } };
-  readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
+  readonly volumeMounts?: readonly VolumeMount[];
+}
+
+export interface VolumeMount {
+  readonly name: string;
+  readonly mountPath: string;
+  readonly readOnly?: boolean;
+  readonly subPathExpr?: string;
+}
+
+/** A volume has one more field, whose name is its type. */
+export interface Volume {
+  readonly name: string;
+  readonly persistentVolumeClaim?: { readonly claimName: string };
 }
 
 export interface PodSpec {
   readonly containers: readonly Container[];
+  readonly initContainers?: readonly Container[];
+  readonly nodeName?: string;
+  readonly affinity?: { readonly nodeAffinity?: object };
   readonly hostname?: string;
   readonly subdomain?: string;
-  /** Each volume has one more field, whose name is its type. */
-  readonly volumes?: readonly { readonly name: string }[];
+  readonly volumes?: readonly Volume[];
 }
 
 export interface Pod {
@@ -51,8 +74,18 @@ export interface StatefulSet {
     readonly replicas?: number;
     readonly ordinals?: { readonly start?: number };
     readonly serviceName?: string;
+    readonly podManagementPolicy?: string;
+    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };
+    readonly volumeClaimTemplates?: readonly { readonly metadata: Pick<Metadata, 'name'> }[];
     readonly template: { readonly metadata?: Pick<Metadata, 'labels'>; readonly spec: PodSpec };
   };
+  /** `updateRevision` identifies the current template. */
+  readonly status?: { readonly updateRevision?: string };
+}
+
+export interface Claim {
+  readonly metadata: Metadata;
+  readonly status?: { readonly phase?: string };
 }
 
 export interface Service {

@@ -24,6 +24,7 @@ import { streamPodLog } from './pod-log.js';
 import type { PodReader } from './pod-reader.js';
 import { toPodRuntime } from './pod-runtime.js';
 import SHELL_SCRIPT from './pod-shell.sh';
+import { isReady } from './stateful-set.js';
 import { toUnavailable } from './unavailable.js';
 import type { ServerPod } from './workload.js';
 
@@ -45,7 +46,10 @@ export class PodAccess implements ServerAccess {
 
   async readRuntime(): Promise<ServerRuntime | Unavailable> {
     const [pod, warnings] = await Promise.all([this.reader.find(this.pod.name), this.reader.readWarnings()]);
-    return pod instanceof Unavailable ? pod : toPodRuntime(this.pod, this.reader.workload, { pod, warnings });
+    if (pod instanceof Unavailable) return pod;
+    // Only a pod that is not ready needs its StatefulSet for an explanation.
+    const replicas = pod && isReady(pod) ? undefined : await this.reader.findReplicas(this.pod.name);
+    return toPodRuntime(this.pod, this.reader.workload, { pod, warnings, replicas });
   }
 
   async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {

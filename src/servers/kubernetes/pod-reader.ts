@@ -1,7 +1,8 @@
-/** Reads the pods of a workload and their events. One start of kubectl serves all pods. */
-import type { Unavailable } from '../access/index.js';
+/** Reads the pods of a workload, their events and their StatefulSets. One start of kubectl serves all pods. */
+import { Unavailable } from '../access/index.js';
 import type { Kubectl } from './kubectl.js';
-import type { KubeEvent, List, Pod } from './objects.js';
+import type { KubeEvent, List, Pod, StatefulSet } from './objects.js';
+import { listPodNames, statefulSetNameOf, type Replicas } from './stateful-set.js';
 import { toUnavailable } from './unavailable.js';
 import type { Workload } from './workload.js';
 
@@ -10,6 +11,7 @@ const MAX_AGE_MS = 1000;
 
 export class PodReader {
   readonly #readPods = shareBriefly(() => this.#getPods(this.workload.pods.map(({ name }) => name)));
+  readonly #readSets = shareBriefly(() => this.#getSets());
   /** Returns the warnings in the namespace. */
   readonly readWarnings = shareBriefly(() => this.#getWarnings());
 
@@ -26,17 +28,38 @@ export class PodReader {
     return 'items' in pods ? pods.items.find(({ metadata }) => metadata.name === name) : pods;
   }
 
-  async #getPods(names: readonly string[]): Promise<List<Pod>> {
-    // With names, kubectl does not need the permission to list pods, and skips the other pods of the namespace.
-    const text = await this.kubectl.read(['get', 'pods', ...names, '--ignore-not-found', '--output=json']);
-    if (text.trim() === '') return { items: [] };
-    const found = JSON.parse(text) as List<Pod> | Pod;
-    return 'items' in found ? found : { items: [found] };
+  /** Returns undefined if the pod is no replica of a StatefulSet, or if that cannot be read. */
+  async findReplicas(name: string): Promise<Replicas | undefined> {
+    const [sets, pods] = await Promise.all([this.#readSets(), this.#readPods()]);
+    if (sets instanceof Unavailable || pods instanceof Unavailable) return undefined;
+    const set = sets.items.find((each) => listPodNames(each).includes(name));
+    return set && { set, pods: pods.items };
+  }
+
+  #getPods(names: readonly string[]): Promise<List<Pod>> {
+    return getByNames(this.kubectl, 'pods', names);
+  }
+
+  #getSets(): Promise<List<StatefulSet>> {
+    const names = new Set(this.workload.pods.map(({ name }) => statefulSetNameOf(name)));
+    return getByNames(this.kubectl, 'statefulsets.apps', [...names]);
   }
 
   async #getWarnings(): Promise<readonly KubeEvent[]> {
     return (await this.kubectl.get<List<KubeEvent>>(['events', '--field-selector=type=Warning'])).items;
   }
+}
+
+/** With names, kubectl does not need the permission to list, and skips the other objects of the namespace. */
+export async function getByNames<Item extends object>(
+  kubectl: Pick<Kubectl, 'read'>,
+  resource: string,
+  names: readonly string[],
+): Promise<List<Item>> {
+  const text = await kubectl.read(['get', resource, ...names, '--ignore-not-found', '--output=json']);
+  if (text.trim() === '') return { items: [] };
+  const found = JSON.parse(text) as List<Item> | Item;
+  return 'items' in found ? found : { items: [found] };
 }
 
 /** Returns a function whose callers share one call of `read` while that is in flight or recent. */

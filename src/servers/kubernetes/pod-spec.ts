@@ -4,7 +4,7 @@ import type { PodMount } from '../access/index.js';
 import type { Container, PodSpec } from './objects.js';
 
 const QUANTITY = /^([\d.]+(?:e\d+)?)(?:([kKMGT])(i)?|(m))?$/;
-const CONFIGURATION_VOLUMES = ['configMap', 'secret', 'projected', 'downwardAPI'];
+export const CONFIGURATION_VOLUMES = ['configMap', 'secret', 'projected', 'downwardAPI'];
 
 export const readVariables = ({ env = [] }: Container): Record<string, string> =>
   Object.fromEntries(env.map(({ name, value = '' }) => [name, value]));
@@ -28,6 +28,6 @@ export function findMounts({ volumeMounts = [] }: Container, { volumes = [] }: P
     const types = Object.keys(volumes.find((volume) => volume.name === name) ?? {});
     if (readOnly || CONFIGURATION_VOLUMES.some((type) => types.includes(type))) return [];
     const storage = (['emptyDir', 'ephemeral'] as const).find((type) => types.includes(type)) ?? 'persistent';
-    return [{ path: mountPath.replace(/(?<=.)\/$/, ''), storage }];
+    return [{ volume: name, path: mountPath.replace(/(?<=.)\/$/, ''), storage }];
   });
 }

@@ -3,6 +3,7 @@ import type { ServerAddress, Tunnel } from '../../zookeeper/index.js';
 import { chooseClientPort, chooseContainer, type ClientPort, type LayoutChoice } from './layout.js';
 import type { Pod, PodSpec, StatefulSet } from './objects.js';
 import type { KubeScope } from './scope.js';
+import { listPodNames } from './stateful-set.js';
 
 /** One server. Its pod may not exist. */
 export interface ServerPod extends ClientPort {
@@ -41,13 +42,14 @@ function withOrdinal(pod: ServerPod, ordinal: string | undefined): ServerPod | u
 }
 
 /** Returns the pods that a StatefulSet should have, so that a missing pod counts as a member that is down. */
-export function podsOfStatefulSet({ metadata, spec }: StatefulSet, choice: LayoutChoice): ServerPod[] {
+export function podsOfStatefulSet(set: StatefulSet, choice: LayoutChoice): ServerPod[] {
+  const { metadata, spec } = set;
   const layout = readLayout(spec.template.spec, choice, `StatefulSet "${metadata.name}"`);
-  const firstOrdinal = spec.ordinals?.start ?? 0;
-  return Array.from({ length: spec.replicas ?? 1 }, (_, index) => {
-    const name = `${metadata.name}-${firstOrdinal + index}`;
-    return { name, ...layout, dnsName: toDnsName(name, spec.serviceName, metadata.namespace) };
-  });
+  return listPodNames(set).map((name) => ({
+    name,
+    ...layout,
+    dnsName: toDnsName(name, spec.serviceName, metadata.namespace),
+  }));
 }
 
 export function toServerPod({ metadata, spec }: Pod, choice: LayoutChoice): ServerPod {

@@ -5,7 +5,12 @@
 import { posix } from 'node:path';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { ifAvailable, Unavailable } from '../../../servers/access/index.js';
-import { compareWithQuorum, versionFoldersOf, type ServerCopy } from '../../../servers/copies/index.js';
+import {
+  compareWithQuorum,
+  suggestSetAside,
+  versionFoldersOf,
+  type ServerCopy,
+} from '../../../servers/copies/index.js';
 import {
   chooseCopy,
   describeCopy,
@@ -29,7 +34,7 @@ import {
   type ExaminedCopy,
 } from './lost-writes.js';
 import { hasQuorumWithout } from './remaining-quorum.js';
-import { suggestResync, suggestSetAside } from './set-aside.js';
+import { suggestResync } from './set-aside.js';
 
 type Copies = Stock<ExaminedCopy>;
 
@@ -154,10 +159,10 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
   const hasReadAll = stock.copies.length >= Math.max(facts.voters, facts.servers.length);
   if (damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
     return damaged.map(({ server, cause, emptyLog = '' }) =>
-      dataFailure(cause, suggestSetAside(server, [emptyLog], facts), server.name),
+      dataFailure(cause, suggestSetAside(server, [emptyLog], facts.nowMs), server.name),
     );
   const servers = damaged.map(({ server }) => server);
-  if (hasQuorumWithout(servers, facts)) {
+  if (hasQuorumWithout([...servers, ...findHeldBack(servers, facts)], facts)) {
     const wait = advice`Bring the other members back first, and then run ${cmd`zkd doctor`} again`;
     const crashed = damaged.filter(({ server }) => !isResponding(server));
     return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));
@@ -178,6 +183,12 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
       hasNoSnapshots && !hasData ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
     ),
   ];
+}
+
+/** Returns the servers whose pods Kubernetes does not create while these servers are down. */
+function findHeldBack(damaged: readonly ServerFacts[], { servers }: Facts): ServerFacts[] {
+  const names = damaged.flatMap(({ runtime }) => runtime?.name ?? []);
+  return servers.filter(({ runtime }) => names.includes(runtime?.pod?.obstacle?.waitsFor ?? ''));
 }
 
 /** Returns the path of a newest log without a complete header. A full disk leaves one, and it has no transactions. */

@@ -26,30 +26,6 @@ import type { ServerFacts } from '../server-facts.js';
 import { formatAgo } from './age.js';
 import { explainOutage, type Explanation } from './log.js';
 
-interface ObstacleText {
-  readonly cause: string;
-  readonly fix?: string;
-}
-
-const OBSTACLES: Readonly<Record<PodObstacle['kind'], ObstacleText>> = {
-  missing: {
-    cause: 'its pod does not exist',
-    fix: 'Check that the StatefulSet or the operator has a replica for each configured member, and may create its pod',
-  },
-  terminating: { cause: 'its pod is being deleted' },
-  failed: { cause: 'its pod has failed' },
-  unscheduled: {
-    cause: 'its pod is pending, because no node can run it',
-    fix: "Provide the node or the volume that the pod waits for, or relax the pod's requests and constraints",
-  },
-  image: {
-    cause: 'its pod cannot get its image',
-    fix: "Check the image's name, the imagePullPolicy and the imagePullSecrets",
-  },
-  init: { cause: 'its pod is pending, because an init container fails' },
-  blocked: { cause: 'its container cannot be created' },
-  starting: { cause: 'its pod is starting' },
-};
 /** The obstacles that every restart of a pod has for a short time. */
 const PASSING_OBSTACLES: readonly PodObstacle['kind'][] = ['terminating', 'starting'];
 /** A busy node makes a probe fail now and then. On a ready pod, only a series of failures is reported. */
@@ -109,13 +85,17 @@ function checkPod(server: ServerFacts, facts: Facts): Finding {
 export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation | undefined {
   const { runtime } = server;
   if (!runtime?.pod) return undefined;
-  const { obstacle, describeCommand, readySinceMs } = runtime.pod;
-  if (obstacle) {
-    const { cause, fix } = OBSTACLES[obstacle.kind];
-    return { cause: `${cause}${formatDetail(obstacle.detail)}`, fixes: [...(fix ? [fix] : []), describeCommand] };
-  }
+  const { obstacle, describeCommand, replacement } = runtime.pod;
+  if (obstacle) return { cause: obstacle.cause, fixes: [...obstacle.fixes, describeCommand] };
+  const crash = explainCrashLoop(server, facts);
+  return crash && { ...crash, fixes: [...crash.fixes, ...replacement] };
+}
+
+function explainCrashLoop(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const { runtime } = server;
   const exit = findRecentExit(server, facts);
-  if (!exit) return undefined;
+  if (!runtime?.pod || !exit) return undefined;
+  const { describeCommand, readySinceMs } = runtime.pod;
   const isRestarting = runtime.state !== 'running';
   const history = { restarts: runtime.restarts, isRestarting, uptimeMs: facts.nowMs - exit.atMs };
   const hasRecovered = !isRestarting && (readySinceMs !== undefined || server.hasCommitted);

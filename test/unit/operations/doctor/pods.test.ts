@@ -1,7 +1,13 @@
 /** The checks on pods from a real Kubernetes. On running pods: test/soak/kubernetes-doctor.test.ts. */
 import { describe, expect, it } from 'vitest';
 import type { ServerFacts } from '../../../../src/operations/doctor/server-facts.js';
-import type { Container, ContainerStatus, KubeEvent, Pod } from '../../../../src/servers/kubernetes/objects.js';
+import type {
+  Container,
+  ContainerStatus,
+  KubeEvent,
+  Pod,
+  StatefulSet,
+} from '../../../../src/servers/kubernetes/objects.js';
 import { toPodRuntime, type PodReport } from '../../../../src/servers/kubernetes/pod-runtime.js';
 import { findHeap, findMemoryLimit } from '../../../../src/servers/kubernetes/pod-spec.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
@@ -89,6 +95,44 @@ describe('a pod that does not run its server', () => {
     expect(check('healthy', DOWN, { pod, warnings: eventOf(pod.metadata.uid) })['pods']).toMatch(
       /^fail: .*"tls" not found/,
     );
+  });
+});
+
+describe('a pod of a StatefulSet', () => {
+  const LAST = { ...SERVER, name: 'zk-zookeeper-1' };
+  const crashing = readCapturedPod('bad-setting').pod;
+  const renamed = (pod: Pod): Pod => ({ ...pod, metadata: { ...pod.metadata, name: LAST.name } });
+  const setOf = (podManagementPolicy: string, updateRevision?: string): StatefulSet => ({
+    kind: 'StatefulSet',
+    metadata: { name: 'zk-zookeeper' },
+    spec: { replicas: 2, podManagementPolicy, template: healthy.pod },
+    status: { updateRevision },
+  });
+  const stateOf = (pod: Pod | undefined, set: StatefulSet, first: Pod) =>
+    toPodRuntime(LAST, WORKLOAD, { pod, warnings: [], replicas: { set, pods: [first] } }).pod;
+
+  it.each([
+    ['OrderedReady', crashing, 'held-back'],
+    ['OrderedReady', healthy.pod, 'missing'],
+    ['Parallel', crashing, 'missing'],
+  ])('is held back only by an earlier pod that is not ready: %s, %#', (policy, first, kind) => {
+    expect(stateOf(undefined, setOf(policy), first)?.obstacle?.kind).toBe(kind);
+  });
+
+  it('is to be deleted if it is stuck with an earlier template', () => {
+    const { metadata, ...stuck } = renamed(readCapturedPod('missing-image').pod);
+    const pod = { ...stuck, metadata: { ...metadata, labels: { 'controller-revision-hash': 'bad' } } };
+    const lastFixOf = (revision: string): string =>
+      String(stateOf(pod, setOf('OrderedReady', revision), healthy.pod)?.obstacle?.fixes.at(-1));
+    expect(lastFixOf('corrected')).toMatch(/^The pod has an earlier template.* delete pod zk-zookeeper-1$/);
+    expect(lastFixOf('bad')).toMatch(/^If you change the template/);
+  });
+
+  it('is not deleted after a repair if Kubernetes would not create it again', () => {
+    const lastStepOf = (first: Pod): string =>
+      String(stateOf(renamed(crashing), setOf('OrderedReady'), first)?.suggestRepair('true').at(-1));
+    expect(lastStepOf(healthy.pod)).toMatch(/delete pod zk-zookeeper-1-repair zk-zookeeper-1$/);
+    expect(lastStepOf(crashing)).toMatch(/delete pod zk-zookeeper-1-repair$/);
   });
 });
 

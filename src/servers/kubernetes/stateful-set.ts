@@ -1,0 +1,36 @@
+/** What Kubernetes does with the pods of a StatefulSet. `status`, the doctor and runbooks rely on these rules. Pure. */
+import type { Pod, StatefulSet } from './objects.js';
+import { findReadyTime } from './pod-status.js';
+
+export interface Replicas {
+  readonly set: StatefulSet;
+  /** The pods that exist. */
+  readonly pods: readonly Pod[];
+}
+
+export const statefulSetNameOf = (pod: string): string => pod.replace(/-\d+$/, '');
+
+export const firstOrdinalOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0;
+
+/** Returns the names of the pods that a StatefulSet should have, in the order of their creation. */
+export const listPodNames = (set: StatefulSet): string[] =>
+  Array.from({ length: set.spec.replicas ?? 1 }, (_, index) => `${set.metadata.name}-${firstOrdinalOf(set) + index}`);
+
+/** Whether a pod is created only when all earlier ones are ready. That is the default. */
+export const isOrdered = ({ spec }: StatefulSet): boolean => spec.podManagementPolicy !== 'Parallel';
+
+export const isReady = (pod: Pod): boolean => findReadyTime(pod) !== undefined && !pod.metadata.deletionTimestamp;
+
+/** Returns the first pod because of which Kubernetes would not create the pod `name` now. */
+export function findUnreadyPredecessor({ set, pods }: Replicas, name: string): string | undefined {
+  if (!isOrdered(set)) return undefined;
+  const names = listPodNames(set);
+  const ready = pods.filter(isReady).map(({ metadata }) => metadata.name);
+  return names.slice(0, Math.max(0, names.indexOf(name))).find((each) => !ready.includes(each));
+}
+
+/** Whether the template has changed since the pod was created, so that its replacement would differ from it. */
+export function isOutdated({ metadata }: Pod, { status }: StatefulSet): boolean {
+  const revision = metadata.labels?.['controller-revision-hash'];
+  return revision !== undefined && status?.updateRevision !== undefined && revision !== status.updateRevision;
+}
