@@ -2,6 +2,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { appendOutput } from '../text/error-output.js';
 import { getExtraStdio } from './extra-stdio.js';
 
 export type Command = readonly [program: string, ...args: string[]];
@@ -14,7 +15,7 @@ export interface ChildExit {
   readonly hasResponded: boolean;
 }
 
-const MAX_STDERR_LENGTH = 2000;
+const MAX_STDERR_LENGTH = 8000;
 
 /**
  * Starts a child in a process session of its own. Ctrl-C in the terminal must reach only zkd, which still has to send
@@ -55,15 +56,15 @@ export class VirtualSocket extends Duplex {
 /** Emits `response` when the child first writes to stdout. */
 export class ChildSocket extends VirtualSocket {
   readonly #child: ChildProcessWithoutNullStreams;
+  #stderr = '';
 
   /** `toError` returns the socket's error when the child has exited, or undefined for a normal end. */
   constructor(child: ChildProcessWithoutNullStreams, toError: (exit: ChildExit) => Error | undefined) {
     super({ allowHalfOpen: true });
     this.#child = child;
-    let stderr = '';
     let hasResponded = false;
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      stderr = (stderr + text).slice(-MAX_STDERR_LENGTH);
+      this.#stderr = appendOutput(this.#stderr, text, MAX_STDERR_LENGTH);
     });
     child.stdout.once('data', () => {
       hasResponded = true;
@@ -75,10 +76,15 @@ export class ChildSocket extends VirtualSocket {
     child.stdin.on('error', () => undefined);
     child.on('error', (error) => this.destroy(error));
     child.on('close', (status) => {
-      const error = toError({ status, stderr, hasResponded });
+      const error = toError({ status, stderr: this.#stderr, hasResponded });
       if (error) this.destroy(error);
       else this.push(null);
     });
+  }
+
+  /** The end of the error output so far. */
+  get stderr(): string {
+    return this.#stderr;
   }
 
   override _read(): void {

@@ -6,5 +6,3 @@ export const linesOf = (text: string): string[] =>
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '');
-
-export const lastLineOf = (text: string): string | undefined => linesOf(text).at(-1);

@@ -1,7 +1,7 @@
 /** Reaches a server through the user's command for `--exec-via`, such as ssh. */
 import type { ChildExit } from '../../runtime/process/child-socket.js';
 import { GuardedProcess } from '../../runtime/process/guarded-process.js';
-import { lastLineOf } from '../../runtime/text/lines.js';
+import { summarizeErrorOutput } from '../../runtime/text/error-output.js';
 import type { ServerAddress } from '../../zookeeper/index.js';
 import { RAISE_TIMEOUT, shellStartLimitOf, type AccessOptions } from './access-options.js';
 import { readHostLog, streamHostLog } from './host-log.js';
@@ -70,7 +70,7 @@ export class HostAccess implements ServerAccess {
 
 /** The reason does not show the command, which may contain a token. */
 function explainExit(exit: ChildExit): Unavailable {
-  const cause = lastLineOf(exit.stderr) ?? `it exited with code ${exit.status ?? 'unknown'} and no message`;
+  const cause = summarizeErrorOutput(exit.stderr) ?? `it exited with code ${exit.status ?? 'unknown'} and no message`;
   return new Unavailable(`--exec-via failed: ${cause}`, { fix: CHECK_COMMAND });
 }
 

@@ -3,6 +3,7 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { ChildSocket, type ChildExit } from '../../runtime/process/child-socket.js';
 import type { GuardedProcess } from '../../runtime/process/guarded-process.js';
+import { summarizeErrorOutput } from '../../runtime/text/error-output.js';
 import { shellStartLimitOf, type AccessOptions } from './access-options.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
@@ -34,6 +35,7 @@ export async function openProgramShell(request: ShellProgram, scope: Scope): Pro
     description,
     options,
     stdout: socket,
+    readErrorOutput: () => summarizeErrorOutput(socket.stderr),
     write: (bytes) => new Promise((resolve) => socket.write(bytes, () => resolve())),
     close: () => void program.stop(),
   };
@@ -46,8 +48,10 @@ export async function openProgramShell(request: ShellProgram, scope: Scope): Pro
     logIgnoredError('The exit of the program explains why the shell has not started', error);
   }
   const failure = request.explainFailure(exit);
+  // A login that waits for the user has printed its instruction.
+  const output = exit ? undefined : summarizeErrorOutput(socket.stderr);
   await program.stop();
-  return failure;
+  return output === undefined ? failure : new Unavailable(`${failure.reason}, and printed: ${output}`, failure);
 }
 
 /** Returns the shell unless it has a terminal. This also discards what a login script has printed. */

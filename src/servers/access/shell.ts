@@ -17,6 +17,8 @@ export interface ShellProcess {
   readonly description: string;
   readonly options?: AccessOptions;
   readonly stdout: AsyncIterable<Buffer>;
+  /** Returns what the program that carries the shell has printed to stderr, if anything. */
+  readonly readErrorOutput?: () => string | undefined;
   write(bytes: Uint8Array): Promise<void>;
   /** Closes stdin and stdout. It may be called more than once. */
   close(): void;
@@ -86,7 +88,10 @@ export class Shell {
   }
 
   #readError(event: string): ZkdError {
-    return new ZkdError('failure', `The data cannot be read: ${this.#process.description} ${event}`);
+    const { description, readErrorOutput } = this.#process;
+    const output = readErrorOutput?.();
+    const note = output === undefined ? '' : `, and printed: ${output}`;
+    return new ZkdError('failure', `The data cannot be read: ${description} ${event}${note}`);
   }
 
   async #read(): Promise<readonly Uint8Array[]> {

@@ -1,5 +1,6 @@
 /** Turns the messages of kubectl into errors. Pure. */
 import { ZkdError } from '../../errors.js';
+import { summarizeErrorOutput } from '../../runtime/text/error-output.js';
 import { linesOf } from '../../runtime/text/lines.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { describeContext, suggestKubectl, type KubeScope } from './scope.js';
@@ -14,7 +15,8 @@ const COMMAND_NOT_FOUND = 127;
 const FORBIDDEN = /cannot (?<verb>[a-z]+) resource \\?"(?<resource>[\w/]+)\\?"/;
 const MISSING_OBJECT = /\b(?<resource>[a-z]+)(?:\.[\w.]+)? "(?<name>[^"]+)" not found/;
 const MISSING_CONTEXT = /context "[^"]*" does not exist|context was not found for specified context/;
-const UNAUTHORIZED = /must be logged in|\(Unauthorized\)|getting credentials/;
+const UNAUTHORIZED = /must be logged in|\(Unauthorized\)/;
+const LOGIN_FAILED = /getting credentials/;
 /** The messages of exec, port-forward and logs about a pod that exists, but has no running container. */
 const NOT_RUNNING = new RegExp(
   [
@@ -29,14 +31,17 @@ const NOT_RUNNING = new RegExp(
     'cannot exec in a stopped',
   ].join('|'),
 );
-/** The lines that kubectl logs before its own summary of an error. */
-const LOG_LINE = /^[IWE]\d{4} \d\d:\d\d:\d\d/;
+/** The start of a line in the log format of kubectl, which login plugins also use. */
+const LOG_PREFIX = /^[IWEF]\d{4} \d\d:\d\d:\d\d(?:[^\]]*\] )?/;
+/** Notes, and the attempts that kubectl logs before its own summary of an error. */
+const LOG_NOISE = /^[IW]\d{4} \d\d:|^E\d{4} .*(?:memcache\.go|"Unhandled Error")/;
 
-/** Returns the line of kubectl's error output that states the cause. */
-export function summarizeKubectlError({ status, stderr }: KubectlExit): string {
+/** Returns what kubectl and its login plugin have printed, on one line, or undefined if they have printed nothing. */
+export function summarizeKubectlOutput(stderr: string): string | undefined {
   const lines = linesOf(stderr);
-  const summary = lines.findLast((line) => !LOG_LINE.test(line)) ?? lines.at(-1);
-  return summary?.replace(/^error: /i, '') ?? `kubectl exited with code ${status ?? 'unknown'} and no message`;
+  const messages = lines.filter((line) => !LOG_NOISE.test(line));
+  const selected = messages.length > 0 ? messages : lines.slice(-1);
+  return summarizeErrorOutput(selected.map((line) => line.replace(LOG_PREFIX, '').replace(/^error: /i, '')).join('\n'));
 }
 
 /**
@@ -51,6 +56,10 @@ export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
       details: { reason: 'tunnel-failed' },
     });
   }
+  const message =
+    summarizeKubectlOutput(stderr) ?? `kubectl exited with code ${exit.status ?? 'unknown'} and no message`;
+  // A plugin may print anything, such as `profile "prod" not found`, and none of it is about an object.
+  if (LOGIN_FAILED.test(stderr)) return unreachableError(message, scope, true);
   if (MISSING_CONTEXT.test(stderr)) {
     return new ZkdError(
       'usage',
@@ -65,7 +74,6 @@ export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
   }
   const { verb, resource } = FORBIDDEN.exec(stderr)?.groups ?? {};
   if (verb !== undefined && resource !== undefined) return forbiddenError(verb, resource, stderr, scope);
-  const message = summarizeKubectlError(exit);
   if (NOT_RUNNING.test(stderr))
     return new ZkdError('zookeeper-unavailable', message, { details: { reason: 'kube-not-running' } });
   const missing = MISSING_OBJECT.exec(stderr)?.[0];

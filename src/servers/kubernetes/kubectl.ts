@@ -7,9 +7,8 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { GuardedProcess } from '../../runtime/process/guarded-process.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { lastLineOf } from '../../runtime/text/lines.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import { toKubectlError, unreachableError, type KubectlExit } from './failures.js';
+import { summarizeKubectlOutput, toKubectlError, unreachableError, type KubectlExit } from './failures.js';
 import { chooseKuberc } from './kuberc.js';
 import { scopeOptions, suggestKubectl, type KubeScope } from './scope.js';
 
@@ -89,9 +88,9 @@ export class Kubectl {
 
   /** A login plugin that waits for the user has printed its instructions, so the error repeats them. */
   #timeoutError(stderr: string): Error {
-    const message = lastLineOf(stderr);
-    const lastOutput = message === undefined ? '' : `, and last printed: ${message}`;
-    return unreachableError(`it did not finish within ${this.#limitMs / 1000}s${lastOutput}`, this.scope);
+    const message = summarizeKubectlOutput(stderr);
+    const output = message === undefined ? '' : `, and printed: ${message}`;
+    return unreachableError(`it did not finish within ${this.#limitMs / 1000}s${output}`, this.scope);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Tells a broken tunnel from a server that the far end of the tunnel cannot reach. Pure. */
 import { ZkdError } from '../../../errors.js';
 import type { ChildExit } from '../../../runtime/process/child-socket.js';
+import { summarizeErrorOutput } from '../../../runtime/text/error-output.js';
 import { linesOf } from '../../../runtime/text/lines.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Route } from './route.js';
@@ -42,5 +43,6 @@ export function explainCommandExit(route: Route, { status, stderr, hasResponded 
   if (status === 1 && lines.length === 0 && !hasResponded)
     return new Error('the tunnel command exited with code 1 and no message; nc prints the cause with -v');
   const exit = status === null ? 'ended by a signal' : `exit code ${status}`;
-  return tunnelError(route, lines.length > 0 ? `${lines.at(-1)} (${exit})` : exit);
+  const message = summarizeErrorOutput(lines.join('\n'));
+  return tunnelError(route, message === undefined ? exit : `${message} (${exit})`);
 }

@@ -3,6 +3,7 @@ import { createConnection, type Socket } from 'node:net';
 import type { Kubectl } from '../../kubernetes/index.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import type { GuardedProcess } from '../../../runtime/process/guarded-process.js';
+import { appendOutput } from '../../../runtime/text/error-output.js';
 
 const LISTENING = /^Forwarding from 127\.0\.0\.1:(\d+) /m;
 /** kubectl logs this before it closes a connection that the pod has not accepted. */
@@ -28,7 +29,7 @@ export class PortForward {
     this.#broken = new Promise<void>((resolve) => {
       child.once('close', () => resolve());
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        this.#log = (this.#log + text).slice(-MAX_LOG_LENGTH);
+        this.#log = appendOutput(this.#log, text, MAX_LOG_LENGTH);
         if (FAILED_CONNECTION.test(this.#log)) resolve();
       });
     }).then(() => {

@@ -11,6 +11,7 @@ import type { ZkdError } from '../../../errors.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import { runHelper } from '../../../runtime/process/run-helper.js';
 import { sshLoginArgs, summarizeSshError } from '../../../runtime/process/ssh.js';
+import { appendOutput, summarizeErrorOutput } from '../../../runtime/text/error-output.js';
 import { linesOf } from '../../../runtime/text/lines.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { formatServer, type ServerAddress } from '../../../zookeeper/index.js';
@@ -35,6 +36,8 @@ const MAX_LOG_LENGTH = 4000;
 /** A path that is short enough for sockets on macOS, and has no character that ssh interprets. */
 const USABLE_FOLDER = /^\/[\w./-]{1,60}$/;
 const OPEN_FAILURE = /^channel \d+: open failed: (.*)$/;
+/** Behind a jump host or a proxy command, ssh ends with these lines about its pipe, which do not name the cause. */
+const LOST_PROXY = /UNKNOWN port 65535|^kex_exchange_identification/;
 
 export class SshMaster {
   readonly #folder = mkdtempSync(join(USABLE_FOLDER.test(tmpdir()) ? tmpdir() : '/tmp', 'zkd-ssh-'));
@@ -80,7 +83,7 @@ export class SshMaster {
   #record(text: string): void {
     for (const line of linesOf(text)) {
       const failure = OPEN_FAILURE.exec(line)?.[1];
-      if (failure === undefined) this.#log = `${this.#log}${line}\n`.slice(-MAX_LOG_LENGTH);
+      if (failure === undefined) this.#log = appendOutput(this.#log, `${line}\n`, MAX_LOG_LENGTH);
       else for (const failures of this.#openFailures) failures.add(failure);
     }
   }
@@ -95,7 +98,7 @@ export class SshMaster {
 
   async #loginError(): Promise<ZkdError> {
     await this.#exited;
-    const cause = this.#lastMessage() ?? 'ssh exited without a message';
+    const cause = this.#summarizeLog() ?? 'ssh exited without a message';
     const needsAnswer = /Permission denied|Host key verification failed/.test(this.#log) && !this.options.canPrompt;
     const promptAdvice = needsAnswer ? ['ssh cannot prompt here: use a known host, and a key or an agent'] : [];
     return tunnelError(this.route, cause, [...promptAdvice, cmd`ssh ${sshLoginArgs(this.route)}`]);
@@ -103,14 +106,17 @@ export class SshMaster {
 
   async #lossError(): Promise<ZkdError> {
     await this.#exited;
-    return tunnelError(this.route, this.#lastMessage() ?? 'ssh has exited');
+    return tunnelError(this.route, this.#summarizeLog() ?? 'ssh has exited');
   }
 
-  #lastMessage(): string | undefined {
-    // Behind a jump host, ssh ends with lines about its pipe, which hide the message of the jump.
-    const lines = linesOf(this.#log).filter((line) => !/UNKNOWN port 65535|^kex_exchange_identification/.test(line));
-    const isAboutHostKey = this.#log.includes('Host key verification failed');
-    return summarizeSshError(isAboutHostKey ? this.#log : (lines.at(-1) ?? this.#log)) || undefined;
+  #summarizeLog(): string | undefined {
+    if (this.#log.includes('Host key verification failed')) return summarizeSshError(this.#log);
+    const lines = linesOf(this.#log);
+    const messages = lines.filter((line) => !LOST_PROXY.test(line));
+    if (messages.length === 0) return summarizeErrorOutput(this.#log);
+    // A proxy command may print an instruction of several lines. Otherwise, the earlier lines are the host's banner.
+    const hasProxyFailed = messages.length < lines.length;
+    return summarizeErrorOutput(messages.slice(hasProxyFailed ? 0 : -1).join('\n'));
   }
 
   async openChannel(server: ServerAddress): Promise<Channel> {
@@ -156,7 +162,7 @@ export class SshMaster {
     });
     if (outcome === 'done') return path;
     this.#forwards.delete(server);
-    throw tunnelError(this.route, this.#lastMessage() ?? `ssh did not forward a socket to ${server}`);
+    throw tunnelError(this.route, this.#summarizeLog() ?? `ssh did not forward a socket to ${server}`);
   }
 
   stop(): Promise<void> {
