@@ -116,6 +116,7 @@ export { readSuperUserAccess } from './actions/users/super-credential.js';
 export { heal, type HealResult } from './actions/lifecycle/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { injectFault, type FaultResult } from './faults/inject-fault.js';
+export { readEphemeralPaths } from './faults/clients.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';

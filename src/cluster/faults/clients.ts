@@ -1,9 +1,9 @@
 /** Reads the client sessions that are connected to the members. */
-import type { ObservedEnsemble } from '../observe/observe.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS } from '../../servers/health/index.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
-import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
+import { parseConnections, parseDump, type ClientConnection } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface Client extends ClientConnection {
@@ -39,4 +39,11 @@ export async function readClients(observed: ObservedEnsemble, context: ActionCon
   return responses.flatMap(({ member, text }) =>
     parseConnections(text).map((connection) => ({ ...connection, member })),
   );
+}
+
+/** Returns the paths of an ensemble's ephemeral znodes, or undefined if no member lists them. */
+export async function readEphemeralPaths(name: string, context: ActionContext): Promise<string[] | undefined> {
+  const responses = await queryMembers(await observe(context.engine, name), 'dump', context);
+  if (responses.length === 0) return undefined;
+  return [...new Set(responses.flatMap(({ text }) => [...parseDump(text).ephemerals.values()].flat()))];
 }

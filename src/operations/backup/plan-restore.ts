@@ -37,7 +37,7 @@ export interface RestorePlan {
   readonly data: DataSource;
   /** Describes the data, whether or not it comes from a backup. */
   readonly backup: BackupManifest;
-  readonly state: LoadedState;
+  readonly state: LoadedState<DataRequirements>;
   readonly explicitSettings: ExplicitSettings;
   readonly members: MembersPlan;
 }

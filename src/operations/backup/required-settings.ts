@@ -5,6 +5,7 @@ import { compareVersions } from '../../runtime/text/versions.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
 import type { DataVisitor, LoadedState } from './load-data.js';
+import { isSolrPath } from './solr.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
 const DEFAULT_BUFFER_LIMIT = 0xfffff;
@@ -16,12 +17,14 @@ const EXTRA_SIZE_RELEASE = '3.5.7';
 export class DataRequirements implements DataVisitor {
   hasTtl = false;
   hasNonAsciiNames = false;
+  hasSolrData = false;
   largestZnodeBytes = 0;
   /** The znodes in which zkd keeps its own state. */
   readonly ownPaths = new Set<string>();
 
   visit(change: LoggedChange): void {
     this.hasNonAsciiNames ||= /[^ -~]/.test(change.path);
+    this.hasSolrData ||= isSolrPath(change.path);
     if ('data' in change) this.largestZnodeBytes = Math.max(this.largestZnodeBytes, change.data.length);
     if (change.type === 'created') this.hasTtl ||= change.kind === 'ttl';
     if (change.type === 'created' && change.path.startsWith('/zkd/')) this.ownPaths.add(change.path);

@@ -342,6 +342,49 @@ it('a dry run is rejected like the restore if the current data cannot be backed 
   expect(await failureOf(world.restore(request))).toMatchObject({ code: 'refused' });
 });
 
+describe('the warning about Solr', () => {
+  const isWarning = (line: string): boolean => /^warning: .*Solr/.test(line);
+
+  /** Returns a world with a client that has this ephemeral znode. */
+  async function createWorldWith(path: string): Promise<BackupWorld> {
+    const world = await createBackupWorld();
+    const client = { id: '0x1', address: null, ephemerals: [path], watched: [] };
+    world.zooKeeper.znodes = { clients: [client] } as unknown as BackupWorld['zooKeeper']['znodes'];
+    return world;
+  }
+
+  it.each([true, false])('precedes any change if Solr is connected, with dryRun %s', async (dryRun) => {
+    const world = await createWorldWith('/search/live_nodes/10.0.0.1:8983_solr');
+    await world.restore({ file, replace: true, dryRun });
+    const lines = world.progressLines;
+    expect(lines.filter(isWarning)).toHaveLength(1);
+    expect(lines.slice(0, lines.findIndex(isWarning)).join()).not.toMatch(/stop|remove/);
+  });
+
+  it('appears if no member lists its clients', async () => {
+    const world = await createBackupWorld();
+    for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { forbids: ['dump'] });
+    await world.restore({ file, replace: true, dryRun: true });
+    expect(world.progressLines.filter(isWarning)).toHaveLength(1);
+  });
+
+  it("appears for Solr's data, because Solr may be about to reconnect", async () => {
+    const world = await createBackupWorld();
+    const log = logOf(1n, [stepsOf(1n).create('/overseer_elect')]);
+    const name = await writeFolder(inFolder('solr'), { 'snapshot.0': snapshotOf('of Solr'), 'log.1': log });
+    const from = { places: [{ kind: 'dir', name } as const] };
+    await world.restore({ from, replace: true, folder: inFolder('.'), dryRun: true });
+    expect(world.progressLines.filter(isWarning)).toHaveLength(1);
+  });
+
+  it('is left out for other clients, and for a new ensemble', async () => {
+    const world = await createWorldWith('/brokers/ids/1');
+    await world.restore({ file, replace: true, dryRun: true });
+    await world.restore({ file, name: 'copy', replace: true, dryRun: true });
+    expect(world.progressLines.filter(isWarning)).toEqual([]);
+  });
+});
+
 it('a dry run pulls no image', async () => {
   const world = await createBackupWorld();
   await world.restore({ file, name: 'copy', dryRun: true, settings: () => ({ image: 'missing:1' }) });
