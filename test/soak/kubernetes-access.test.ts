@@ -143,9 +143,8 @@ it('a missing pod is a member that is down, and the others still serve', async (
   await node.kubectl('delete', 'pod', '--namespace=missing', 'zk-zookeeper-0');
   const readStatus = async (): Promise<unknown> =>
     JSON.parse((await run('cluster status --kube missing --json')).stdout);
-  await expect
-    .poll(readStatus, POLL)
-    .toMatchObject({ causes: [{ member: 1, cause: 'its pod does not exist' }], warnings: [] });
+  const cause = expect.stringContaining('its pod does not exist') as string;
+  await expect.poll(readStatus, POLL).toMatchObject({ causes: [{ member: 1, cause }], warnings: [] });
   await succeed('znode create /app --kube missing');
 });
 

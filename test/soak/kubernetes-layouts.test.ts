@@ -19,7 +19,7 @@ const RULES_WITHOUT_EXEC = [
   { apiGroups: ['', 'apps'], resources: ['statefulsets', 'pods', 'services'], verbs: ['get', 'list'] },
   { apiGroups: [''], resources: ['pods/portforward'], verbs: ['create'] },
 ];
-const NO_POD = 'its pod does not exist';
+const NO_POD = expect.stringContaining('its pod does not exist') as string;
 
 const ensembles = useEnsembles();
 let node: KubernetesNode;

@@ -37,7 +37,8 @@ export async function withConfiguredMembers(
   return Promise.all(probed.map(complete));
 }
 
-async function inspectPlatform(connection: Connection): Promise<ServerInspector | undefined> {
+/** Returns an inspector that reaches only the platform of the connection, if it has one. */
+export async function inspectPlatform(connection: Connection): Promise<ServerInspector | undefined> {
   if (!connection.platform) return undefined;
   const { ServerInspector: Inspector } = await loadServerInspector();
   return new Inspector(connection, { adminUrls: [], queryEngine: async () => undefined, warn: () => undefined });

@@ -1,6 +1,6 @@
 /** Evaluates external servers, and returns their status document. Pure. */
 import type { Connection } from '../../connection/index.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { cmd, uniqueSuggestions } from '../../../runtime/text/suggestion.js';
 import { formatServer } from '../../../zookeeper/index.js';
 import { describeServer, type Member, type HealthCheck, type HealthStatus } from '../status-document.js';
 import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from './external-identity.js';
@@ -54,6 +54,7 @@ export function describeExternal(
   const membership = memberWithList?.health.servers ?? undefined;
   const listed = [...(membership?.values() ?? members)];
   const connect = connection.servers.map(formatServer).join();
+  const fixes = all.flatMap((member) => member.fixes ?? []);
   const status: HealthStatus = {
     cluster: {
       name: connection.name,
@@ -69,7 +70,7 @@ export function describeExternal(
     },
     healthy: causes.length === 0,
     causes,
-    suggestions: causes.length === 0 ? [] : [cmd`zkd doctor`],
+    suggestions: causes.length === 0 ? [] : uniqueSuggestions([...fixes, cmd`zkd doctor`]),
   };
   return { status, causeKinds, membership };
 }

@@ -1,4 +1,5 @@
 /** Checks whether external servers, and those behind a balancer, are one ensemble. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { DistinctServer } from '../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
 import { hasRoundTrip, type ServerView } from '../server-view.js';
@@ -7,6 +8,8 @@ import { checkWriteOrder, groupByEnsemble, type WriteProbe } from '../probes/ver
 export interface ExternalMember {
   readonly server: DistinctServer;
   readonly view: ServerView;
+  /** What Kubernetes needs in order to run the member, if its pod is down. */
+  readonly fixes?: readonly Suggestion[];
 }
 
 /** Which servers belong to which ensemble. Servers are identified by their names. */

@@ -18,6 +18,7 @@ import {
 } from './external-identity.js';
 import { findOtherMembers } from './find-other-members.js';
 import { checkGuessedPort } from './guessed-port.js';
+import { inspectMembers } from './inspect-members.js';
 import { probeMember } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
 import { findLeader } from '../leader.js';
@@ -66,7 +67,8 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const direct = numbered.filter(({ server }) => !server.isBalanced);
   const listedIds = [...listedServers(numbered).keys()];
   const uncheckedIds = listedIds.filter((id) => direct.every((server) => server.id !== id));
-  const members = await verifyAll(numbered, uncheckedIds.length, probe);
+  const verified = await verifyAll(numbered, uncheckedIds.length, probe);
+  const members = await inspectMembers(connection, verified, probe);
   // `status --watch` repeats the writes that identify the ensemble only if the earlier result was inconclusive.
   const isSettled = earlier && (foundAt === earlier.foundAt || isConclusive(earlier.identity));
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));

@@ -5,7 +5,7 @@ import { hasReason, ZkdError } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { step } from '../../../runtime/step-observer.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatServer } from '../../../zookeeper/index.js';
 import { formatCauses, summarizeCauses, type MemberCause } from '../evaluate.js';
 import type { HealthStatus } from '../status-document.js';
@@ -39,6 +39,7 @@ export async function waitForServers(
   const cluster = connection.servers.map(formatServer).join();
   const stepName = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
+  let suggestions: readonly Suggestion[] = [cmd`zkd doctor`];
   let portError: ZkdError | undefined;
   const poll = async (): Promise<HealthStatus | undefined> => {
     const check = await checkExternalServers(connection, { probe, signal }).catch(keepPortError);
@@ -46,6 +47,7 @@ export async function waitForServers(
     if (check instanceof ZkdError) return undefined;
     const { status } = check;
     causes = status.causes;
+    suggestions = status.suggestions;
     observer.update(stepName, summarizeCauses(causes));
     return status.healthy ? status : undefined;
   };
@@ -56,7 +58,7 @@ export async function waitForServers(
     const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
     const findings = portError ? [portError.message] : formatCauses(causes);
     throw new ZkdError('timeout', [headline, ...findings].join('\n  '), {
-      suggestions: portError?.suggestions ?? [cmd`zkd doctor`],
+      suggestions: portError?.suggestions ?? suggestions,
       details: { cluster, causes },
     });
   }

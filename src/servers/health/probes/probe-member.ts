@@ -34,7 +34,7 @@ export interface MemberHealth {
   readonly probeFailure: ProbeFailure | null;
   /** Why the TLS connection failed, if that is known. The text completes "it ...". */
   readonly tlsProblem?: string;
-  /** Why the server is down, if its tunnel knows that. */
+  /** Why the server is down, if its tunnel or its pod shows that. */
   readonly downCause?: string;
   readonly status: ServerStatus | null;
   readonly epoch: number | null;
