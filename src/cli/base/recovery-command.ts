@@ -1,12 +1,13 @@
 /** The base class of `cluster rescue` and `restore`, which write a runbook for servers that zkd does not manage. */
 import { join } from 'node:path';
 import { ZkdError } from '../../errors.js';
-import type { Recovery, RunbookResult, RunbookRoute } from '../../operations/runbook/index.js';
+import type { Recovery, RunbookRemote, RunbookResult, RunbookRoute } from '../../operations/runbook/index.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import { withImplied } from '../output/suggestion.js';
 import { ACCESS_FLAGS, type TargetFlags } from '../output/target-flags.js';
+import { remoteDocument } from '../render/remotes.js';
 import type { Target } from '../target/target.js';
 import { ClusterCommand } from './cluster-command.js';
 
@@ -16,6 +17,16 @@ function routeOf({ route, execVia }: Target, { 'docker-host': host, context }: T
   if (execVia !== undefined) return { kind: 'hosts', execVia };
   if (host !== undefined) return { kind: 'containers', docker: ['docker', `--host=${host}`] };
   return { kind: 'containers', docker: context === undefined ? ['docker'] : ['docker', `--context=${context}`] };
+}
+
+/** A change of the credentials does not select other servers. */
+const SELECTING_FIELD = /^(?:connect|protected|via|execVia|serverConfig|kube|chroot)/;
+
+function remoteOf(target: Target): RunbookRemote | undefined {
+  if (target.kind !== 'remote') return undefined;
+  const { name, isProtected } = target.remote;
+  const fields = Object.entries(remoteDocument(target.remote)).filter(([key]) => SELECTING_FIELD.test(key));
+  return { name, isProtected, settings: Object.fromEntries(fields) };
 }
 
 export abstract class RecoveryCommand<Result extends object> extends ClusterCommand<Result | RunbookResult> {
@@ -41,6 +52,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
       route: routeOf(target, targetFlags),
       targetName: target.name,
       targetFlags: Object.entries(targetFlags).flatMap(([name, value]) => (value ? [`--${name}`, value] : [])),
+      remote: remoteOf(target),
       program: [process.execPath, join(this.config.root, 'bin', 'run.js')],
     };
     const context = {
@@ -81,7 +93,9 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
   }
 
   #showRunbook({ runbook, servers, preparations, dryRun }: RunbookResult): void {
-    this.output.print(servers.map(({ name, content }) => `${name}: ${content ?? 'can be read only after the stop'}`));
+    this.output.print(
+      servers.map(({ name, content }) => `${name}: ${content ?? 'is down, so only the script can read its files'}`),
+    );
     this.output.print(`${runbook}: ${dryRun ? 'would be written' : 'written; no server was changed'}`);
     if (dryRun) return;
     for (const preparation of preparations) this.output.suggestNext(preparation);

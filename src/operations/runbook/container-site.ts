@@ -34,6 +34,14 @@ export async function describeContainers(
     names: containers.map(({ name }) => name),
     volumes,
     preparations: [],
+    commands: {
+      rehearse: [],
+      stop: ['docker stop SERVER'],
+      openFiles: [],
+      shell: 'docker run --rm --volumes-from=SERVER',
+      start: ['docker start SERVER'],
+      notes: docker.length > 1 ? [`docker always gets ${docker.slice(1).join(' ')}`] : [],
+    },
     variables: [
       assign('DOCKER', docker),
       column('CONTAINER_IDS', ({ id }) => shortId(id)),

@@ -1,19 +1,21 @@
 /** Assembles a runbook. Every name and path is a quoted value at its top, and the code below is always the same. */
 import { ZkdError } from '../../errors.js';
-import { escapeLine } from '../../runtime/text/encode-text.js';
+import { escapeLine, formatJson } from '../../runtime/text/encode-text.js';
 import { buildDataCommands } from './data-commands.js';
+import { formatPlan } from './format-plan.js';
 import { formatBranchName } from '../../zookeeper/files/index.js';
-import type { Recovery, Rescue, RunbookRequest } from './request.js';
+import type { Recovery, Rescue, RunbookRemote, RunbookRequest } from './request.js';
+import CHECKS from './script/checks.sh';
+import FILES from './script/files.sh';
 import ON_SERVER from './script/on-server.sh';
 import STEPS from './script/steps.sh';
+import UTILITIES from './script/utilities.sh';
 import { assign, type Site } from './site.js';
 import { foldersOf, idOf, type Survey } from './survey.js';
 
 type ScriptRequest = Omit<RunbookRequest, 'connection' | 'route' | 'file'>;
 
-const PURPOSES = { rescue: 'the most complete data that any of them has', restore: 'the data that REQUEST names' };
-
-const toRunbookCode = (code: string): string => code.replace(/^#!.*\n/, '').replaceAll(/^( *)## /gm, '$1# ');
+const toRunbookCode = (code: string): string => code.replaceAll(/^#!.*\n/gm, '').replaceAll(/^( *)## /gm, '$1# ');
 
 export function formatScript(request: ScriptRequest, survey: Survey, site: Site): string {
   const { recovery, targetName } = request;
@@ -21,11 +23,7 @@ export function formatScript(request: ScriptRequest, survey: Survey, site: Site)
   const commands = buildDataCommands(recovery, survey);
   return [
     '#!/usr/bin/env bash',
-    `# Recovers the ZooKeeper ${escapeLine(targetName)}.`,
-    `# It stops all servers, gives them ${PURPOSES[recovery.kind]}, and starts them. All sessions end.`,
-    '# It asks before it stops them, and again before it replaces their data. It deletes none of their files.',
-    '# If it is interrupted, run it again. To review it, read the variables and "main".',
-    ...site.preparations.map((text) => `# BEFORE YOU RUN IT: ${escapeLine(text)}.`),
+    ...formatPlan(request, site, id),
     'set -euo pipefail',
     '',
     ...site.variables,
@@ -40,14 +38,31 @@ export function formatScript(request: ScriptRequest, survey: Survey, site: Site)
     assign('ZKD', request.program),
     assign('TARGET', request.targetFlags),
     assign('TARGET_NAME', escapeLine(targetName)),
+    ...formatRemote(request.remote),
+    assign('RESUMPTIONS', (site.resumptions ?? []).map((text) => escapeLine(String(text))).join('\n')),
     assign('REQUEST', commands.request),
     assign('UNPACK', commands.unpack),
     assign('COPIES_FLAG', commands.copiesFlag),
     '',
-    ...[STEPS, site.functions, ON_SERVER].map(toRunbookCode),
+    ...[STEPS, CHECKS, FILES, UTILITIES, site.functions, ON_SERVER].map(toRunbookCode),
     'main "$@"',
     '',
   ].join('\n');
+}
+
+function formatRemote(remote: RunbookRemote | undefined): string[] {
+  // These are the lines that `remote ls --json` prints.
+  const lines = formatJson(remote?.settings ?? {}, 2)
+    .split('\n')
+    .slice(1, -1);
+  return [
+    assign('REMOTE', remote?.name ?? ''),
+    assign(
+      'REMOTE_SETTINGS',
+      lines.map((line) => line.trim().replace(/,$/, '')),
+    ),
+    assign('ANSWER', remote?.isProtected ? remote.name : 'yes'),
+  ];
 }
 
 function formatServers(recovery: Recovery, survey: Survey, { names, volumes }: Site): string[] {
@@ -60,7 +75,7 @@ function formatServers(recovery: Recovery, survey: Survey, { names, volumes }: S
   if (fromMember !== undefined && !ids.includes(fromMember))
     throw new ZkdError('not-found', `None of the servers is known to be member ${fromMember}`);
   return [
-    "# The dataDir and the dataLogDir of each server, which may be the same. Fill in any that zkd could not read ('').",
+    "# The dataDir and the dataLogDir of each server, which may be the same. If all are '', step 3 looks for them.",
     assign('SERVERS', names),
     assign(
       'DATA_DIRS',

@@ -1,14 +1,12 @@
-/** Decides, on every platform, whether the servers may be stopped and whether they have to be. Pure. */
+/** Decides, on every platform, whether the servers may be stopped and whether they have to be. */
 import { ZkdError } from '../../errors.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { compareWithQuorum, findRestartLoss } from '../../servers/copies/index.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { compareWithQuorum, findRestartLoss, suggestFreshStart } from '../../servers/copies/index.js';
 import { chooseCopy } from '../../zookeeper/files/index.js';
 import { manualRecoveryError, noRunbookError } from './no-runbook.js';
 import type { Survey, SurveyedServer } from './survey.js';
 
-const QUORUM_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
-
-export const isServing = ({ status }: SurveyedServer): boolean => QUORUM_MODES.includes(status?.mode);
+export const isServing = ({ status }: SurveyedServer): boolean => Boolean(status?.mode);
 
 /** Throws unless the servers are exactly one ensemble. Members that keep their old data could form a second quorum. */
 export function checkMembers({ servers }: Survey): void {
@@ -84,10 +82,24 @@ export function checkRescueIsNeeded({ servers, stock }: Survey): string | undefi
   const unknown = servers.filter(({ unread }) => unread).map(({ name }) => name);
   if (unknown.length > 0)
     return `A quorum is serving. A rescue interrupts it, and helps only if it is missing writes that ${unknown.join(' or ')} has`;
+  const repairs = servers.flatMap(suggestRepair);
+  const others = [
+    advice`To repair a single member, see: ${cmd`zkd doctor`}`,
+    advice`If all servers have lost their data: ${cmd`zkd cluster restore FILE --runbook recover.sh`}`,
+  ];
   throw new ZkdError('negative', 'No rescue is needed: a quorum serves the most complete history', {
-    suggestions: [
-      advice`To repair a single member, see: ${cmd`zkd doctor`}`,
-      advice`If all servers have lost their data: ${cmd`zkd cluster restore FILE --runbook recover.sh`}`,
-    ],
+    suggestions: repairs.length > 0 ? repairs : others,
   });
+}
+
+/** Returns how a member that is down with damaged files gets the data of the quorum. */
+function suggestRepair({ name, status, runtime, copy }: SurveyedServer): Suggestion[] {
+  if (status || !copy) return [];
+  const { logs, snapshots } = copy.inventory;
+  const hasNoSnapshot = logs.length + snapshots.length > 0 && !snapshots.some(({ isIntact }) => isIntact);
+  if (!hasNoSnapshot && logs.at(-1)?.end !== 'damaged') return [];
+  return [
+    `The files of ${runtime?.name ?? name} are damaged. These steps set them aside, so that it gets the quorum's data`,
+    ...suggestFreshStart({ name, runtime }, copy.dataFolders, Date.now()),
+  ];
 }

@@ -1,7 +1,9 @@
-/** The runbook for servers that `--exec-via` reaches. Pure. */
+/** The runbook for servers that `--exec-via` reaches. */
 import { SSH_COMMAND_OPTIONS } from '../../runtime/process/ssh.js';
+import { runScript, Unavailable } from '../../servers/access/index.js';
 import { expandExecVia } from '../../servers/connection/index.js';
 import { manualRecoveryError } from './no-runbook.js';
+import ENDS_SHELL from './script/ends-shell.sh';
 import FUNCTIONS from './script/hosts.sh';
 import { assign, type Site } from './site.js';
 import type { Survey, SurveyedServer } from './survey.js';
@@ -11,6 +13,23 @@ const COMMAND_VARIABLES = [
   "# and its client port in place of %p. For example: STOP_COMMAND='ssh %h sudo -n systemctl stop zookeeper'",
   ...['STOP_COMMAND', 'START_COMMAND'].map((name) => `${name}=\${${name}-}`),
 ];
+
+/** Rejects if a shell runs in a container that stops with its server, because nothing could reach the files then. */
+export async function checkShellsSurvive({ servers }: Survey): Promise<void> {
+  await Promise.all(
+    servers.map(async ({ name, access, copy }) => {
+      const pid = copy?.settings.get('pid');
+      if (pid === undefined) return;
+      const output = await runScript(access, ENDS_SHELL, [pid]);
+      if (output instanceof Unavailable) throw manualRecoveryError(`${name} cannot be read: ${output.reason}`);
+      if (!output.includes('yes')) return;
+      throw manualRecoveryError(
+        `the shell of --exec-via runs in the container of ${name}, which ends when the server stops`,
+        'If all containers are on one engine, omit --exec-via, and select that engine with --docker-host',
+      );
+    }),
+  );
+}
 
 export function describeHosts({ servers }: Survey, execVia: string): Site {
   for (const { name, unread } of servers)
@@ -24,6 +43,14 @@ export function describeHosts({ servers }: Survey, execVia: string): Site {
     names: sharesHosts ? servers.map(({ address }) => `${address.host}-${address.port}`) : hosts,
     volumes: ['/'],
     preparations: ['Set STOP_COMMAND and START_COMMAND at the top of the script'],
+    commands: {
+      rehearse: [],
+      stop: ['STOP_COMMAND for SERVER'],
+      openFiles: [],
+      shell: 'on SERVER:',
+      start: ['START_COMMAND for SERVER'],
+      notes: [],
+    },
     variables: [
       ...COMMAND_VARIABLES,
       '',

@@ -1,58 +1,104 @@
 /** The runbook for the pods of a StatefulSet. */
-import { escapeLine, inShellQuotes } from '../../runtime/text/encode-text.js';
-import { advice } from '../../runtime/text/suggestion.js';
-import { scopeOptions, type Kubectl } from '../../servers/kubernetes/index.js';
-import { manualRecoveryError } from './no-runbook.js';
+import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import {
+  firstOrdinalOf,
+  getByNames,
+  isOrdered,
+  listPodNames,
+  scopeOptions,
+  type Claim,
+  type Kubectl,
+  type List,
+  type Pod,
+  type Replicas,
+  type StatefulSet,
+} from '../../servers/kubernetes/index.js';
+import { listClaimVolumes, listMounts, POD_PLACEHOLDER } from './claims.js';
+import { findControllers, type Controller } from './controllers.js';
+import { formatHelperVariables } from './helper-manifests.js';
+import { manualRecoveryError, noRunbookError } from './no-runbook.js';
+import { findPodRisks } from './restart-risks.js';
+import HELPER_PODS from './script/helper-pods.sh';
 import FUNCTIONS from './script/kubernetes.sh';
 import { assign, checkMounts, type Site } from './site.js';
-import {
-  formatHelperPod,
-  listControllers,
-  listMounts,
-  POD_PLACEHOLDER,
-  type Metadata,
-  type StatefulSet,
-} from './stateful-set.js';
 import type { Survey } from './survey.js';
 
-type Reader = Pick<Kubectl, 'get' | 'suggest' | 'scope' | 'kuberc'>;
+type Reader = Pick<Kubectl, 'get' | 'read' | 'suggest' | 'scope' | 'kuberc'>;
 
 const RETAIN_PATCH = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}';
+const PAUSE_ANY = 'Pause any operator or GitOps controller that would start the pods again';
 
 export async function describeKubernetes(survey: Survey, kubectl: Reader, container: string): Promise<Site> {
   const names = survey.servers.map(({ address }) => address.host);
-  const set = await findStatefulSet(names, kubectl);
+  const replicas = await findReplicas(names, kubectl);
+  const { set } = replicas;
   const mounts = listMounts(set, container);
   const volumes = survey.servers.flatMap((server) => checkMounts(server, survey, mounts));
   checkRetention(set, kubectl);
-  const claims = names.flatMap((pod) => mounts.flatMap(({ claim }) => claim?.replace(POD_PLACEHOLDER, pod) ?? []));
-  await checkClaims(claims, kubectl);
-  const controllers = listControllers(set);
+  const [controllers] = await Promise.all([
+    findControllers(set.metadata, kubectl),
+    checkClaims(set, container, kubectl),
+  ]);
+  const kubectlCommand = ['kubectl', ...scopeOptions(kubectl.scope)];
   return {
     names,
     volumes,
-    preparations: controllers.map((controller) => `Pause ${controller}, which would start the pods again`),
+    preparations: controllers.map(describePause),
+    resumptions: controllers.toReversed().map(describeResumption),
+    warnings: findPodRisks(survey, replicas, kubectl.scope),
+    commands: listCommands(set, kubectl),
     variables: [
-      assign('KUBECTL', ['kubectl', ...scopeOptions(kubectl.scope)]),
+      assign('KUBECTL', kubectlCommand),
       '# kubectl gets this in place of your kuberc, whose defaults would change what the commands below do.',
       assign('KUBERC_TEXT', kubectl.kuberc),
       assign('STATEFULSET', set.metadata.name),
-      assign('STATEFULSET_UID', set.metadata.uid),
-      assign('REPLICAS', String(set.spec.replicas)),
+      assign('STATEFULSET_UID', set.metadata.uid ?? ''),
+      assign('REVISION', set.status?.updateRevision ?? ''),
+      assign('REPLICAS', String(names.length)),
+      assign('FIRST_ORDINAL', String(firstOrdinalOf(set))),
+      assign('POLICY', isOrdered(set) ? 'OrderedReady' : 'Parallel'),
       assign('CONTAINER', container),
-      assign('CONTROLLERS', escapeLine(controllers.join(' and ') || 'any operator or GitOps controller')),
-      '# While a server is stopped, this pod reaches its files.',
-      `HELPER_POD=${inShellQuotes(formatHelperPod(set, container))}`,
+      ...formatHelperVariables(replicas, container),
     ],
-    functions: FUNCTIONS,
+    functions: `${FUNCTIONS}\n${HELPER_PODS}`,
   };
 }
 
-async function findStatefulSet(pods: readonly string[], kubectl: Reader): Promise<StatefulSet> {
-  const { items } = await kubectl.get<{ items: StatefulSet[] }>(['statefulsets.apps']);
-  const set = items.find(({ metadata }) => pods.every((pod) => pod.replace(/-\d+$/, '') === metadata.name));
-  if (set?.spec.replicas === pods.length) return set;
-  throw manualRecoveryError('the pods are not the replicas of one StatefulSet, so it cannot stop them by scaling');
+function describePause({ name, pause }: Controller): Suggestion {
+  const task = `Pause ${name}, which would start the pods again`;
+  return pause === undefined ? task : advice`${task}: ${pause}`;
+}
+
+const describeResumption = ({ name, resume }: Controller): Suggestion =>
+  resume === undefined ? `Resume ${name}` : advice`Resume ${name}: ${resume}`;
+
+function listCommands(set: StatefulSet, { scope }: Reader): Site['commands'] {
+  const { name } = set.metadata;
+  const count = listPodNames(set).length;
+  const scale = `kubectl scale statefulset ${name} --replicas=${count}`;
+  const lastFirst = `kubectl patch statefulset ${name}: raises replicas to ${count} while it lowers ordinals.start, or else`;
+  return {
+    notes: [`kubectl always gets ${scopeOptions(scope).join(' ')}`, PAUSE_ANY],
+    rehearse: ['kubectl create, kubectl delete: the pods SERVER-rehearsal and SERVER-recovery, if a quorum serves'],
+    stop: [`kubectl scale statefulset ${name} --replicas=0`, 'kubectl delete pod SERVER'],
+    openFiles: ['kubectl create: the pod SERVER-recovery, which mounts the claims of SERVER'],
+    shell: 'kubectl exec SERVER-recovery --',
+    start: ['kubectl delete pod SERVER-recovery', ...(isOrdered(set) && count > 1 ? [lastFirst] : []), scale],
+  };
+}
+
+async function findReplicas(names: readonly string[], kubectl: Reader): Promise<Replicas> {
+  const [sets, { items: pods }] = await Promise.all([
+    kubectl.get<List<StatefulSet>>(['statefulsets.apps']),
+    getByNames<Pod>(kubectl, 'pods', names),
+  ]);
+  const set = sets.items.find((each) => String(listPodNames(each).sort()) === String(names.toSorted()));
+  if (set) return { set, pods };
+  const reason = 'the pods are not the replicas of one StatefulSet, so it cannot stop them by scaling';
+  const isStrimzi = pods.some(({ metadata }) => metadata.labels?.['strimzi.io/name'] !== undefined);
+  throw isStrimzi
+    ? noRunbookError(reason, ['For the commands that recover Strimzi, see docs/details/strimzi.md'])
+    : manualRecoveryError(reason);
 }
 
 function checkRetention({ metadata, spec }: StatefulSet, kubectl: Reader): void {
@@ -64,8 +110,10 @@ function checkRetention({ metadata, spec }: StatefulSet, kubectl: Reader): void 
   );
 }
 
-async function checkClaims(names: readonly string[], kubectl: Reader): Promise<void> {
-  const { items } = await kubectl.get<{ items: { metadata: Metadata }[] }>(['persistentvolumeclaims']);
+async function checkClaims(set: StatefulSet, container: string, kubectl: Reader): Promise<void> {
+  const { items } = await kubectl.get<List<Claim>>(['persistentvolumeclaims']);
+  const patterns = listClaimVolumes(set, container).map(({ persistentVolumeClaim }) => persistentVolumeClaim.claimName);
+  const names = listPodNames(set).flatMap((pod) => patterns.map((pattern) => pattern.replace(POD_PLACEHOLDER, pod)));
   for (const name of names) {
     const claim = items.find(({ metadata }) => metadata.name === name)?.metadata;
     if (!claim)

@@ -12,9 +12,10 @@ import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
 import { formatScript } from './format-script.js';
 import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded, isServing } from './guards.js';
-import { describeHosts } from './host-site.js';
+import { checkShellsSurvive, describeHosts } from './host-site.js';
 import { describeKubernetes } from './kubernetes-site.js';
 import type { RunbookRequest } from './request.js';
+import { findUnloadableFiles } from './restart-risks.js';
 import type { Site } from './site.js';
 import { foldersOf, surveyServers, type Survey } from './survey.js';
 
@@ -32,7 +33,10 @@ interface RunbookServer {
   readonly content: string | null;
 }
 
-const SET_FOLDERS = 'Set DATA_DIRS and LOG_DIRS at the top of the script, because zkd could not read the configuration';
+const SET_FOLDERS =
+  'Fill in DATA_DIRS and LOG_DIRS at the top of the script, because the servers use different folders';
+const STOP_SOLR =
+  'If Solr uses this ensemble, stop Solr: it deletes the documents of every collection that is missing from the backup';
 
 /** Rejects with `refused` if a stop could destroy data, and with `negative` if no rescue is needed. */
 export async function planRunbook(request: RunbookRequest, context: SourceContext): Promise<ChangePlan<RunbookResult>> {
@@ -41,8 +45,8 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
   const survey = await step(context, 'read the files of the servers', () => surveyServers(request, context));
   const site = await describeSite(request, survey, context);
   await checkRecovery(request, survey, context);
-  const hasAllFolders = survey.servers.every((server) => foldersOf(server, survey).length > 0);
-  const preparations = [...site.preparations, ...(hasAllFolders ? [] : [SET_FOLDERS])];
+  for (const warning of [...findUnloadableFiles(survey), ...(site.warnings ?? [])]) context.observer.warn(warning);
+  const preparations = [...site.preparations, ...listPreparations(request, survey)].map(String);
   const text = formatScript(request, survey, { ...site, preparations });
   const servers = survey.servers.map(({ name, copy }, index) => ({
     name: site.names[index] ?? name,
@@ -57,6 +61,12 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
       return { ...result, dryRun: false };
     },
   };
+}
+
+function listPreparations({ recovery }: RunbookRequest, survey: Survey): string[] {
+  const known = survey.servers.map((server) => foldersOf(server, survey).length > 0);
+  const hasSomeFolders = known.includes(true) && known.includes(false);
+  return [...(hasSomeFolders ? [SET_FOLDERS] : []), ...(recovery.kind === 'restore' ? [STOP_SOLR] : [])];
 }
 
 const toWriteError = (cause: unknown): ZkdError =>
@@ -78,8 +88,9 @@ async function checkFile(file: string): Promise<void> {
 
 async function describeSite({ route }: RunbookRequest, survey: Survey, context: SourceContext): Promise<Site> {
   if (route.kind === 'kubernetes') return describeKubernetes(survey, route.kubectl, route.container);
-  if (route.kind === 'hosts') return describeHosts(survey, route.execVia);
-  return describeContainers(survey, route.docker, context.openEngine);
+  if (route.kind === 'containers') return describeContainers(survey, route.docker, context.openEngine);
+  await checkShellsSurvive(survey);
+  return describeHosts(survey, route.execVia);
 }
 
 async function checkRecovery({ recovery }: RunbookRequest, survey: Survey, context: SourceContext): Promise<void> {

@@ -26,6 +26,14 @@ export type RunbookRoute =
   | { readonly kind: 'hosts'; readonly execVia: string }
   | { readonly kind: 'containers'; readonly docker: readonly string[] };
 
+/** The remote that the target flags name. */
+export interface RunbookRemote {
+  readonly name: string;
+  readonly isProtected: boolean;
+  /** The fields of `remote ls --json` that select the servers. */
+  readonly settings: object;
+}
+
 export interface RunbookRequest {
   readonly file: string;
   readonly recovery: Recovery;
@@ -34,6 +42,7 @@ export interface RunbookRequest {
   readonly targetName: string;
   /** The flags with which zkd selects the same servers. */
   readonly targetFlags: readonly string[];
+  readonly remote?: RunbookRemote;
   /** The command that runs this zkd. */
   readonly program: readonly string[];
 }

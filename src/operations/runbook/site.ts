@@ -1,6 +1,7 @@
 /** The part of a runbook that depends on what runs the servers. Pure. */
 import { parseDisk } from '../../servers/access/index.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { manualRecoveryError } from './no-runbook.js';
 import { foldersOf, type Survey, type SurveyedServer } from './survey.js';
 
@@ -10,10 +11,26 @@ export interface Site {
   /** The folders that survive a stop, and that the script can reach afterwards. */
   readonly volumes: readonly string[];
   /** What the user has to do before running the script. */
-  readonly preparations: readonly string[];
+  readonly preparations: readonly Suggestion[];
+  /** What the user has to do after the script, to undo the preparations. */
+  readonly resumptions?: readonly Suggestion[];
+  /** The reasons for which the servers might not come back after a stop. */
+  readonly warnings?: readonly Suggestion[];
+  readonly commands: ChangingCommands;
   /** The lines that set the variables of `functions`. */
   readonly variables: readonly string[];
   readonly functions: string;
+}
+
+/** The commands that change something, for the top of the script. SERVER stands for the name of each server. */
+interface ChangingCommands {
+  readonly rehearse: readonly string[];
+  readonly stop: readonly string[];
+  readonly openFiles: readonly string[];
+  /** What runs a command on the files of a stopped server. */
+  readonly shell: string;
+  readonly start: readonly string[];
+  readonly notes: readonly string[];
 }
 
 export interface Mount {

@@ -1,18 +1,19 @@
 /** Reads the state, the configuration and the files of each server. */
 import { hasReason } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import type { ServerAccess, Unavailable } from '../../servers/access/index.js';
+import {
+  ifAvailable,
+  toNetworkSettings,
+  type ServerAccess,
+  type ServerRuntime,
+  type Unavailable,
+} from '../../servers/access/index.js';
 import { loadServerInspector } from '../../servers/connection/index.js';
 import { compareServers, type ServerCopy } from '../../servers/copies/index.js';
 import type { Copy, Stock } from '../../zookeeper/files/index.js';
-import {
-  parseServerConfiguration,
-  parseServerStatus,
-  type Address,
-  type ServerList,
-  type ServerStatus,
-} from '../../zookeeper/index.js';
+import { parseServerStatus, type Address, type ServerList, type ServerStatus } from '../../zookeeper/index.js';
 import type { SourceContext } from '../backup/index.js';
+import { addHelperCopies } from './helper-copies.js';
 import { readMemoryClues, type MemoryClues } from './memory-clues.js';
 import { noRunbookError } from './no-runbook.js';
 import type { RunbookRequest } from './request.js';
@@ -23,6 +24,8 @@ export interface SurveyedServer extends MemoryClues {
   readonly access: ServerAccess;
   /** The response to `srvr`, from before the files were read. Without a quorum, all of its values are null. */
   readonly status: ServerStatus | undefined;
+  /** What runs the server. It is read only for a server that does not respond. */
+  readonly runtime?: ServerRuntime;
   readonly copy: Copy<ServerCopy> | undefined;
   /** Why there is no copy. */
   readonly unread: Unavailable | undefined;
@@ -38,7 +41,7 @@ export interface Survey {
 const PROBE_TIMEOUT_MS = 5000;
 const NO_QUORUM = parseServerStatus('');
 
-export async function surveyServers({ connection }: RunbookRequest, context: SourceContext): Promise<Survey> {
+export async function surveyServers({ connection, route }: RunbookRequest, context: SourceContext): Promise<Survey> {
   const { signal, observer } = context;
   const distinct = await connection.findServers(signal);
   const balancer = distinct.find(({ isBalanced }) => isBalanced);
@@ -70,19 +73,22 @@ export async function surveyServers({ connection }: RunbookRequest, context: Sou
         status: await readStatus(address),
       })),
   );
-  const { stock, unread } = await compareServers(reached, context);
+  const comparison = await compareServers(reached, context);
+  const stopped = reached.filter(({ status }) => !status);
+  const { stock, unread } =
+    route.kind === 'kubernetes' ? await addHelperCopies(comparison, stopped, route.kubectl, context) : comparison;
   const servers = reached.map(async (server) => {
     const copy = stock.copies.find(({ name }) => name === server.name);
     const runsWithoutZxid = server.status ? server.status.zxid === null : copy?.settings.has('pid');
     const clues = copy && runsWithoutZxid ? await readMemoryClues(server.access, copy, signal) : {};
-    return { ...server, ...clues, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
+    const runtime = server.status ? undefined : ifAvailable(await server.access.readRuntime());
+    return { ...server, ...clues, runtime, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
   });
   return { servers: await Promise.all(servers), stock };
 }
 
-function listMembers({ settings }: ServerCopy): ServerList | undefined {
-  const lines = Array.from(settings, ([key, value]) => `${key.replace(/^configured /, '')}=${value}`);
-  const { servers } = parseServerConfiguration(lines.filter((line) => line.startsWith('server.')).join('\n'));
+function listMembers(copy: ServerCopy): ServerList | undefined {
+  const { servers } = toNetworkSettings(copy);
   return servers.size > 0 ? servers : undefined;
 }
 

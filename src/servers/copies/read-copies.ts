@@ -18,7 +18,7 @@ export interface NamedServer {
   readonly name: string;
   readonly access: ServerAccess;
   /** The facts of the server, if the caller has read them. */
-  readonly facts?: ProcessFacts;
+  readonly facts?: Pick<ProcessFacts, 'settings' | 'dataFolders'>;
 }
 
 /** What one server has on disk. Its files can be read until the scope ends. */

@@ -29,7 +29,7 @@ export function versionFoldersOf({ dataFolders }: Pick<ServerFolders, 'dataFolde
 export async function findServerFolders(
   access: ServerAccess,
   scope: Scope,
-  known?: ProcessFacts,
+  known?: Pick<ProcessFacts, 'settings' | 'dataFolders'>,
 ): Promise<FoundServer | Unavailable> {
   const shell = await access.openShell(scope);
   if (shell instanceof Unavailable) return shell;
@@ -41,7 +41,7 @@ export async function findServerFolders(
 
 async function listFolders(
   { server, shell }: { readonly server: ServerAccess; readonly shell: Shell },
-  { settings, dataFolders }: ProcessFacts,
+  { settings, dataFolders }: Pick<ProcessFacts, 'settings' | 'dataFolders'>,
   scope: Scope,
 ): Promise<ServerFolders | Unavailable> {
   const folders = [...new Set(Object.values(versionFoldersOf({ dataFolders })))];

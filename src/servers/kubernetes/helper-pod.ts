@@ -9,7 +9,7 @@ import { CONFIGURATION_VOLUMES } from './pod-spec.js';
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface HelperSpec extends Fields {
-  readonly containers: readonly Fields[];
+  readonly containers: readonly [Fields & { readonly name: string; readonly resources: Fields }];
 }
 
 export interface FileHelper {
@@ -43,7 +43,7 @@ export const findContainer = ({ containers }: PodSpec, name: string): Container 
   containers.find((container) => container.name === name) ?? { name };
 
 /** A helper must fit on a node beside its server. A quota may require limits, and the server's are allowed. */
-export const smallResourcesOf = ({ resources }: Container): Fields => ({
+const smallResourcesOf = ({ resources }: Container): Fields => ({
   requests: { cpu: '10m', memory: '16Mi' },
   limits: resources?.limits,
 });
@@ -77,7 +77,7 @@ export function deriveFileHelper(spec: PodSpec, { container: name, volumes, comm
  * Returns a pod that needs the same images, Secrets and ConfigMaps as a server, and the node of the pod `neighbour`. It
  * runs none of the server's commands. It mounts no claim, because that could relabel the files of a running server.
  */
-export function deriveStartProbe(spec: PodSpec, neighbour: string): HelperSpec {
+export function deriveStartProbe(spec: PodSpec, neighbour: string): Fields {
   const volumes = (spec.volumes ?? []).filter((volume) => CONFIGURATION_VOLUMES.some((type) => type in volume));
   const containers = [...(spec.initContainers ?? []), ...spec.containers].map((container) => ({
     ...pick(container, ['name', 'envFrom', ...CONTAINER_FIELDS]),

@@ -1,8 +1,20 @@
 /** Reaches a ZooKeeper on Kubernetes through the user's kubectl. Other modules import only from this file. */
 export { checkContainerName, checkContextName, checkPort, formatKubeAddress, parseKubeAddress } from './address.js';
 export type { KubeRequest } from './discover.js';
+export { getByNames } from './get-by-names.js';
+export { deriveFileHelper, deriveStartProbe, findContainer, HELPER_CONTAINER, HELPER_LABELS } from './helper-pod.js';
 export type { Kubectl, KubectlEnvironment } from './kubectl.js';
-export { describeContext, scopeOptions } from './scope.js';
+export type { Claim, List, Metadata, Owner, Pod, StatefulSet, Volume, VolumeMount } from './objects.js';
+export { describeContext, scopeOptions, suggestKubectl, type KubeScope } from './scope.js';
+export {
+  findUnreadyPredecessor,
+  firstOrdinalOf,
+  isOrdered,
+  isOutdated,
+  isReady,
+  listPodNames,
+  type Replicas,
+} from './stateful-set.js';
 export { addressOfPod, findPodOfHost, type ServerPod, type Workload } from './workload.js';
 
 /** These load the code that runs kubectl, which only commands with --kube need. */

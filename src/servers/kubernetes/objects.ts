@@ -85,7 +85,6 @@ export interface StatefulSet {
 
 export interface Claim {
   readonly metadata: Metadata;
-  readonly status?: { readonly phase?: string };
 }
 
 export interface Service {

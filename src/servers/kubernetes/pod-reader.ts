@@ -1,5 +1,6 @@
 /** Reads the pods of a workload, their events and their StatefulSets. One start of kubectl serves all pods. */
 import { Unavailable } from '../access/index.js';
+import { getByNames } from './get-by-names.js';
 import type { Kubectl } from './kubectl.js';
 import type { KubeEvent, List, Pod, StatefulSet } from './objects.js';
 import { listPodNames, statefulSetNameOf, type Replicas } from './stateful-set.js';
@@ -48,18 +49,6 @@ export class PodReader {
   async #getWarnings(): Promise<readonly KubeEvent[]> {
     return (await this.kubectl.get<List<KubeEvent>>(['events', '--field-selector=type=Warning'])).items;
   }
-}
-
-/** With names, kubectl does not need the permission to list, and skips the other objects of the namespace. */
-export async function getByNames<Item extends object>(
-  kubectl: Pick<Kubectl, 'read'>,
-  resource: string,
-  names: readonly string[],
-): Promise<List<Item>> {
-  const text = await kubectl.read(['get', resource, ...names, '--ignore-not-found', '--output=json']);
-  if (text.trim() === '') return { items: [] };
-  const found = JSON.parse(text) as List<Item> | Item;
-  return 'items' in found ? found : { items: [found] };
 }
 
 /** Returns a function whose callers share one call of `read` while that is in flight or recent. */

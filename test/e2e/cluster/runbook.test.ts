@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, IMAGE, useEnsembles } from '../../support/scenario.js';
+import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.js';
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
 
@@ -51,6 +51,28 @@ describe('a runbook for containers', () => {
     for (const container of containers)
       await docker('exec', container, 'sh', '-c', 'ls /datalog/version-2.before-*/log.*');
     await operator.write(['rescue'], 10);
+  });
+
+  it('asks for the name of a protected remote, notices its change, and never uses a shell in the container', async () => {
+    const { containers, ledger, operator: direct } = await startServers(1);
+    const env = { XDG_CONFIG_HOME: direct.folder };
+    const connect = ['--connect', ledger.addresses.join()];
+    const viaContainer = new Operator([...connect, '--exec-via', `docker exec -i ${containers[0]}`]);
+    expect((await viaContainer.write(['rescue', '--from-member', '1'], 12)).stderr).toContain('ends when the server');
+
+    const operator = new Operator(['--cluster', 'prod'], env);
+    const addRemote = (...flags: string[]) => succeed(['remote', 'add', 'prod', ...flags, '--protect'], { env });
+    await addRemote(...connect);
+    await direct.zkd(['backup', join(operator.folder, 'night.tar.gz'), '--no-verify']);
+    expect((await operator.write(['restore', 'night.tar.gz'])).stderr).toContain('stop Solr');
+    expect(await operator.run(1)).toContain('The answer was not "prod"');
+    await operator.run(1, { answers: 'prod\nno\n' });
+    expect(await operator.run(0, { args: ['--cancel'] })).toContain('serving as before the stop: 1');
+    await ledger.check();
+
+    await succeed(['remote', 'rm', 'prod'], { env });
+    await addRemote('--connect', '127.0.0.1:1');
+    expect(await operator.run(1, { answers: 'prod\nprod\n' })).toMatch(/has changed .* "connect"/);
   });
 
   itInSoak('restores a single server, can go back, and does not stop one whose files have gone since', async () => {

@@ -46,6 +46,10 @@ export class Operator {
     return result;
   }
 
+  async doctor(): Promise<ZkdResult> {
+    return resultOf(await startZkd(['doctor', ...this.target, '--timeout', '100s'], { env: this.env }));
+  }
+
   write(args: readonly string[], exitCode = 0): Promise<ZkdResult> {
     this.#runbookCount += 1;
     return this.zkd([...args, '--runbook', this.runbook], exitCode);

@@ -1,16 +1,34 @@
 #!/bin/bash
-# shellcheck disable=SC2154 # `each_folder` sets the variables
+# shellcheck disable=SC2154,SC2034 # the variables are shared with the other parts
 ## ---- Containers ----
 
 engine() { "${DOCKER[@]}" "$@" </dev/null; }
 server_shell() { "${DOCKER[@]}" exec --interactive "$server" bash; }
 show_on_server() { show "${DOCKER[@]}" exec "$server" "$@"; }
-list_running() { engine container inspect --format '{{if .State.Running}}{{.Name}}{{end}}' "${SERVERS[@]}"; }
+list_started() { list_running; }
+is_running() { [[ $(engine container inspect --format '{{.State.Status}}' "$server") == running ]]; }
 stop_servers() { engine stop -t 120 "${SERVERS[@]}" | sed 's/^/Stopped /'; }
 start_servers() { engine start "${SERVERS[@]}" | sed 's/^/Started /'; }
 check_target() { :; }
 open_files() { :; }
 close_files() { :; }
+rehearse() { each_folder try_files; }
+STUCK='is exited'
+
+list_running() {
+  engine container inspect --format '{{if .State.Running}}{{.Name}}{{end}}' "${SERVERS[@]}" | sed -n 's|^/||p'
+}
+
+explain_unstarted() {
+  echo "$1 is $(engine container inspect --format '{{.State.Status}} with code {{.State.ExitCode}}' "$1")"
+}
+
+try_files() {
+  [[ $kind == data ]] || return 0
+  doing "reaching the files of $server from a temporary container"
+  (on_server real_path >/dev/null) ||
+    warn "the files of $server cannot be reached as above. The recovery would fail with all servers stopped."
+}
 
 ## A temporary container has the image, the user and the volumes of the stopped one.
 file_shell() {

@@ -6,15 +6,28 @@ server_shell() { sh -c "${SHELLS[index]} bash"; }
 file_shell() { server_shell; }
 show_on_server() { printf "  echo %s | %s bash\n" "$(quote "$(show "$@" | sed 's/^ *//')")" "${SHELLS[index]}"; }
 quote() { printf "'%s'" "$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")"; }
-check_target() { each_folder check_user; }
 check_user() { on_server check_owner; }
 stop_servers() { control "$STOP_COMMAND" stop; }
 start_servers() { control "$START_COMMAND" start; }
 open_files() { :; }
 close_files() { :; }
+list_started() { list_running; }
+is_running() { [[ $(probe) ]]; }
+explain_unstarted() { echo "$1 is not running"; }
+## The shell that reaches the files does not depend on the server, and zkd has just used it.
+rehearse() { :; }
 
 check_access() {
   [[ $STOP_COMMAND && $START_COMMAND ]] || fail 'Set STOP_COMMAND and START_COMMAND at the top of this script.'
+}
+
+check_target() {
+  local engines='(docker|podman|nerdctl|docker-compose) (.* )?'
+  sh -nc "$START_COMMAND" || fail 'START_COMMAND is not a valid command.'
+  if [[ "${SHELLS[0]} " =~ ${engines}exec\  && "$STOP_COMMAND " =~ $engines(stop|kill|down|rm)\  ]]; then
+    (fail 'STOP_COMMAND stops the container in which --exec-via runs its shell. Stop only the server.') || exit 12
+  fi
+  each_folder check_user
 }
 
 ## A crashed server is stopped too, because its supervisor may restart it. A later check shows whether that has worked.
@@ -22,6 +35,7 @@ control() {
   local index server line
   for index in "${!SERVERS[@]}"; do
     server=${SERVERS[index]}
+    doing "running the command to $2 $server"
     line=${1//\%h/${HOSTS[index]}}
     line=${line//\%p/${PORTS[index]}}
     line=${line/#ssh /ssh $SSH_OPTIONS }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# shellcheck disable=SC2153,SC2154 # the header and `each_folder` set the variables
+# shellcheck disable=SC2153,SC2154,SC2034 # the variables are shared with the other parts
 ## ---- Kubernetes ----
 
 run_kubectl() {
@@ -15,7 +15,9 @@ read_field() { kube get statefulset "$STATEFULSET" --output="jsonpath={$1}"; }
 server_shell() { run_kubectl exec --stdin "$server" --container="$CONTAINER" -- bash; }
 file_shell() { run_kubectl exec --stdin "$server-recovery" --container=files -- bash; }
 show_on_server() { show "${KUBECTL[@]}" exec "$server" --container="$CONTAINER" -- "$@"; }
-helper_pods() { for server in "${SERVERS[@]}"; do printf -- '---\n%s\n' "${HELPER_POD//@POD@/$server}"; done; }
+read_pod() { kube get pod "$1" --ignore-not-found --output="jsonpath=$2"; }
+list_pods() { kube get pod "$@" --ignore-not-found --output=name; }
+is_running() { [[ $(read_pod "$server" "{.status.containerStatuses[?(@.name=='$CONTAINER')].state.running}") ]]; }
 
 write_kuberc() {
   [[ $KUBERC_TEXT ]] || return 0
@@ -31,13 +33,25 @@ check_access() {
 
 check_target() {
   local replicas
+  if is_shifted; then start_servers; fi
   replicas=$(read_field .spec.replicas)
   ((replicas == 0 || replicas == REPLICAS)) || fail "$STATEFULSET now has $replicas replicas. Write a new runbook."
-  ## This shows, before the stop, whether the helper pods are allowed.
-  helper_pods | sed 's/-recovery"/-recovery-check"/' | run_kubectl create --dry-run=server --filename=- >/dev/null ||
-    echo 'Warning: the helper pods were rejected. Continue only if stopping the servers will remove the cause.'
-  echo "Make sure that you have paused $CONTROLLERS, which would start the pods again."
+  ## A run that was killed may have left its helpers.
+  close_files
+  helper_pods | run_kubectl create --dry-run=server --filename=- >/dev/null ||
+    warn 'the helper pods were rejected. Continue only if stopping the servers will remove the cause.'
+  [[ $POLICY == OrderedReady ]] && ((REPLICAS > 1)) || return 0
+  if can_shift; then
+    echo 'With OrderedReady, a pod that is not ready holds back the later ones, so this script starts the last first.'
+  else
+    warn "with OrderedReady, a pod that is not ready holds back the later ones.
+This script cannot set spec.ordinals here, so if a pod does not become ready, the stop cannot be cancelled."
+  fi
 }
+
+## ---- The state of the pods ----
+
+STUCK='Unschedulable|ErrImage|ImagePullBackOff|InvalidImageName|ConfigError|FailedCreate|scaled up| is Failed'
 
 is_up() {
   local replicas
@@ -46,25 +60,133 @@ is_up() {
 }
 
 list_running() {
-  if is_up; then echo "statefulset/$STATEFULSET"; fi
-  kube get pod "${SERVERS[@]}" --ignore-not-found --output=name
+  if is_up; then echo "$STATEFULSET has been scaled up"; fi
+  list_pods "${SERVERS[@]}"
 }
+
+## The container of such a pod may still crash.
+list_started() {
+  local pod phase
+  for pod in "${SERVERS[@]}"; do
+    phase=$(read_pod "$pod" '{.status.phase}') || exit
+    if [[ $phase == Running ]]; then echo "$pod"; fi
+  done
+}
+
+explain_unstarted() { describe_pod "$1"; }
+
+## Prints the phase of a pod, with the reasons in its status and its last warning.
+describe_pod() {
+  local phase reasons uid
+  phase=$(read_pod "$1" '{.status.phase}') || exit
+  if [[ -z $phase ]]; then
+    echo "$1 does not exist$(in_brackets "$(last_warning "$STATEFULSET_UID")")"
+    return
+  fi
+  local scheduling='.status.conditions[?(@.type=="PodScheduled")]'
+  local waiting="{range .status['initContainerStatuses','containerStatuses'][*]}"
+  reasons=$(read_pod "$1" "{.status.reason} {.status.message} {$scheduling.reason} {$scheduling.message}
+    $waiting{.state.waiting.reason} {.state.waiting.message} {end}")
+  uid=$(read_pod "$1" '{.metadata.uid}')
+  [[ $reasons =~ $STUCK ]] || reasons+=" $(last_warning "$uid")"
+  echo "$1 is $phase$(in_brackets "$reasons")"
+}
+
+last_warning() {
+  kube get events --field-selector="type=Warning,involvedObject.uid=$1" --sort-by=.lastTimestamp \
+    --output='jsonpath={range .items[*]}{.reason} {.message}{"\n"}{end}' 2>/dev/null | tail -n 1 || true
+}
+
+in_brackets() {
+  local words
+  read -rd '' -a words <<<"$1" || true
+  if ((${#words[@]} > 0)); then echo " (${words[*]})"; fi
+}
+
+## Describes each of the pods after $1 whose phase does not match $1.
+describe_unless() {
+  local pod phase
+  for pod in "${@:2}"; do
+    phase=$(read_pod "$pod" '{.status.phase}{.status.reason}') || exit
+    [[ $phase =~ ^($1)$ ]] || describe_pod "$pod"
+  done
+}
+
+## ---- Stopping and starting the pods ----
+
+STARTS_ALL=true
 
 stop_servers() {
+  request_stop
+  wait_for 300 describe_remaining || fail "The servers have not stopped: $awaited.
+Pause whatever starts them. Kubernetes keeps the pods of a node that does not respond until you delete that node."
+}
+
+request_stop() {
   kube scale statefulset "$STATEFULSET" --replicas=0
   ## With OrderedReady, the StatefulSet would wait for crashing pods to become ready.
-  kube delete pod "${SERVERS[@]}" --ignore-not-found --timeout=5m
+  kube delete pod "${SERVERS[@]}" --ignore-not-found --wait=false
 }
 
-start_servers() { is_up || kube scale statefulset "$STATEFULSET" --replicas="$REPLICAS"; }
+describe_remaining() { list_running | sed 's|^pod/\(.*\)|\1 still exists|'; }
 
-has_helpers=false
-open_files() {
-  if $has_helpers; then return; fi
-  has_helpers=true
-  close_files
-  helper_pods | run_kubectl create --filename=-
-  kube wait pod "${SERVERS[@]/%/-recovery}" --for=condition=Ready --timeout=5m
+start_servers() {
+  if is_shifted; then
+    start_last_first
+    return
+  fi
+  if is_up && ! is_stuck_on_old_template; then return; fi
+  ## An interrupted stop may have left pods, which Kubernetes would delete only after their start.
+  if [[ $(list_running) ]]; then
+    request_stop
+    wait_for 60 describe_remaining || true
+  fi
+  if [[ $POLICY == OrderedReady ]] && ((REPLICAS > 1)) && can_shift 2>/dev/null; then
+    start_last_first
+  else
+    kube scale statefulset "$STATEFULSET" --replicas="$REPLICAS"
+  fi
 }
 
-close_files() { kube delete pod --selector="zkd.recovery=$STATEFULSET" --ignore-not-found --timeout=5m | sed '/^No /d'; }
+## A rollout waits for pods that are not ready, so a corrected template would never reach them.
+is_stuck_on_old_template() {
+  local current pod revision
+  current=$(read_field .status.updateRevision) || exit
+  for pod in "${SERVERS[@]}"; do
+    revision=$(read_pod "$pod" '{.metadata.labels.controller-revision-hash}') || exit
+    if [[ $revision && $revision != "$current" ]]; then
+      [[ $(count_serving) == 0 ]]
+      return
+    fi
+  done
+  return 1
+}
+
+## Kubernetes always creates the first pod of a StatefulSet, so this makes each pod the first for a moment.
+start_last_first() {
+  local count start ordinals
+  count=$(read_field .spec.replicas)
+  while ((count < REPLICAS)); do
+    count=$((count + 1))
+    start=$((FIRST_ORDINAL + REPLICAS - count))
+    if ((start > 0)); then ordinals="{\"start\":$start}"; else ordinals=null; fi
+    echo "Starting $STATEFULSET-$start"
+    patch_spec "{\"replicas\":$count,\"ordinals\":$ordinals}" >/dev/null
+    wait_for 20 describe_unless 'Pending|Running' "$STATEFULSET-$start" || echo "$awaited"
+  done
+}
+
+patch_spec() { kube patch statefulset "$STATEFULSET" --type=merge --patch="{\"spec\":$1}" "${@:2}"; }
+
+## Releases before 1.27 ignore the field.
+can_shift() {
+  [[ $(patch_spec '{"ordinals":{"start":1}}' --dry-run=server --output='jsonpath={.spec.ordinals.start}') == 1 ]]
+}
+
+## Whether start_last_first was interrupted.
+is_shifted() {
+  local start replicas
+  start=$(read_field .spec.ordinals.start) || exit
+  replicas=$(read_field .spec.replicas) || exit
+  ((${start:-0} > FIRST_ORDINAL && (replicas == 0 || ${start:-0} + replicas == FIRST_ORDINAL + REPLICAS)))
+}

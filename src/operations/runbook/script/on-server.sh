@@ -23,15 +23,33 @@ list_staged() { checksums "$(real_path).new-$ID"; }
 print_myid() { cat "$folder/myid"; }
 receive() { cat >"$(real_path).new-$ID/$1"; }
 
-## Lists the folders with ZooKeeper's files on the volumes, other than $folder and $1.
-find_other_files() {
+## Lists the folders on these volumes that may be ZooKeeper's.
+list_folders() {
   local volume found
-  for volume in "${@:2}"; do
-    for found in "$volume"/{,*/,*/*/,*/*/*/}version-2; do
-      [[ $found -ef $folder/version-2 || $found -ef $1/version-2 ]] && continue
-      if [[ $(ls "$found" 2>/dev/null) =~ (log|snapshot)\. ]]; then printf '%s\n' "${found%/*}"; fi
+  for volume; do
+    for found in "${volume%/}"/{,*/,*/*/,*/*/*/}{version-2,myid}; do
+      if [[ -e $found ]]; then printf '%s\n' "${found%/*}"; fi
     done
   done | sort -u
+}
+
+## Lists the folders with ZooKeeper's files on the volumes, other than $folder and $1.
+find_other_files() {
+  local found
+  list_folders "${@:2}" | while IFS= read -r found; do
+    [[ $found/version-2 -ef $folder/version-2 || $found/version-2 -ef $1/version-2 ]] && continue
+    if [[ $(ls "$found/version-2" 2>/dev/null) =~ (log|snapshot)\. ]]; then printf '%s\n' "$found"; fi
+  done
+}
+
+classify_folders() {
+  local found names
+  list_folders "$@" | while IFS= read -r found; do
+    names=$(ls "$found/version-2" 2>/dev/null) || true
+    if [[ -e $found/myid || $names =~ snapshot\.|currentEpoch ]]; then echo "data $found"; fi
+    if [[ $names =~ log\. ]]; then echo "log $found"; fi
+    if [[ -z $names ]]; then echo "empty $found"; fi
+  done
 }
 
 ## tar exits with 1 if a running server writes meanwhile. An archive of zeros is empty.

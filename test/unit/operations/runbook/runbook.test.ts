@@ -10,6 +10,7 @@ import { checkDataIsOnDisk, checkMembers, checkRescueIsNeeded } from '../../../.
 import { describeHosts } from '../../../../src/operations/runbook/host-site.js';
 import { describeKubernetes } from '../../../../src/operations/runbook/kubernetes-site.js';
 import { findOwnVote } from '../../../../src/operations/runbook/memory-clues.js';
+import { findUnloadableFiles } from '../../../../src/operations/runbook/restart-risks.js';
 import type { Site } from '../../../../src/operations/runbook/site.js';
 import type { Survey } from '../../../../src/operations/runbook/survey.js';
 import { NO_CONTAINER, Unavailable } from '../../../../src/servers/access/index.js';
@@ -73,21 +74,33 @@ interface Objects {
   readonly metadata?: object;
   readonly spec?: object;
   readonly claim?: object;
+  readonly pods?: readonly object[];
   /** The environment of the user who writes the runbook. */
   readonly env?: NodeJS.ProcessEnv;
 }
 
-function onKubernetes(survey: Survey, { metadata, spec, claim, env = { KUBERC: 'off' } }: Objects = {}): Promise<Site> {
+function onKubernetes(
+  survey: Survey,
+  { metadata, spec, claim, pods = [], env = { KUBERC: 'off' } }: Objects = {},
+): Promise<Site> {
   const volumeMounts = [
     { name: 'data', mountPath: '/data' },
     { name: 'scratch', mountPath: '/data/scratch' },
   ];
-  const containers = [{ name: 'sidecar' }, { name: 'zk', image: HOSTILE, volumeMounts }];
+  const variables = [
+    { name: 'LITERAL', value: 'password' },
+    { name: 'REFERENCE', valueFrom: { secretKeyRef: { name: 'login', key: 'password' } } },
+  ];
+  const containers = [
+    { name: 'sidecar', image: 'exporter' },
+    { name: 'zk', image: 'next', env: variables, volumeMounts },
+  ];
   const template = {
     spec: { containers, securityContext: { runAsUser: 1001 }, volumes: [{ name: 'scratch', emptyDir: {} }] },
   };
   const set = {
     metadata: { name: 'zk', uid: '1', ...metadata },
+    status: { updateRevision: 'new' },
     spec: {
       replicas: survey.servers.length,
       volumeClaimTemplates: [{ metadata: { name: 'data' } }],
@@ -96,15 +109,29 @@ function onKubernetes(survey: Survey, { metadata, spec, claim, env = { KUBERC: '
     },
   };
   const claims = survey.servers.map(({ name }) => ({ metadata: { name: `data-${name}`, ...claim } }));
+  const objects: Record<string, object[]> = {
+    'statefulsets.apps': [set],
+    'deployments.apps': [{ metadata: { name: 'ops-zookeeper-operator', namespace: 'ops' } }],
+    persistentvolumeclaims: claims,
+  };
   const scope = { context: HOSTILE, namespace: 'prod' };
   const kubectl = {
     scope,
     kuberc: new Kubectl(scope, { env, signal: new AbortController().signal }).kuberc,
-    get: async <T>([resource]: readonly string[]) =>
-      ({ items: resource === 'persistentvolumeclaims' ? claims : [set] }) as T,
+    get: async <T>([resource = '']: readonly string[]) => ({ items: objects[resource] }) as T,
+    read: async () => JSON.stringify({ items: pods }),
     suggest: (args: readonly string[]) => cmd`kubectl ${args}`,
   };
   return describeKubernetes(survey, kubectl, 'zk');
+}
+
+function podOf(ordinal: number, { isReady = true, revision = 'new', image = 'zookeeper' } = {}): object {
+  const ready = { type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: '2026-01-01T00:00:00Z' };
+  return {
+    metadata: { name: `zk-${ordinal}`, labels: { 'controller-revision-hash': revision } },
+    spec: { containers: [{ name: 'zk', image }] },
+    status: { phase: 'Running', conditions: [ready] },
+  };
 }
 
 /** Runs shell code with the variables and functions of a runbook, in place of its steps. */
@@ -294,6 +321,7 @@ describe('a runbook', () => {
     const survey = await surveyOf([STOPPED]);
     const site = await onKubernetes(survey, {
       metadata: { ownerReferences: [{ kind: 'ZookeeperCluster', name: HOSTILE }] },
+      pods: [podOf(0, { image: HOSTILE })],
     });
     expect(site.preparations).toEqual([expect.stringContaining('ZookeeperCluster')]);
     expect(parse(await evaluate(survey, site, 'helper_pods'))).toMatchObject({
@@ -304,6 +332,104 @@ describe('a runbook', () => {
       },
     });
   });
+});
+
+describe('before the stop', () => {
+  it.each<[string, Objects, RegExp]>([
+    ['nothing for ready pods', { pods: [podOf(0), podOf(1)] }, /^$/],
+    ['the pods behind one that is not ready', { pods: [podOf(0, { isReady: false }), podOf(1)] }, /bring zk-1 back/],
+    [
+      'no such pods with Parallel',
+      { pods: [podOf(0, { isReady: false }), podOf(1)], spec: { podManagementPolicy: 'Parallel' } },
+      /^$/,
+    ],
+    ['an untried template', { pods: [podOf(0, { revision: 'old' }), podOf(1, { revision: 'old' })] }, /rollout undo/],
+    ['no template that a ready pod has', { pods: [podOf(0, { revision: 'old' }), podOf(1)] }, /^$/],
+  ])('zkd warns about %s', async (_title, objects, warning) => {
+    const { warnings = [] } = await onKubernetes(await surveyOf([FOLLOWER, FOLLOWER]), objects);
+    expect(warnings.join()).toMatch(warning);
+  });
+
+  it('zkd warns about a serving member that could not start from its own files', async () => {
+    const survey = await surveyOf([FOLLOWER, { ...FOLLOWER, files: withWrites(1) }]);
+    expect(findUnloadableFiles(survey)).toEqual([expect.stringContaining('zk-1 may not start')]);
+  });
+
+  it.each([
+    ['zookeeper.pravega.io/v1beta1', /--namespace=ops scale deployment ops-zookeeper-operator --replicas=0$/, /=1$/],
+    ['zookeeper.stackable.tech/v1alpha1', /stackable.tech simple .*"reconciliationPaused":true/, /Paused":false/],
+  ])('zkd names the commands that pause and resume the operator of %s', async (apiVersion, pause, resume) => {
+    const metadata = { ownerReferences: [{ apiVersion, kind: 'ZookeeperCluster', name: 'simple' }] };
+    const { preparations, resumptions } = await onKubernetes(await surveyOf([STOPPED]), { metadata });
+    expect(String(preparations)).toMatch(pause);
+    expect(String(resumptions)).toMatch(resume);
+  });
+
+  it("the rehearsal pod has the template's images and references, but no claim and no literal value", async () => {
+    const survey = await surveyOf([STOPPED]);
+    const manifest = await evaluate(survey, await onKubernetes(survey), 'echo "$REHEARSAL_POD"');
+    expect(parse(manifest)).toMatchObject({
+      spec: { volumes: [], containers: [{ image: 'exporter' }, { image: 'next', env: [{ name: 'REFERENCE' }] }] },
+    });
+  });
+
+  it('the script shows the commands that change something, in order and on one screen', async () => {
+    const survey = await surveyOf([STOPPED, STOPPED, STOPPED]);
+    const recovery = { kind: 'rescue', fromMember: undefined } as const;
+    const request = { recovery, targetName: 'zk', targetFlags: [], program: [] };
+    const [top = ''] = formatScript(request, survey, await onKubernetes(survey)).split('set -euo');
+    expect(top).toMatch(/--replicas=0[^]*delete pod[^]*mv version-2 [^]*--replicas=3/);
+    expect(top.split('\n').length).toBeLessThanOrEqual(24);
+  });
+});
+
+describe('--cancel', () => {
+  const STOP = 'touch zk-{0,1,2}.up; count_serving() { echo 3; }; main <<<yes';
+
+  it.each([
+    ['a server has not started', "START_COMMAND='[ %h = zk-1 ] || touch %h.up'", 'zk-1 is not running'],
+    ['fewer servers are serving', 'count_serving() { echo 0; }', 'is 0 instead of 3'],
+  ])('fails if %s, and can be repeated', async (_title, fault, message) => {
+    const run = await simulateHosts();
+    await expect(run(STOP)).rejects.toThrow('The answer was not "yes"');
+    await expect(run(`sleep() { SECONDS=$((SECONDS + 100)); }; ${fault}; main --cancel`)).rejects.toThrow(message);
+    expect(await run('count_serving() { echo 3; }; main --cancel')).toContain('zk-0; zk-1; zk-2');
+  });
+});
+
+describe('if no server has shown its folders', { tags: ['linux'] }, () => {
+  async function findFolders(...files: string[]): Promise<string> {
+    const run = await simulateHosts();
+    const create = files.map((file) => (file.endsWith('/') ? `mkdir -p ${file}` : `install -D /dev/null ${file}`));
+    const unknown = `VOLUMES=("$BASE") DATA_DIRS=('' '' '') LOG_DIRS=('' '' '')`;
+    await run(`${create.join('; ')}; ${unknown}; find_folders`);
+    return run(`${unknown}; load_folders; echo "\${DATA_DIRS[2]#$BASE/} \${LOG_DIRS[2]#$BASE/}"`);
+  }
+
+  it.each([
+    [['a/version-2/snapshot.0', 'a/version-2/log.1'], 'a a'],
+    [['a/version-2/snapshot.0', 'a/log/version-2/log.1'], 'a a/log'],
+    [['a/myid', 'a/version-2/', 'b/version-2/'], 'a b'],
+    [['a/myid'], 'a a'],
+  ])('the script finds and remembers them: %j', async (files, folders) => {
+    expect(await findFolders(...files)).toBe(folders);
+  });
+
+  it.each([[['a/']], [['a/myid', 'a/version-2/log.1', 'b/version-2/log.1']]])(
+    'it does not guess: %j',
+    async (files) => {
+      await expect(findFolders(...files)).rejects.toThrow('Set DATA_DIRS');
+    },
+  );
+});
+
+it('a long activity is reported, but a question is not interrupted', async () => {
+  const run = await simulateHosts();
+  const reportUntil = `reporter=1; doing copying; command() { SECONDS=$((SECONDS + 4)); ((SECONDS < 30)); }`;
+  expect(await run(`${reportUntil}; report_progress`)).toMatch(/^\.\.\. copying.*\n\.\.\. copying/);
+  expect(await run(`${reportUntil}; read() { cat "$WORK/activity"; }; (ask Continue) || true`)).not.toContain(
+    'copying',
+  );
 });
 
 describe('the end of a runbook', () => {

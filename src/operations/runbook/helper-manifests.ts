@@ -1,0 +1,47 @@
+/** Writes the variables from which a runbook creates its helper pods. Pure. */
+import { formatJson, inShellQuotes } from '../../runtime/text/encode-text.js';
+import {
+  deriveFileHelper,
+  deriveStartProbe,
+  findContainer,
+  HELPER_LABELS,
+  type Pod,
+  type Replicas,
+} from '../../servers/kubernetes/index.js';
+import { listClaimVolumes, POD_PLACEHOLDER } from './claims.js';
+import { assign } from './site.js';
+
+/** JSON values are valid YAML, whatever text they contain. */
+const toYamlLines = (fields: object, indent: string): string[] =>
+  Object.entries(fields).flatMap(([key, value]) =>
+    value === undefined ? [] : `${indent}${key}: ${formatJson(value as object)}`,
+  );
+
+export function formatHelperVariables({ set, pods }: Replicas, container: string): string[] {
+  const template = set.spec.template.spec;
+  const formatPod = (suffix: string, spec: object): string[] => {
+    const labels = { ...HELPER_LABELS, 'zkd.recovery': set.metadata.name };
+    const metadata = { name: `${POD_PLACEHOLDER}-${suffix}`, labels };
+    return [...toYamlLines({ apiVersion: 'v1', kind: 'Pod', metadata }, ''), 'spec:', ...toYamlLines(spec, '  ')];
+  };
+  const volumes = listClaimVolumes(set, container);
+  const { containers, ...spec } = deriveFileHelper(template, { container, volumes, command: ['sleep', '86400'] });
+  const { name, image: _image, resources, ...fields } = containers[0];
+  // The script appends the container's other fields.
+  const helper = [...formatPod('recovery', spec), '  containers:', `  - name: ${name}`, ...toYamlLines(fields, '    ')];
+  const rehearsal = formatPod('rehearsal', deriveStartProbe(template, POD_PLACEHOLDER));
+  const image = pods.flatMap((pod) => findStartedImage(pod, container) ?? [])[0];
+  return [
+    "# While a server is stopped, this pod reaches its files. Without HELPER_IMAGE, it gets the template's image.",
+    `HELPER_POD=${inShellQuotes(helper.join('\n'))}`,
+    assign('HELPER_IMAGE', image === undefined ? '' : JSON.stringify(image)),
+    assign('SERVER_RESOURCES', formatJson(findContainer(template, container).resources ?? {})),
+    assign('SMALL_RESOURCES', formatJson(resources)),
+    '# Before the stop, this pod shows whether a server gets its images, Secrets and ConfigMaps. It only runs "true".',
+    `REHEARSAL_POD=${inShellQuotes(rehearsal.join('\n'))}`,
+  ];
+}
+
+/** An image that has run is known to exist, which the template's is not. */
+const findStartedImage = ({ spec, status }: Pod, container: string): string | undefined =>
+  status?.phase === 'Running' ? findContainer(spec, container).image : undefined;

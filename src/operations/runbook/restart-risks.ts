@@ -1,0 +1,54 @@
+/** Finds the reasons for which servers might not come back after a stop. Pure. */
+import { advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { findRestartLoss } from '../../servers/copies/index.js';
+import {
+  findUnreadyPredecessor,
+  isOutdated,
+  isReady,
+  suggestKubectl,
+  type KubeScope,
+  type Replicas,
+} from '../../servers/kubernetes/index.js';
+import { isServing } from './guards.js';
+import type { Survey } from './survey.js';
+
+/** Such a server does not prevent a stop if another one has its data on disk. */
+export function findUnloadableFiles({ servers }: Survey): string[] {
+  return servers.filter(isServing).flatMap(({ name, copy, status }) => {
+    const loss = copy && findRestartLoss(copy.inventory, status?.zxid ?? 0n);
+    return loss ? `If you cancel after the stop, ${name} may not start from its own files, because ${loss}` : [];
+  });
+}
+
+export const findPodRisks = (survey: Survey, replicas: Replicas, scope: KubeScope): Suggestion[] => [
+  ...findObstacles(survey),
+  ...findUntriedTemplate(replicas, scope),
+  ...findHeldBackPods(replicas),
+];
+
+function findObstacles({ servers }: Survey): Suggestion[] {
+  return servers.flatMap(({ runtime }) => {
+    const obstacle = runtime?.pod?.obstacle;
+    if (!obstacle || obstacle.kind === 'held-back') return [];
+    const consequence = 'The recovery needs every server, so it cannot finish until that is fixed';
+    return joinSuggestions([`${runtime.name}: ${obstacle.cause}`, consequence, ...obstacle.fixes], '. ');
+  });
+}
+
+function findUntriedTemplate({ set, pods }: Replicas, scope: KubeScope): Suggestion[] {
+  const ready = pods.filter(isReady);
+  if (ready.length === 0 || !ready.every((pod) => isOutdated(pod, set))) return [];
+  const undo = suggestKubectl(scope, ['rollout', 'undo', `statefulset/${set.metadata.name}`]);
+  const finding = 'The template has changed, and no pod has become ready with it';
+  return [advice`${finding}. After a stop, all pods get it, and may not start again. To undo the change: ${undo}`];
+}
+
+function findHeldBackPods(replicas: Replicas): string[] {
+  const ready = replicas.pods.filter(isReady).map(({ metadata }) => metadata.name);
+  const heldBack = ready.filter((name) => findUnreadyPredecessor(replicas, name) !== undefined);
+  const predecessor = findUnreadyPredecessor(replicas, heldBack[0] ?? '');
+  if (predecessor === undefined) return [];
+  return [
+    `With OrderedReady, scaling up alone would not bring ${heldBack.join(' and ')} back while ${predecessor} is not ready`,
+  ];
+}

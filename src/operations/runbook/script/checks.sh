@@ -1,0 +1,62 @@
+#!/bin/bash
+# shellcheck disable=SC2154 # the header and `each_folder` set the variables
+## ---- The checks before the stop ----
+
+## Prints the comment at the top of this script.
+show_plan() { if [[ -f $SCRIPT ]]; then sed -n -e '/^set -euo/q' -e 's/^# //p' "$SCRIPT"; fi; }
+
+## zkd looks the remote up each time, but the other commands of this script always reach the same servers.
+check_remote() {
+  local current setting
+  [[ $REMOTE ]] || return 0
+  current=$(zkd remote ls --json | sed -e 's/^ *//' -e 's/,$//' |
+    awk -v name="\"name\": \"$REMOTE\"" '/^"name": / { is_selected = ($0 == name) } is_selected')
+  [[ $current ]] || fail "The remote \"$REMOTE\" no longer exists. Add it again as in REMOTE_SETTINGS in this script."
+  for setting in "${REMOTE_SETTINGS[@]}"; do
+    grep -qxF -e "$setting" <<<"$current" && continue
+    fail "The remote \"$REMOTE\" has changed since this script was written, in the setting ${setting%%:*}.
+If this script has stopped the servers, change it back as in REMOTE_SETTINGS. Otherwise, write a new runbook."
+  done
+}
+
+is_rehearsing=false
+check_running_servers() {
+  doing 'checking which servers are serving'
+  serving=$(count_serving)
+  ## Without a quorum, there is no service to lose, and time matters more.
+  if [[ $serving != 0 ]]; then
+    is_rehearsing=true
+    rehearse
+  fi
+  check_with_zkd
+  if $is_rehearsing; then close_files; fi
+  is_rehearsing=false
+  each_folder warn_if_full
+}
+
+## Prints the number of servers that serve clients, or "unknown".
+count_serving() {
+  local modes
+  modes=$(zkd cluster status "${TARGET[@]}" --timeout 30s --json 2>/dev/null | grep '^ *"mode": ') || true
+  if [[ $modes ]]; then grep -cE 'leader|follower|observer|standalone' <<<"$modes" || true; else echo unknown; fi
+}
+
+## zkd repeats its checks, above all that stopping destroys no data. It exits with 10 if no rescue is needed.
+check_with_zkd() {
+  local status=0 output
+  doing 'comparing the files of the servers'
+  output=$(zkd cluster "${REQUEST[@]}" "${TARGET[@]}" --runbook /dev/null --dry-run 2>&1) || status=$?
+  sed -e '\|^/dev/null|d' -e '/^Dry run/d' -e 's/^Error: //' <<<"$output"
+  if ((status == 10)); then
+    if has_reached stopping; then cancel; fi
+    exit 0
+  fi
+  ((status == 0)) || exit "$status"
+}
+
+warn_if_full() {
+  local free
+  free=$(call server_shell free_kib </dev/null 2>/dev/null) || return 0
+  [[ $free =~ ^[0-9]+$ ]] && ((free < 65536)) || return 0
+  warn "$folder on $server has only $free KiB free. Make room now, or step 4 fails with all servers stopped."
+}

@@ -1,0 +1,81 @@
+#!/bin/bash
+# shellcheck disable=SC2153,SC2154 # the header and the other parts set the variables
+## ---- The helper pods ----
+
+helper_pods() { for server in "${SERVERS[@]}"; do helper_pod "$SERVER_RESOURCES"; done; }
+
+## Prints the manifest of the current server's helper, with the resources $1.
+helper_pod() {
+  local image=$HELPER_IMAGE
+  [[ $image ]] || image=\"$(read_field ".spec.template.spec.containers[?(@.name=='$CONTAINER')].image")\"
+  printf -- '---\n%s\n    image: %s\n    resources: %s\n' "${HELPER_POD//@POD@/$server}" "$image" "$1"
+}
+
+has_helpers=false
+open_files() {
+  if $has_helpers; then return; fi
+  close_files
+  has_helpers=true
+  helper_pods | run_kubectl create --filename=-
+  wait_for 300 describe_unless Running "${SERVERS[@]/%/-recovery}" ||
+    fail "The files of some servers cannot be reached: $awaited."
+}
+
+list_helpers() { list_pods "${SERVERS[@]/%/-recovery}" "${SERVERS[@]/%/-rehearsal}"; }
+delete_helpers() { kube delete pod --selector="zkd.recovery=$STATEFULSET" --ignore-not-found --wait=false "$@"; }
+
+close_files() {
+  local output
+  has_helpers=false
+  output=$(list_helpers) || exit
+  [[ $output ]] || return 0
+  delete_helpers >/dev/null || exit
+  wait_for 20 list_helpers && return
+  ## A node that does not respond never confirms the end of its pods.
+  output=$(delete_helpers --force --grace-period=0 2>&1) || true
+  wait_for 10 list_helpers || fail "The helper pods were not deleted: $awaited. kubectl has printed: $output"
+}
+
+## Starts, beside each server, a pod with everything that its next pod needs. A server that is down gets its helper
+## pod, through which zkd reads its files.
+rehearse() {
+  local server node probes='' helpers=''
+  [[ $(read_field .status.updateRevision) == "$REVISION" ]] ||
+    fail "The template of $STATEFULSET has changed since this script was written. Write a new runbook."
+  doing 'creating pods for the rehearsal'
+  for server in "${SERVERS[@]}"; do
+    node=$(read_pod "$server" '{.spec.nodeName}')
+    if [[ $node ]] && printf '%s\n' "${REHEARSAL_POD//@POD@/$server}" | try_to_create "$server-rehearsal"; then
+      probes+=" $server-rehearsal"
+    fi
+    if ! is_running && early_helper_pod "$node" | try_to_create "$server-recovery"; then
+      helpers+=" $server-recovery"
+    fi
+  done
+  # shellcheck disable=SC2086 # the name of a pod has no spaces
+  expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $probes
+  # shellcheck disable=SC2086
+  expect_pods Running 'after a stop, the recovery would fail, because it needs the files of every server' $helpers
+}
+
+## A volume may be usable on only one node at a time. If this script is killed, the deadline ends the pod.
+early_helper_pod() {
+  helper_pod "$SMALL_RESOURCES"
+  printf '  nodeName: "%s"\n  activeDeadlineSeconds: 3600\n' "$1"
+}
+
+try_to_create() {
+  run_kubectl create --filename=- >/dev/null && return
+  warn "the pod $1 was rejected, so nothing shows that its server can start again after a stop." >&2
+  return 1
+}
+
+## Warns with the text $2 unless the pods after it reach one of the phases $1.
+expect_pods() {
+  (($# > 2)) || return 0
+  if wait_for 60 describe_unless "$1" "${@:3}"; then
+    echo "The rehearsal has started these pods: ${*:3}"
+  else
+    warn "$2: $awaited"
+  fi
+}
