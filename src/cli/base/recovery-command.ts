@@ -94,7 +94,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
 
   #showRunbook({ runbook, servers, preparations, dryRun }: RunbookResult): void {
     this.output.print(
-      servers.map(({ name, content }) => `${name}: ${content ?? 'is down, so only the script can read its files'}`),
+      servers.map(({ name, content }) => `${name}: ${content ?? 'is down, and its files could not be read'}`),
     );
     this.output.print(`${runbook}: ${dryRun ? 'would be written' : 'written; no server was changed'}`);
     if (dryRun) return;

@@ -1,8 +1,8 @@
 /** Checks what Kubernetes knows about the pods of the servers. Pure. */
-import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
-import { formatCount } from '../../../runtime/text/plural.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import {
+  describeCrashLoop,
+  describeExit,
   Unavailable,
   type ContainerExit,
   type PodObstacle,
@@ -44,9 +44,6 @@ export function findRecentExit({ runtime }: ServerFacts, facts: Facts): Containe
   const exit = runtime?.pod?.lastExit;
   return exit && (runtime.state !== 'running' || isRecent(exit.atMs, facts)) ? exit : undefined;
 }
-
-const describeExit = ({ isOutOfMemory, code, detail }: ContainerExit): string =>
-  isOutOfMemory ? 'ran out of memory (OOMKilled)' : `exited with code ${code}${formatDetail(detail)}`;
 
 export const checkPods: OptionalCheck = (facts) =>
   facts.servers.some(({ runsIn }) => runsIn === 'pod') ? checkEachServer(checkPod)(facts) : undefined;
@@ -95,13 +92,10 @@ function explainCrashLoop(server: ServerFacts, facts: Facts): Explanation | unde
   const { runtime } = server;
   const exit = findRecentExit(server, facts);
   if (!runtime?.pod || !exit) return undefined;
-  const { describeCommand, readySinceMs } = runtime.pod;
-  const isRestarting = runtime.state !== 'running';
-  const history = { restarts: runtime.restarts, isRestarting, uptimeMs: facts.nowMs - exit.atMs };
-  const hasRecovered = !isRestarting && (readySinceMs !== undefined || server.hasCommitted);
-  if (hasRecovered || !isInCrashLoop(history, CRASH_LOOP_RULES.diagnose)) return undefined;
-  const loop = runtime.restarts > 0 ? `is in a crash loop (${formatCount(runtime.restarts, 'restart')}): it ` : '';
-  const crash = `its container ${loop}${describeExit(exit)}`;
+  const { describeCommand } = runtime.pod;
+  const hasRecovered = runtime.state === 'running' && server.hasCommitted;
+  const crash = hasRecovered ? undefined : describeCrashLoop(runtime, facts.nowMs);
+  if (crash === undefined) return undefined;
   const logged = exit.isOutOfMemory ? undefined : explainOutage(server, facts);
   if (logged) return { cause: `${crash}, and its log shows that ${logged.cause}`, fixes: logged.fixes };
   const probe = selectProbeFailures(runtime.pod, facts).find(restartsContainer);

@@ -86,7 +86,8 @@ function checkVoterCount({ servers, voters, identity, membership }: Facts): Find
   const message = `${serving} of ${voters} voting members are confirmed to be serving requests`;
   if (serving < voters) {
     const report = synced.length > 0 ? warn : unknown;
-    return report(message, LIST_ALL_MEMBERS);
+    const hasPods = servers.some(({ runsIn }) => runsIn === 'pod');
+    return report(message, hasPods ? 'Check that each configured member has a pod' : LIST_ALL_MEMBERS);
   }
   if (hasUnequalVotes(membership)) {
     const failures = formatCount(countToleratedFailures(membership), 'failure');

@@ -22,9 +22,9 @@ If this script has stopped the servers, change it back as in REMOTE_SETTINGS. Ot
 is_rehearsing=false
 check_running_servers() {
   doing 'checking which servers are serving'
-  serving=$(count_serving)
+  serving=$(list_serving)
   ## Without a quorum, there is no service to lose, and time matters more.
-  if [[ $serving != 0 ]]; then
+  if [[ $serving ]]; then
     is_rehearsing=true
     rehearse
   fi
@@ -34,12 +34,15 @@ check_running_servers() {
   each_folder warn_if_full
 }
 
-## Prints the number of servers that serve clients, or "unknown".
-count_serving() {
-  local modes
-  modes=$(zkd cluster status "${TARGET[@]}" --timeout 30s --json 2>/dev/null | grep '^ *"mode": ') || true
-  if [[ $modes ]]; then grep -cE 'leader|follower|observer|standalone' <<<"$modes" || true; else echo unknown; fi
+## Prints the addresses of the servers that serve clients, or "unknown".
+list_serving() {
+  { zkd cluster status "${TARGET[@]}" --timeout 30s --json 2>/dev/null || true; } | awk -F '"' '
+    $2 == "mode" { mode = $4; is_known = 1 }
+    $2 == "address" && mode ~ /^(leader|follower|observer|standalone)$/ { print $4; mode = "" }
+    END { if (!is_known) print "unknown" }'
 }
+
+count_serving() { list_serving | awk '{ count = ($0 == "unknown" ? $0 : NR) } END { print NR ? count : 0 }'; }
 
 ## zkd repeats its checks, above all that stopping destroys no data. It exits with 10 if no rescue is needed.
 check_with_zkd() {

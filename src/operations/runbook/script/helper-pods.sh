@@ -21,7 +21,7 @@ open_files() {
     fail "The files of some servers cannot be reached: $awaited."
 }
 
-list_helpers() { list_pods "${SERVERS[@]/%/-recovery}" "${SERVERS[@]/%/-rehearsal}"; }
+list_helpers() { list_pods "${SERVERS[@]/%/-recovery}" "${SERVERS[@]/%/-rehearsal}" | as_remaining; }
 delete_helpers() { kube delete pod --selector="zkd.recovery=$STATEFULSET" --ignore-not-found --wait=false "$@"; }
 
 close_files() {
@@ -36,8 +36,8 @@ close_files() {
   wait_for 10 list_helpers || fail "The helper pods were not deleted: $awaited. kubectl has printed: $output"
 }
 
-## Starts, beside each server, a pod with everything that its next pod needs. A server that is down gets its helper
-## pod, through which zkd reads its files.
+## Starts, beside each server, a pod with everything that its next pod needs. A server that is not serving gets its
+## helper pod, through which zkd reads its files.
 rehearse() {
   local server node probes='' helpers=''
   [[ $(read_field .status.updateRevision) == "$REVISION" ]] ||
@@ -48,7 +48,8 @@ rehearse() {
     if [[ $node ]] && printf '%s\n' "${REHEARSAL_POD//@POD@/$server}" | try_to_create "$server-rehearsal"; then
       probes+=" $server-rehearsal"
     fi
-    if ! is_running && early_helper_pod "$node" | try_to_create "$server-recovery"; then
+    ## The container of a crash loop runs now and then, so only serving counts.
+    if [[ $'\n'$serving != *$'\n'"$server:"* ]] && early_helper_pod "$node" | try_to_create "$server-recovery"; then
       helpers+=" $server-recovery"
     fi
   done

@@ -61,7 +61,7 @@ is_up() {
 
 list_running() {
   if is_up; then echo "$STATEFULSET has been scaled up"; fi
-  list_pods "${SERVERS[@]}"
+  list_pods "${SERVERS[@]}" | as_remaining
 }
 
 ## The container of such a pod may still crash.
@@ -93,7 +93,7 @@ describe_pod() {
 }
 
 last_warning() {
-  kube get events --field-selector="type=Warning,involvedObject.uid=$1" --sort-by=.lastTimestamp \
+  kube get events --field-selector="type=Warning,reason!=Unhealthy,involvedObject.uid=$1" --sort-by=.lastTimestamp \
     --output='jsonpath={range .items[*]}{.reason} {.message}{"\n"}{end}' 2>/dev/null | tail -n 1 || true
 }
 
@@ -118,7 +118,7 @@ STARTS_ALL=true
 
 stop_servers() {
   request_stop
-  wait_for 300 describe_remaining || fail "The servers have not stopped: $awaited.
+  wait_for 300 list_running || fail "The servers have not stopped: $awaited.
 Pause whatever starts them. Kubernetes keeps the pods of a node that does not respond until you delete that node."
 }
 
@@ -128,7 +128,7 @@ request_stop() {
   kube delete pod "${SERVERS[@]}" --ignore-not-found --wait=false
 }
 
-describe_remaining() { list_running | sed 's|^pod/\(.*\)|\1 still exists|'; }
+as_remaining() { sed 's|^pod/\(.*\)|\1 still exists|'; }
 
 start_servers() {
   if is_shifted; then
@@ -139,7 +139,7 @@ start_servers() {
   ## An interrupted stop may have left pods, which Kubernetes would delete only after their start.
   if [[ $(list_running) ]]; then
     request_stop
-    wait_for 60 describe_remaining || true
+    wait_for 60 list_running || true
   fi
   if [[ $POLICY == OrderedReady ]] && ((REPLICAS > 1)) && can_shift 2>/dev/null; then
     start_last_first

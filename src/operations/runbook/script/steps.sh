@@ -10,7 +10,7 @@ main() {
     step '1. Check the ensemble, rehearse, and ask'
     show_plan
     check_target
-    serving=0
+    serving=''
     if is_up; then check_running_servers; fi
     ask "Stop all servers of $TARGET_NAME?"
 
@@ -20,6 +20,7 @@ main() {
       remember_state
     fi
     record stopping
+    doing 'stopping the servers'
     stop_servers
     wait_until_stopped
 
@@ -117,7 +118,7 @@ remember_state() {
   local count
   doing 'checking which servers are serving'
   count=$(count_serving)
-  if [[ $serving == 0 && $count != 0 && $count != unknown ]]; then
+  if [[ -z $serving && $count != 0 && $count != unknown ]]; then
     fail 'A quorum has formed since the check. Run this script again.'
   fi
   if [[ $count != unknown ]]; then echo "$count" >>"$WORK/were-serving"; fi
@@ -152,6 +153,7 @@ list_unstarted() {
 cancel() {
   local started
   if has_reached installing; then fail 'The installation has begun, so it cannot be cancelled.'; fi
+  doing 'starting the servers'
   close_files
   has_reached stopping || fail 'This script has not stopped the servers.'
   touch "$WORK/were-running" "$WORK/were-serving"

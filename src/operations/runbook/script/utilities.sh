@@ -12,7 +12,7 @@ join_lines() { printf '%s\n' "${1//$'\n'/; }"; }
 
 step() {
   printf '\n== %s\n' "$1"
-  doing "step ${1%%.*}"
+  doing "running step ${1%%.*}"
 }
 
 ## A protected remote requires its name as the answer.
@@ -28,8 +28,11 @@ ask() {
 }
 
 ## Sets the activity that is reported every few seconds.
-reporter=''
-doing() { if [[ $reporter ]]; then printf '%s\n' "$1" >"$WORK/activity"; fi; }
+reporter='' activity=''
+doing() {
+  activity=$1
+  if [[ $reporter ]]; then printf '%s\n' "$activity" >"$WORK/activity"; fi
+}
 
 start_progress() {
   : >"$WORK/activity"
@@ -41,7 +44,7 @@ start_progress() {
 stop_progress() { kill "$reporter" 2>/dev/null || true; }
 
 report_progress() {
-  local activity due=$((SECONDS + 7))
+  local due=$((SECONDS + 7))
   while command sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
     ((SECONDS >= due)) || continue
     read -r activity 2>/dev/null <"$WORK/activity" || continue
@@ -53,17 +56,19 @@ report_progress() {
 ## Waits for up to $1 seconds until the command after it prints nothing. Its last output stays in $awaited.
 ## An output that matches $STUCK will hardly change by itself, so it ends the wait after a sixth of that time.
 wait_for() {
-  local start=$SECONDS limit
+  local start=$SECONDS limit before=$activity
   while true; do
     awaited=$("${@:2}") || exit
-    [[ $awaited ]] || return 0
+    [[ $awaited ]] || break
     awaited=$(join_lines "$awaited")
     limit=$1
     if [[ ${STUCK-} && $awaited =~ $STUCK ]]; then limit=$(($1 / 6)); fi
-    ((SECONDS - start < limit)) || return 1
+    ((SECONDS - start < limit)) || break
     doing "waiting: $awaited"
     sleep 1
   done
+  doing "$before"
+  [[ -z $awaited ]]
 }
 
 ## Runs a function for the dataDir of each server, and for its dataLogDir if that is another folder.

@@ -1,9 +1,7 @@
 /** Adds what the client ports do not show. If all members are checked and healthy, this sends no request. */
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
-import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
-import { formatCount } from '../../../runtime/text/plural.js';
 import type { Suggestion } from '../../../runtime/text/suggestion.js';
-import type { ContainerExit, ServerRuntime } from '../../access/index.js';
+import type { ServerRuntime } from '../../access/index.js';
 import type { Connection, ServerInspector } from '../../connection/index.js';
 import { findLeader } from '../leader.js';
 import { loadServerAccess } from '../probes/load-server-access.js';
@@ -65,20 +63,14 @@ async function withPodOutage({ platform }: Connection, member: ExternalMember): 
   const { ifAvailable } = await loadServerAccess();
   const reading = platform.accessTo(member.server.address).readRuntime();
   const runtime = ifAvailable(await waitAtMost(POD_TIMEOUT_MS, reading));
-  const outage = runtime && findPodOutage(runtime);
+  const outage = runtime && (await findPodOutage(runtime));
   return outage ? { ...withHealth(member, { downCause: outage.cause }), fixes: outage.fixes } : member;
 }
 
-function findPodOutage({ pod, state, restarts, logCommand }: ServerRuntime): PodOutage | undefined {
-  if (pod?.obstacle) return pod.obstacle;
-  if (!pod?.lastExit || pod.readySinceMs !== undefined) return undefined;
-  const history = { restarts, isRestarting: state !== 'running', uptimeMs: Date.now() - pod.lastExit.atMs };
-  if (!isInCrashLoop(history, CRASH_LOOP_RULES.diagnose)) return undefined;
-  const loop = restarts > 0 ? `is in a crash loop (${formatCount(restarts, 'restart')}): it ` : '';
-  return { cause: `its container ${loop}${describeExit(pod.lastExit)}`, fixes: [logCommand] };
-}
-
-function describeExit({ isOutOfMemory, code, detail }: ContainerExit): string {
-  if (isOutOfMemory) return 'ran out of memory (OOMKilled)';
-  return detail === undefined ? `exited with code ${code}` : `exited with code ${code} (${detail})`;
+async function findPodOutage(runtime: ServerRuntime): Promise<PodOutage | undefined> {
+  const { describeCrashLoop } = await loadServerAccess();
+  const { pod, logCommand } = runtime;
+  if (!pod || pod.obstacle) return pod?.obstacle;
+  const cause = describeCrashLoop(runtime, Date.now());
+  return cause === undefined ? undefined : { cause, fixes: [logCommand, ...pod.replacement] };
 }

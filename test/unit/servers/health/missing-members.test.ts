@@ -94,7 +94,7 @@ describe('a member whose pod is down', () => {
 
   it('has the exit of its container as the cause', async () => {
     const lastExit = { code: 137, isOutOfMemory: true, atMs: 0, detail: undefined };
-    const { causes } = await readStatus({ ...pending, pod: { lastExit } });
+    const { causes } = await readStatus({ ...pending, pod: { replacement: [], lastExit } });
     expect(causes).toEqual([{ member: 3, cause: expect.stringContaining('OOMKilled') as string }]);
   });
 
