@@ -129,8 +129,8 @@ describe('a runbook for Kubernetes', { tags: ['kubernetes'], timeout: 1_200_000 
         await expectServing(pods.slice(1));
       }
       const output = await operator.run(1);
-      expect(beforeQuestion(output)).toMatch(/Warning: after a stop, the recovery would fail.*node affinity/);
-      expect(output).toMatch(/Error: The files of some servers cannot be reached.*node affinity/);
+      expect(beforeQuestion(output)).toMatch(/Warning: after a stop, the recovery would fail.*\n.*node affinity/);
+      expect(output).toMatch(/Error: The files of some servers cannot be reached.*\n.*node affinity/);
       await cancel();
       await expectServing(pods.slice(1));
     });
@@ -140,19 +140,19 @@ describe('a runbook for Kubernetes', { tags: ['kubernetes'], timeout: 1_200_000 
       const undo = (): Promise<string> => kubectl('rollout', 'undo', `statefulset/${name}`);
       await changeContainer({ image: 'zkd/zookeeper:none' });
       expect((await operator.write(['rescue', '--from-member', '1'])).stderr).toContain('rollout undo');
-      const warning = /Warning: after a stop, the servers may not start again.*zookeeper:none/;
+      const warning = /Warning: after a stop, the servers may not start again.*\n.*zookeeper:none/;
       expect(await operator.run(1, { answers: 'no\n' })).toMatch(warning);
       await expectServing(pods);
 
       for (const killAt of CANCEL_POINTS) await operator.run('SIGKILL', { killAt });
-      expect(await cancel(1)).toMatch(/Error: Not all servers have started.*zookeeper:none/);
+      expect(await cancel(1)).toMatch(/Error: Not all servers have started.*\n.*zookeeper:none/);
       await undo();
       await cancel();
       await expectServing(pods);
 
       await undo();
       for (const killAt of ['== 5.', '== 6.']) await operator.run('SIGKILL', { killAt });
-      expect(await operator.run(1)).toMatch(/Error: Not all servers have started.*zookeeper:none/);
+      expect(await operator.run(1)).toMatch(/Error: Not all servers have started.*\n.*zookeeper:none/);
       await undo();
       await operator.run();
       await expectServing(pods);

@@ -18,7 +18,7 @@ open_files() {
   has_helpers=true
   helper_pods | run_kubectl create --filename=-
   wait_for 300 describe_unless Running "${SERVERS[@]/%/-recovery}" ||
-    fail "The files of some servers cannot be reached: $awaited."
+    fail "The files of some servers cannot be reached:$(as_list "$awaited")"
 }
 
 list_helpers() { list_pods "${SERVERS[@]/%/-recovery}" "${SERVERS[@]/%/-rehearsal}" | as_remaining; }
@@ -33,7 +33,7 @@ close_files() {
   wait_for 20 list_helpers && return
   ## A node that does not respond never confirms the end of its pods.
   output=$(delete_helpers --force --grace-period=0 2>&1) || true
-  wait_for 10 list_helpers || fail "The helper pods were not deleted: $awaited. kubectl has printed: $output"
+  wait_for 10 list_helpers || fail "The helper pods were not deleted: $(join_lines "$awaited"). kubectl has printed: $output"
 }
 
 ## Starts, beside each server, a pod with everything that its next pod needs. A server that is not serving gets its
@@ -77,6 +77,6 @@ expect_pods() {
   if wait_for 60 describe_unless "$1" "${@:3}"; then
     echo "The rehearsal has started these pods: ${*:3}"
   else
-    warn "$2: $awaited"
+    warn "$2:$(as_list "$awaited")"
   fi
 }

@@ -118,7 +118,7 @@ STARTS_ALL=true
 
 stop_servers() {
   request_stop
-  wait_for 300 list_running || fail "The servers have not stopped: $awaited.
+  wait_for 300 list_running || fail "The servers have not stopped:$(as_list "$awaited")
 Pause whatever starts them. Kubernetes keeps the pods of a node that does not respond until you delete that node."
 }
 

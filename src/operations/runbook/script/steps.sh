@@ -135,11 +135,11 @@ wait_until_stopped() {
 check_stopped() {
   local running
   running=$(list_running)
-  [[ -z $running ]] || fail "The servers do not stay stopped: ${running//$'\n'/, }. Pause whatever starts them."
+  [[ -z $running ]] || fail "The servers do not stay stopped: $(join_lines "$running"). Pause whatever starts them."
 }
 
 wait_until_started() {
-  wait_for 300 list_unstarted "$@" || fail "Not all servers have started: $awaited. Fix that first."
+  wait_for 300 list_unstarted "$@" || fail "Not all servers have started. Remove the cause first:$(as_list "$awaited")"
 }
 
 list_unstarted() {

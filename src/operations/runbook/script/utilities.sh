@@ -8,7 +8,8 @@ record() { date >"$WORK/reached-$1"; }
 has_reached() { [[ -e $WORK/reached-$1 ]]; }
 on_server() { call file_shell "$@" </dev/null; }
 warn() { printf 'Warning: %s\n' "$1"; }
-join_lines() { printf '%s\n' "${1//$'\n'/; }"; }
+join_lines() { printf '%s\n' "${1//$'\n'/, }"; }
+as_list() { printf '\n  %s' "${1//$'\n'/$'\n'  }"; }
 
 step() {
   printf '\n== %s\n' "$1"
@@ -60,11 +61,10 @@ wait_for() {
   while true; do
     awaited=$("${@:2}") || exit
     [[ $awaited ]] || break
-    awaited=$(join_lines "$awaited")
     limit=$1
     if [[ ${STUCK-} && $awaited =~ $STUCK ]]; then limit=$(($1 / 6)); fi
     ((SECONDS - start < limit)) || break
-    doing "waiting: $awaited"
+    doing "waiting: ${awaited%%$'\n'*}"
     sleep 1
   done
   doing "$before"

@@ -393,7 +393,7 @@ describe('--cancel', () => {
     const run = await simulateHosts();
     await expect(run(STOP)).rejects.toThrow('The answer was not "yes"');
     await expect(run(`sleep() { SECONDS=$((SECONDS + 100)); }; ${fault}; main --cancel`)).rejects.toThrow(message);
-    expect(await run('count_serving() { echo 3; }; main --cancel')).toContain('zk-0; zk-1; zk-2');
+    expect(await run('count_serving() { echo 3; }; main --cancel')).toContain('zk-0, zk-1, zk-2');
   });
 });
 
