@@ -11,13 +11,13 @@ helper_pod() {
   printf -- '---\n%s\n    image: %s\n    resources: %s\n' "${HELPER_POD//@POD@/$server}" "$image" "$1"
 }
 
-has_helpers=false
+has_helpers=false helper_seconds=300
 open_files() {
   if $has_helpers; then return; fi
   close_files
   has_helpers=true
   helper_pods | run_kubectl create --filename=-
-  wait_for 300 describe_unless Running "${SERVERS[@]/%/-recovery}" ||
+  wait_for $helper_seconds describe_unless Running "${SERVERS[@]/%/-recovery}" ||
     fail "The files of some servers cannot be reached:$(as_list "$awaited")"
 }
 
@@ -54,9 +54,11 @@ rehearse() {
     fi
   done
   # shellcheck disable=SC2086 # the name of a pod has no spaces
-  expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $probes
+  expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $probes || true
+  ## The quorum is not kept down for minutes to wait for a pod that has already failed to start.
   # shellcheck disable=SC2086
-  expect_pods Running 'after a stop, the recovery would fail, because it needs the files of every server' $helpers
+  expect_pods Running 'after a stop, the recovery would fail, because it needs the files of every server' $helpers ||
+    helper_seconds=45
 }
 
 ## A volume may be usable on only one node at a time. If this script is killed, the deadline ends the pod.
@@ -78,5 +80,6 @@ expect_pods() {
     echo "The rehearsal has started these pods: ${*:3}"
   else
     warn "$2:$(as_list "$awaited")"
+    return 1
   fi
 }
