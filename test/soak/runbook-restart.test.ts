@@ -77,12 +77,14 @@ describe('a runbook for Kubernetes', { tags: ['kubernetes'], timeout: 1_200_000 
     ['OrderedReady', 'pravega'],
     ['Parallel', 'bitnami'],
   ] as const)('with %s', (policy, layout) => {
-    it('gives the repair of a damaged pod 0 instead of stopping the quorum', async () => {
+    it('gives the repair of a damaged pod instead of stopping the quorum', async () => {
       const { pods, operator, damage, expectServing } = await deploy(layout, 'repair');
-      await damage(pods[0] ?? '');
+      const damaged = pods[policy === 'OrderedReady' ? 0 : 2] ?? '';
+      await damage(damaged);
       await operator.write(['rescue']);
       await operator.run('SIGKILL', { killAt: 'The rehearsal has started' });
       const output = await operator.run();
+      expect(output).toContain(`these pods: ${damaged}-recovery\n`);
       expect(output).toContain('No rescue is needed');
       expect(output).not.toContain('Stop all servers');
       const commands = output.split('are damaged')[1]?.match(/kubectl --.*/g) ?? [];
@@ -147,7 +149,7 @@ describe('a runbook for Kubernetes', { tags: ['kubernetes'], timeout: 1_200_000 
       for (const killAt of CANCEL_POINTS) await operator.run('SIGKILL', { killAt });
       expect(await cancel(1)).toMatch(/Error: Not all servers have started.*\n.*zookeeper:none/);
       await undo();
-      await cancel();
+      expect(await cancel()).toContain('serving as before the stop: 3');
       await expectServing(pods);
 
       await undo();

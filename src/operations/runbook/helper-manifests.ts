@@ -5,11 +5,14 @@ import {
   deriveStartProbe,
   findContainer,
   HELPER_LABELS,
+  smallResourcesOf,
   type Pod,
   type Replicas,
 } from '../../servers/kubernetes/index.js';
 import { listClaimVolumes, POD_PLACEHOLDER } from './claims.js';
 import { assign } from './site.js';
+
+const RESOURCES_PLACEHOLDER = '@RESOURCES@';
 
 /** JSON values are valid YAML, whatever text they contain. */
 const toYamlLines = (fields: object, indent: string): string[] =>
@@ -25,18 +28,24 @@ export function formatHelperVariables({ set, pods }: Replicas, container: string
     return [...toYamlLines({ apiVersion: 'v1', kind: 'Pod', metadata }, ''), 'spec:', ...toYamlLines(spec, '  ')];
   };
   const volumes = listClaimVolumes(set, container);
-  const { containers, ...spec } = deriveFileHelper(template, { container, volumes, command: ['sleep', '86400'] });
-  const { name, image: _image, resources, ...fields } = containers[0];
-  // The script appends the container's other fields.
+  const request = { container, volumes, command: ['sleep', '86400'], resources: RESOURCES_PLACEHOLDER };
+  const { containers, ...spec } = deriveFileHelper(template, request);
+  // The script appends the image.
+  const { name, image: _image, ...fields } = containers[0];
   const helper = [...formatPod('recovery', spec), '  containers:', `  - name: ${name}`, ...toYamlLines(fields, '    ')];
-  const rehearsal = formatPod('rehearsal', deriveStartProbe(template, POD_PLACEHOLDER));
+  const rehearsal = formatPod('rehearsal', deriveStartProbe(template, POD_PLACEHOLDER, RESOURCES_PLACEHOLDER));
+  const server = findContainer(template, container);
+  // Without any resources, a container gets the defaults of a LimitRange.
+  const resources = [smallResourcesOf(server), {}, server.resources ?? {}];
   const image = pods.flatMap((pod) => findStartedImage(pod, container) ?? [])[0];
   return [
     "# While a server is stopped, this pod reaches its files. Without HELPER_IMAGE, it gets the template's image.",
     `HELPER_POD=${inShellQuotes(helper.join('\n'))}`,
     assign('HELPER_IMAGE', image === undefined ? '' : JSON.stringify(image)),
-    assign('SERVER_RESOURCES', formatJson(findContainer(template, container).resources ?? {})),
-    assign('SMALL_RESOURCES', formatJson(resources)),
+    assign(
+      'RESOURCES',
+      resources.map((each) => formatJson(each)),
+    ),
     '# Before the stop, this pod shows whether a server gets its images, Secrets and ConfigMaps. It only runs "true".',
     `REHEARSAL_POD=${inShellQuotes(rehearsal.join('\n'))}`,
   ];

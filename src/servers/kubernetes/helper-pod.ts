@@ -9,7 +9,7 @@ import { CONFIGURATION_VOLUMES } from './pod-spec.js';
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface HelperSpec extends Fields {
-  readonly containers: readonly [Fields & { readonly name: string; readonly resources: Fields }];
+  readonly containers: readonly [Fields & { readonly name: string }];
 }
 
 export interface FileHelper {
@@ -18,6 +18,7 @@ export interface FileHelper {
   /** The helper mounts these where the server does. */
   readonly volumes: readonly Volume[];
   readonly command: readonly string[];
+  readonly resources: unknown;
 }
 
 export const HELPER_CONTAINER = 'files';
@@ -43,8 +44,8 @@ export const findContainer = ({ containers }: PodSpec, name: string): Container 
   containers.find((container) => container.name === name) ?? { name };
 
 /** A helper must fit on a node beside its server. A quota may require limits, and the server's are allowed. */
-const smallResourcesOf = ({ resources }: Container): Fields => ({
-  requests: { cpu: '10m', memory: '16Mi' },
+export const smallResourcesOf = ({ resources }: Container): Fields => ({
+  requests: { cpu: '100m', memory: '128Mi' },
   limits: resources?.limits,
 });
 
@@ -60,14 +61,15 @@ const derivePod = (spec: PodSpec, volumes: readonly Volume[]): Fields => ({
 });
 
 /** Returns a pod that runs a command on the volumes of a server. */
-export function deriveFileHelper(spec: PodSpec, { container: name, volumes, command }: FileHelper): HelperSpec {
+export function deriveFileHelper(spec: PodSpec, request: FileHelper): HelperSpec {
+  const { container: name, volumes, command, resources } = request;
   const container = findContainer(spec, name);
   const helper = {
     name: HELPER_CONTAINER,
     ...pick(container, CONTAINER_FIELDS),
     command,
     volumeMounts: selectMounts(container, volumes),
-    resources: smallResourcesOf(container),
+    resources,
   };
   const affinity = spec.affinity && pick(spec.affinity, ['nodeAffinity']);
   return { ...derivePod(spec, volumes), affinity, containers: [helper] };
@@ -77,7 +79,7 @@ export function deriveFileHelper(spec: PodSpec, { container: name, volumes, comm
  * Returns a pod that needs the same images, Secrets and ConfigMaps as a server, and the node of the pod `neighbour`. It
  * runs none of the server's commands. It mounts no claim, because that could relabel the files of a running server.
  */
-export function deriveStartProbe(spec: PodSpec, neighbour: string): Fields {
+export function deriveStartProbe(spec: PodSpec, neighbour: string, resources: unknown): Fields {
   const volumes = (spec.volumes ?? []).filter((volume) => CONFIGURATION_VOLUMES.some((type) => type in volume));
   const containers = [...(spec.initContainers ?? []), ...spec.containers].map((container) => ({
     ...pick(container, ['name', 'envFrom', ...CONTAINER_FIELDS]),
@@ -85,7 +87,7 @@ export function deriveStartProbe(spec: PodSpec, neighbour: string): Fields {
     // A literal value cannot be missing, and may be a secret.
     env: container.env?.filter(({ valueFrom }) => valueFrom),
     volumeMounts: selectMounts(container, volumes),
-    resources: smallResourcesOf(container),
+    resources,
   }));
   const labelSelector = { matchLabels: { 'statefulset.kubernetes.io/pod-name': neighbour } };
   const sameNode = { labelSelector, topologyKey: 'kubernetes.io/hostname' };

@@ -2,7 +2,14 @@
 export { checkContainerName, checkContextName, checkPort, formatKubeAddress, parseKubeAddress } from './address.js';
 export type { KubeRequest } from './discover.js';
 export { getByNames } from './get-by-names.js';
-export { deriveFileHelper, deriveStartProbe, findContainer, HELPER_CONTAINER, HELPER_LABELS } from './helper-pod.js';
+export {
+  deriveFileHelper,
+  deriveStartProbe,
+  findContainer,
+  HELPER_CONTAINER,
+  HELPER_LABELS,
+  smallResourcesOf,
+} from './helper-pod.js';
 export type { Kubectl, KubectlEnvironment } from './kubectl.js';
 export type { Claim, List, Metadata, Owner, Pod, StatefulSet, Volume, VolumeMount } from './objects.js';
 export { describeContext, scopeOptions, suggestKubectl, type KubeScope } from './scope.js';

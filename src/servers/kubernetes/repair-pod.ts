@@ -1,6 +1,6 @@
 /** Suggests the commands that change the files of a pod that cannot run its server, and then restart it. Pure. */
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import { deriveFileHelper, findContainer, HELPER_LABELS } from './helper-pod.js';
+import { deriveFileHelper, findContainer, HELPER_LABELS, smallResourcesOf } from './helper-pod.js';
 import type { Pod, Volume } from './objects.js';
 import { findMounts } from './pod-spec.js';
 import { suggestKubectl, type KubeScope } from './scope.js';
@@ -23,10 +23,12 @@ export function suggestRepair(repaired: RepairedPod, script: string, scope: Kube
     return ['It has no persistent volume, so its next pod starts without files', suggestRestart(repaired, [], scope)];
   const helper = `${server.name}-repair`;
   const command = ['sh', '-ec', script];
-  const spec = deriveFileHelper(pod.spec, { container: server.container, volumes, command });
+  const container = findContainer(pod.spec, server.container);
+  const resources = smallResourcesOf(container);
+  const spec = deriveFileHelper(pod.spec, { container: container.name, volumes, command, resources });
   // "kubectl debug" would be shorter, but each of its profiles changes the security context.
   const overrides = { metadata: { labels: HELPER_LABELS }, spec: { ...spec, nodeName: pod.spec.nodeName } };
-  const { image = '' } = findContainer(pod.spec, server.container);
+  const { image = '' } = container;
   return [
     suggestKubectl(scope, ['run', helper, `--image=${image}`, `--overrides=${JSON.stringify(overrides)}`]),
     suggestKubectl(scope, ['wait', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=2m', `pod/${helper}`]),

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { freePort } from '../../support/free-port.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.js';
@@ -75,13 +76,31 @@ describe('a runbook for containers', () => {
     expect(await operator.run(1, { answers: 'prod\nprod\n' })).toMatch(/has changed .* "connect"/);
   });
 
+  itInSoak('is written for a shell in a container only if that outlives the server', async () => {
+    const commands = {
+      'timeout 1d zkServer.sh start-foreground': 12,
+      'zkServer.sh start-foreground; exit': 12,
+      'zkServer.sh start; exec tail -f /dev/null': 0,
+    };
+    for (const [command, exitCode] of Object.entries(commands)) {
+      const name = ensembles.name();
+      const connect = ['--connect', `127.0.0.1:${await freePort()}`];
+      ensembles.defer(() => docker('rm', '--force', '--volumes', name));
+      const options = ['--detach', '--init', `--name=${name}`, `--publish=${connect[1]}:2181`, ...SETTINGS];
+      await docker('run', ...options, IMAGE, 'bash', '-c', command);
+      await succeed(['cluster', 'wait', ...connect, '--timeout=100s']);
+      const operator = new Operator([...connect, '--exec-via', `docker exec -i ${name}`]);
+      await operator.write(['rescue', '--from-member', '1'], exitCode);
+    }
+  });
+
   itInSoak('restores a single server, can go back, and does not stop one whose files have gone since', async () => {
     const { containers, ledger, operator } = await startServers(1);
     await operator.zkd(['backup', 'night.tar.gz', '--no-verify']);
     await ledger.write();
     await operator.write(['restore', 'night.tar.gz']);
     const output = await operator.run();
-    expect(output).toMatch(/^loss: .* left out/m);
+    expect(output).toMatch(/^loss: .* which the chosen data does not have/m);
     await expect(ledger.check()).rejects.toMatchObject({ code: 'not-found' });
 
     await operator.write(['restore', '--from-dir', `${/zkd-recovery-\w+/.exec(output)?.[0]}/stopped/${containers[0]}`]);

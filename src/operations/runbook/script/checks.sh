@@ -5,6 +5,13 @@
 ## Prints the comment at the top of this script.
 show_plan() { if [[ -f $SCRIPT ]]; then sed -n -e '/^set -euo/q' -e 's/^# //p' "$SCRIPT"; fi; }
 
+ask_to_stop() {
+  if ((warnings > 0)); then
+    printf '\nThe stop has risks. Read the warnings above (%s) before you answer.' "$warnings"
+  fi
+  ask "Stop all servers of $TARGET_NAME?"
+}
+
 ## zkd looks the remote up each time, but the other commands of this script always reach the same servers.
 check_remote() {
   local current setting
@@ -31,14 +38,15 @@ check_running_servers() {
   check_with_zkd
   if $is_rehearsing; then close_files; fi
   is_rehearsing=false
-  each_folder warn_if_full
+  if has_folders; then each_folder warn_if_full; fi
 }
 
 ## Prints the addresses of the servers that serve clients, or "unknown".
 list_serving() {
   { zkd cluster status "${TARGET[@]}" --timeout 30s --json 2>/dev/null || true; } | awk -F '"' '
-    $2 == "mode" { mode = $4; is_known = 1 }
-    $2 == "address" && mode ~ /^(leader|follower|observer|standalone)$/ { print $4; mode = "" }
+    $2 == "address" { address = $4 }
+    $2 == "mode" { is_known = 1 }
+    $2 == "mode" && $4 ~ /^(leader|follower|observer|standalone)$/ { print address }
     END { if (!is_known) print "unknown" }'
 }
 
@@ -50,6 +58,7 @@ check_with_zkd() {
   doing 'comparing the files of the servers'
   output=$(zkd cluster "${REQUEST[@]}" "${TARGET[@]}" --runbook /dev/null --dry-run 2>&1) || status=$?
   sed -e '\|^/dev/null|d' -e '/^Dry run/d' -e 's/^Error: //' <<<"$output"
+  warnings=$((warnings + $(grep '^Warning: ' <<<"$output" | grep -vc 'A quorum is serving' || true)))
   if ((status == 10)); then
     if has_reached stopping; then cancel; fi
     exit 0

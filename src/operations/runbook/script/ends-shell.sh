@@ -1,20 +1,34 @@
 #!/bin/bash
-# Prints "yes" if the process $0 is what keeps its container running. It is then the first process, or runs in the
-# foreground of a chain of shells and minimal init programs that starts with the first process.
+# Prints "yes" if the process $0 keeps its container running. That is assumed if it descends from the container's
+# command, unless a supervisor or an idle program is among its ancestors.
 read_process() {
   local stat
   stat=$(<"/proc/$1/stat") || exit
+  name=${stat#*(}
+  name=${name%)*}
   read -r _ parent _ session _ <<<"${stat##*) }"
 }
 
-process=$0
+# An init program also adopts daemons, but its command is its first child.
+find_command_of_init() {
+  local folder
+  for folder in /proc/[0-9]*; do
+    (read_process "${folder#/proc/}" && ((parent == 1)) && echo "${folder#/proc/}") 2>/dev/null
+  done | sort -n | head -n 1
+}
+
+process=$0 child=''
 read_process "$process"
-# A daemon is in the session of the shell that has started it and has gone.
-own_session=$session chain=" $process "
+own_session=$session
 while ((process > 1)); do
+  child=$process process=$parent
+  ((process > 0)) || exit
   read_process "$process"
-  process=$parent chain+="$parent "
-  IFS= read -r -d '' program 2>/dev/null <"/proc/$process/cmdline" || exit
-  [[ ${program##*/} =~ ^(bash|sh|dash|ash|su|runuser|tini.*|docker-init|podman-init|dumb-init|catatonit)$ ]] || exit
+  [[ $name =~ ^(systemd|init|supervisord|s6-.*|runsv.*|monit|sshd|tail|sleep)$ ]] && exit
 done
-if [[ $0 == 1 || $chain == *" $own_session "* ]]; then echo yes; fi
+if [[ $name =~ ^(tini.*|docker-init|podman-init|dumb-init|catatonit)$ ]]; then
+  [[ $child == "$(find_command_of_init)" ]] && echo yes
+else
+  # Any other session comes from a login or an exec.
+  [[ $0 == 1 || $own_session == 1 ]] && echo yes
+fi

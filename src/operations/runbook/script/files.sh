@@ -61,14 +61,19 @@ copy_all() {
   each_folder "copy_$1"
 }
 
+## A server in a crash loop may start or exit meanwhile, and its platform notices that a little later.
 copy_running() {
-  if (copy_from_server) 2>/dev/null; then return; fi
-  ## A server in a crash loop may have started or exited meanwhile.
-  if is_running; then
-    copy_from_server
-  else
-    echo "$server is not running, so $folder is copied in the next step"
-  fi
+  local pause
+  for pause in 0 2 4; do
+    sleep $pause
+    if (copy_from_server) 2>"$WORK/error"; then return; fi
+    if ! is_running; then
+      echo "$server is not running, so $folder is copied in the next step"
+      return
+    fi
+  done
+  cat "$WORK/error" >&2
+  exit 1
 }
 
 copy_from_server() {

@@ -2,21 +2,35 @@
 # shellcheck disable=SC2153,SC2154 # the header and the other parts set the variables
 ## ---- The helper pods ----
 
-helper_pods() { for server in "${SERVERS[@]}"; do helper_pod "$SERVER_RESOURCES"; done; }
-
-## Prints the manifest of the current server's helper, with the resources $1.
+## Prints the manifest of the current server's helper.
 helper_pod() {
   local image=$HELPER_IMAGE
   [[ $image ]] || image=\"$(read_field ".spec.template.spec.containers[?(@.name=='$CONTAINER')].image")\"
-  printf -- '---\n%s\n    image: %s\n    resources: %s\n' "${HELPER_POD//@POD@/$server}" "$image" "$1"
+  printf '%s\n    image: %s\n' "${HELPER_POD//@POD@/$server}" "$image"
+}
+
+rehearsal_pod() { printf '%s\n' "${REHEARSAL_POD//@POD@/$server}"; }
+
+## Creates the pod that the function $1 prints, with the first resources that the namespace's limits allow.
+create_pod() {
+  local manifest resources output error=''
+  manifest=$("$1")
+  for resources in "${RESOURCES[@]}"; do
+    output=$(run_kubectl create --filename=- "${@:2}" 2>&1 <<<"${manifest//\"@RESOURCES@\"/$resources}") && return
+    error=${error:-$output}
+  done
+  printf '%s\n' "$error" >&2
+  return 1
 }
 
 has_helpers=false helper_seconds=300
 open_files() {
+  local server
   if $has_helpers; then return; fi
   close_files
   has_helpers=true
-  helper_pods | run_kubectl create --filename=-
+  doing 'creating the helper pods'
+  for server in "${SERVERS[@]}"; do create_pod helper_pod || fail "The pod $server-recovery was rejected."; done
   wait_for $helper_seconds describe_unless Running "${SERVERS[@]/%/-recovery}" ||
     fail "The files of some servers cannot be reached:$(as_list "$awaited")"
 }
@@ -33,26 +47,33 @@ close_files() {
   wait_for 20 list_helpers && return
   ## A node that does not respond never confirms the end of its pods.
   output=$(delete_helpers --force --grace-period=0 2>&1) || true
-  wait_for 10 list_helpers || fail "The helper pods were not deleted: $(join_lines "$awaited"). kubectl has printed: $output"
+  wait_for 10 list_helpers || fail "The helper pods were not deleted:$(as_list "$awaited")
+$output"
 }
 
 ## Starts, beside each server, a pod with everything that its next pod needs. A server that is not serving gets its
 ## helper pod, through which zkd reads its files.
 rehearse() {
-  local server node probes='' helpers=''
+  local server node probes='' helpers='' checked=''
   [[ $(read_field .status.updateRevision) == "$REVISION" ]] ||
     fail "The template of $STATEFULSET has changed since this script was written. Write a new runbook."
   doing 'creating pods for the rehearsal'
   for server in "${SERVERS[@]}"; do
     node=$(read_pod "$server" '{.spec.nodeName}')
-    if [[ $node ]] && printf '%s\n' "${REHEARSAL_POD//@POD@/$server}" | try_to_create "$server-rehearsal"; then
+    if [[ $node ]]; then
+      create_pod rehearsal_pod || break
       probes+=" $server-rehearsal"
     fi
     ## The container of a crash loop runs now and then, so only serving counts.
-    if [[ $'\n'$serving != *$'\n'"$server:"* ]] && early_helper_pod "$node" | try_to_create "$server-recovery"; then
+    if [[ $'\n'$serving != *$'\n'"$server:"* ]]; then
+      create_pod early_helper_pod || break
       helpers+=" $server-recovery"
     fi
+    checked=$server
   done
+  if [[ $checked != "$server" ]]; then
+    warn "a pod of the rehearsal was rejected, so nothing shows that the servers can start again after a stop."
+  fi
   # shellcheck disable=SC2086 # the name of a pod has no spaces
   expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $probes || true
   ## The quorum is not kept down for minutes to wait for a pod that has already failed to start.
@@ -63,14 +84,8 @@ rehearse() {
 
 ## A volume may be usable on only one node at a time. If this script is killed, the deadline ends the pod.
 early_helper_pod() {
-  helper_pod "$SMALL_RESOURCES"
-  printf '  nodeName: "%s"\n  activeDeadlineSeconds: 3600\n' "$1"
-}
-
-try_to_create() {
-  run_kubectl create --filename=- >/dev/null && return
-  warn "the pod $1 was rejected, so nothing shows that its server can start again after a stop." >&2
-  return 1
+  helper_pod
+  printf '  nodeName: "%s"\n  activeDeadlineSeconds: 3600\n' "$node"
 }
 
 ## Warns with the text $2 unless the pods after it reach one of the phases $1.

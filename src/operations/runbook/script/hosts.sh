@@ -22,10 +22,11 @@ check_access() {
 }
 
 check_target() {
-  local engines='(docker|podman|nerdctl|docker-compose) (.* )?'
+  local engine='(docker|podman|nerdctl|docker-compose)( (compose|container|-[^ ]+( [^- ][^ ]*)?))*'
+  local enters="$engine exec " stops="$engine (stop|kill|down|rm)( |$)"
   sh -nc "$START_COMMAND" || fail 'START_COMMAND is not a valid command.'
-  if [[ "${SHELLS[0]} " =~ ${engines}exec\  && "$STOP_COMMAND " =~ $engines(stop|kill|down|rm)\  ]]; then
-    (fail 'STOP_COMMAND stops the container in which --exec-via runs its shell. Stop only the server.') || exit 12
+  if [[ ${SHELLS[0]} =~ $enters && $STOP_COMMAND =~ $stops ]]; then
+    refuse 'STOP_COMMAND stops the container in which --exec-via runs its shell. Stop only the server.'
   fi
   each_folder check_user
 }

@@ -33,13 +33,14 @@ check_access() {
 
 check_target() {
   local replicas
+  check_permissions
   if is_shifted; then start_servers; fi
   replicas=$(read_field .spec.replicas)
   ((replicas == 0 || replicas == REPLICAS)) || fail "$STATEFULSET now has $replicas replicas. Write a new runbook."
   ## A run that was killed may have left its helpers.
   close_files
-  helper_pods | run_kubectl create --dry-run=server --filename=- >/dev/null ||
-    warn 'the helper pods were rejected. Continue only if stopping the servers will remove the cause.'
+  server=${SERVERS[0]} create_pod helper_pod --dry-run=server ||
+    warn 'the helper pods are rejected. Continue only if stopping the servers will remove the cause.'
   [[ $POLICY == OrderedReady ]] && ((REPLICAS > 1)) || return 0
   if can_shift; then
     echo 'With OrderedReady, a pod that is not ready holds back the later ones, so this script starts the last first.'
@@ -49,9 +50,19 @@ This script cannot set spec.ordinals here, so if a pod does not become ready, th
   fi
 }
 
+check_permissions() {
+  local helper=${SERVERS[0]}-recovery request missing=''
+  for request in "patch statefulsets.apps/$STATEFULSET --subresource=scale" 'create pods' "delete pods/$helper" \
+    "delete pods/${SERVERS[0]}" "create pods/$helper --subresource=exec"; do
+    # shellcheck disable=SC2086 # a request has several words
+    if [[ $(kube auth can-i $request 2>/dev/null) == no* ]]; then missing+=$'\n'$request; fi
+  done
+  [[ -z $missing ]] || refuse "Kubernetes does not allow you what this script needs:$(as_list "${missing:1}")"
+}
+
 ## ---- The state of the pods ----
 
-STUCK='Unschedulable|ErrImage|ImagePullBackOff|InvalidImageName|ConfigError|FailedCreate|scaled up| is Failed'
+STUCK='Unschedulable|ErrImage|ImagePullBackOff|InvalidImageName|ConfigError|FailedCreate|not found| is Failed'
 
 is_up() {
   local replicas
@@ -118,8 +129,13 @@ STARTS_ALL=true
 
 stop_servers() {
   request_stop
-  wait_for 300 list_running || fail "The servers have not stopped:$(as_list "$awaited")
-Pause whatever starts them. Kubernetes keeps the pods of a node that does not respond until you delete that node."
+  wait_for 300 list_stopping || fail "The servers have not stopped:$(as_list "$awaited")
+Kubernetes keeps the pods of a node that does not respond until you delete that node."
+}
+
+list_stopping() {
+  if is_up; then fail "$STATEFULSET has been scaled up again. Pause whatever controls it."; fi
+  list_running
 }
 
 request_stop() {
@@ -166,6 +182,7 @@ is_stuck_on_old_template() {
 start_last_first() {
   local count start ordinals
   count=$(read_field .spec.replicas)
+  echo "Until its first pod has started, $STATEFULSET has too few replicas. If this is interrupted, run it again."
   while ((count < REPLICAS)); do
     count=$((count + 1))
     start=$((FIRST_ORDINAL + REPLICAS - count))

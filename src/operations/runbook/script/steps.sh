@@ -12,11 +12,11 @@ main() {
     check_target
     serving=''
     if is_up; then check_running_servers; fi
-    ask "Stop all servers of $TARGET_NAME?"
+    ask_to_stop
 
     step '2. Copy the files of the running servers, and stop all servers'
     if is_up; then
-      copy_all running
+      if has_folders; then copy_all running; fi
       remember_state
     fi
     record stopping
@@ -184,9 +184,9 @@ start_previous_servers() (
 
 wait_until_serving() {
   ((${1:-0} > 0)) || return 0
-  if ! wait_for 180 describe_shortfall "$1"; then
+  if ! wait_for 30 describe_shortfall "$1"; then
     zkd cluster status "${TARGET[@]}" --timeout 30s >&2 || true
-    fail "The servers have been started, but $awaited. Run zkd doctor."
+    wait_for 150 describe_shortfall "$1" || fail "The servers have been started, but $awaited. Run zkd doctor."
   fi
   echo "As many servers are serving as before the stop: $1"
 }

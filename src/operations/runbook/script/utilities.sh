@@ -7,9 +7,16 @@ show() { printf ' %s\n' "$(printf ' %q' "$@")"; }
 record() { date >"$WORK/reached-$1"; }
 has_reached() { [[ -e $WORK/reached-$1 ]]; }
 on_server() { call file_shell "$@" </dev/null; }
-warn() { printf 'Warning: %s\n' "$1"; }
 join_lines() { printf '%s\n' "${1//$'\n'/, }"; }
 as_list() { printf '\n  %s' "${1//$'\n'/$'\n'  }"; }
+
+warnings=0
+warn() {
+  printf 'Warning: %s\n' "$1"
+  warnings=$((warnings + 1))
+}
+
+refuse() { (fail "$1") || exit 12; }
 
 step() {
   printf '\n== %s\n' "$1"

@@ -324,7 +324,7 @@ describe('a runbook', () => {
       pods: [podOf(0, { image: HOSTILE })],
     });
     expect(site.preparations).toEqual([expect.stringContaining('ZookeeperCluster')]);
-    expect(parse(await evaluate(survey, site, 'helper_pods'))).toMatchObject({
+    expect(parse(await evaluate(survey, site, 'server=zk-0 helper_pod'))).toMatchObject({
       spec: {
         securityContext: { runAsUser: 1001 },
         containers: [{ image: HOSTILE, volumeMounts: [{ mountPath: '/data' }] }],
@@ -381,6 +381,38 @@ describe('before the stop', () => {
     expect(top).toMatch(/--replicas=0[^]*delete pod[^]*mv version-2 [^]*--replicas=3/);
     expect(top.split('\n').length).toBeLessThanOrEqual(24);
   });
+});
+
+describe('a runbook for Kubernetes', () => {
+  async function evaluateWith(kubectl: string, code: string): Promise<string> {
+    const survey = await surveyOf([STOPPED]);
+    const site = await onKubernetes(survey, { pods: [podOf(0)] });
+    return evaluate(survey, site, `run_kubectl() { ${kubectl}; }; server=zk-0; ${code}`);
+  }
+
+  it('refuses before any change if a permission is missing', async () => {
+    const kubectl = '[[ $1 == auth ]] || echo changed >&2; [[ $3 == delete ]] && echo no || echo yes';
+    await expect(evaluateWith(kubectl, 'check_target')).rejects.toMatchObject({
+      exitCode: 12,
+      stderr: expect.stringMatching(/needs:\n {2}delete pods\/zk-0-recovery\n {2}delete pods\/zk-0$/) as string,
+    });
+  });
+
+  it('gives a helper other resources if the namespace rejects the small ones', async () => {
+    const kubectl = 'local line; line=$(grep resources:); echo "$line" >&3; [[ $line != *requests* ]]';
+    expect(await evaluateWith(kubectl, 'create_pod helper_pod 3>&1')).toMatch(/requests.*\n *resources: \{\}$/);
+  });
+});
+
+it.each([
+  ['docker stop zk', true],
+  ['ssh %h sudo docker --context a compose -f b.yml down', true],
+  ['docker exec zk zkServer.sh stop', false],
+  ['ssh %h docker exec zk kill 7', false],
+])('with a shell in a container, STOP_COMMAND "%s" is refused: %s', async (command, isRefused) => {
+  const survey = await surveyOf([STOPPED]);
+  const code = `STOP_COMMAND='${command}'; check_user() { :; }; (check_target) || echo $?`;
+  expect(await evaluate(survey, describeHosts(survey, 'ssh %h docker exec -i zk'), code)).toBe(isRefused ? '12' : '');
 });
 
 describe('--cancel', () => {
