@@ -31,11 +31,12 @@ const metadataOf = ({ namespace, layout }: Chart, name: string): object => ({ na
 
 /** Returns all objects except the Secret. */
 export function renderManifests(chart: Chart): object[] {
-  const volumes = chart.storage === 'emptyDir' ? [] : chart.pods.map((pod) => persistentVolume(chart, pod));
+  const podsWithClaims = chart.storage === 'emptyDir' ? [] : chart.pods;
+  const volumes = podsWithClaims.flatMap((pod) => [persistentVolume(chart, pod), claimOf(chart, pod)]);
   const { podManagement, usesEnvFrom } = chart.layout;
   const variables = usesEnvFrom ? [variablesMap(chart)] : [];
   const workload =
-    podManagement === 'operator' ? chart.pods.flatMap((pod) => podWithClaim(chart, pod)) : [statefulSet(chart)];
+    podManagement === 'operator' ? chart.pods.map((pod) => podWithClaim(chart, pod)) : [statefulSet(chart)];
   return [...volumes, configMap(chart), ...variables, ...services(chart), ...workload];
 }
 
@@ -124,15 +125,17 @@ function statefulSet(chart: Chart): object {
   };
 }
 
-function podWithClaim(chart: Chart, pod: string): object[] {
+function claimOf(chart: Chart, pod: string): object {
+  const metadata = metadataOf(chart, claimNameOf(chart, pod));
+  return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: CLAIM_SPEC };
+}
+
+function podWithClaim(chart: Chart, pod: string): object {
   const { claim, headlessService } = chart.layout;
   const claimName = claimNameOf(chart, pod);
   const volume = { name: claim.name, persistentVolumeClaim: { claimName } };
   const spec = { ...podSpec(chart, [volume]), hostname: pod, subdomain: headlessService };
-  return [
-    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadataOf(chart, claimName), spec: CLAIM_SPEC },
-    { apiVersion: 'v1', kind: 'Pod', metadata: metadataOf(chart, pod), spec },
-  ];
+  return { apiVersion: 'v1', kind: 'Pod', metadata: metadataOf(chart, pod), spec };
 }
 
 function podSpec(chart: Chart, claims: readonly object[] = []): object {

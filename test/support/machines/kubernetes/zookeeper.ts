@@ -71,7 +71,9 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
 
 /** The scheduler may miss that a claim was bound just after it has tried a pod, and then waits for minutes. */
 async function applyPodsLast(node: KubernetesNode, namespace: string, objects: readonly object[]): Promise<void> {
-  const pods = objects.filter((object) => 'kind' in object && object.kind === 'Pod');
+  const select = (...kinds: unknown[]): object[] =>
+    objects.filter((each) => 'kind' in each && kinds.includes(each.kind));
+  const pods = select('PersistentVolumeClaim').length > 0 ? select('Pod', 'StatefulSet') : [];
   await node.apply(...objects.filter((object) => !pods.includes(object)));
   if (pods.length === 0) return;
   const isBound = '--for=jsonpath={.status.phase}=Bound';
