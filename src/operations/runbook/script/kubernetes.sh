@@ -62,7 +62,7 @@ check_permissions() {
 
 ## ---- The state of the pods ----
 
-STUCK='Unschedulable|ErrImage|ImagePullBackOff|InvalidImageName|ConfigError|FailedCreate|not found| is Failed'
+STUCK='Unschedulable|ErrImage|ImagePullBackOff|InvalidImageName|ConfigError|FailedCreate|" not found| is Failed'
 
 is_up() {
   local replicas
