@@ -53,7 +53,7 @@ stop_progress() { kill "$reporter" 2>/dev/null || true; }
 
 report_progress() {
   local due=$((SECONDS + 7))
-  while command sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
+  while sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
     ((SECONDS >= due)) || continue
     read -r activity 2>/dev/null <"$WORK/activity" || continue
     if [[ $activity ]]; then printf '... %s (%ss)\n' "$activity" "$SECONDS"; fi

@@ -153,7 +153,8 @@ async function simulateHosts(): Promise<(code: string) => Promise<string>> {
   const setup = `BASE='${base}' WORK='${base}/work' STOP_COMMAND='rm -f %h.up' START_COMMAND='touch %h.up; echo started %h'
     cd "$BASE"; mkdir -p "$WORK"
     probe() { [[ ! -e $server.up ]] || echo "$server"; }
-    file_shell() { bash; }; server_shell() { bash; }; zkd() { :; }; sleep() { :; }; verify() { :; }`;
+    file_shell() { bash; }; server_shell() { bash; }; zkd() { :; }; sleep() { :; }; verify() { :; }
+    start_progress() { :; }`;
   return (code) => evaluate(survey, describeHosts(survey, 'env'), `${setup}\n${code}`);
 }
 
@@ -457,7 +458,7 @@ describe('if no server has shown its folders', { tags: ['linux'] }, () => {
 
 it('a long activity is reported, but a question is not interrupted', async () => {
   const run = await simulateHosts();
-  const reportUntil = `reporter=1; doing copying; command() { SECONDS=$((SECONDS + 4)); ((SECONDS < 30)); }`;
+  const reportUntil = `reporter=1; doing copying; sleep() { SECONDS=$((SECONDS + 4)); ((SECONDS < 30)); }`;
   expect(await run(`${reportUntil}; report_progress`)).toMatch(/^\.\.\. copying.*\n\.\.\. copying/);
   expect(await run(`${reportUntil}; read() { cat "$WORK/activity"; }; (ask Continue) || true`)).not.toContain(
     'copying',
