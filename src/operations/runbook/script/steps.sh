@@ -209,7 +209,7 @@ verify_only() {
 
 ## Only the last of the prepared files has the new epoch, so a server in that epoch has loaded all of them.
 verify() {
-  local epoch zxids zxid
+  local epoch zxids zxid advice
   doing 'waiting until all servers are serving'
   ## The second attempt looks up the ports again, which may be unknown until a server runs.
   zkd cluster wait "${TARGET[@]}" --timeout 1m 2>/dev/null || zkd cluster wait "${TARGET[@]}" --timeout 4m
@@ -218,6 +218,10 @@ verify() {
   for zxid in ${zxids:-0}; do
     ((zxid >> 32 >= ${epoch:?})) || fail "A server is at $zxid, so it has not loaded the prepared data of epoch $epoch."
   done
+  ## No progress line may come between the commands that you copy.
+  doing 'looking up the old files'
+  advice=$(advise_on_old_files)
+  stop_progress
   if has_reached verified; then
     printf '\nAll servers of %s are serving. This run has changed nothing.\n' "$TARGET_NAME"
   else
@@ -228,7 +232,7 @@ verify() {
   fi
   printf '\nTo go back to the old data of a SERVER (%s):\n' "${SERVERS[*]}"
   show zkd cluster restore --from-dir "$WORK/stopped/SERVER" "${TARGET[@]}" --runbook back.sh
-  advise_on_old_files
+  printf '%s\n' "$advice"
 }
 
 advise_on_old_files() {
