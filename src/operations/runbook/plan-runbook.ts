@@ -29,7 +29,7 @@ export interface RunbookResult {
 
 interface RunbookServer {
   readonly name: string;
-  /** What its files contain, or null if they can be read only after the stop. */
+  /** What its files contain, or null if zkd could not read them. */
   readonly content: string | null;
 }
 

@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';
@@ -179,6 +179,14 @@ ${ownCodeLine(7)}`;
       error: expect.objectContaining({ code: 'timeout', exitCode: 7 }) as object,
     });
     expect(world.znodes.tree.stat(PATH)).toMatchObject({ numChildren: 1 });
+  });
+
+  it('is reported as a timeout if connecting has used up the wait', async () => {
+    await hold();
+    let nowMs = performance.now();
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 25));
+    const { stderr } = await run(['--wait=20ms', '--', 'false']).finally(() => clock.mockRestore());
+    expect(stderr).toContain('and the wait timed out');
   });
 
   it('is no longer waited for after a signal, even if no server is reachable', async () => {

@@ -52,7 +52,7 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
   const attempts = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();
-    const { queuedAt, ...grant } = await acquireInSession(holder, connected, { ...request, waitMs: remainingMs() });
+    const { queuedAt, ...grant } = await acquireInSession(holder, connected, request, remainingMs());
     if (contender.kind === 'mutex')
       await awaitMinimumHold(grant.session, { acquired: grant.acquired, queuedAt, waitUntil, signal, onWait });
     return grant;
@@ -64,6 +64,7 @@ async function acquireInSession(
   holder: HolderContext,
   { session, connection }: ConnectedSession,
   { path, contender, waitMs, graceMs }: LockRequest,
+  remainingMs: number | null,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
   let queuedAt: number | undefined;
   const waitReporter = createWaitReporter(holder, session, path, {
@@ -83,7 +84,7 @@ async function acquireInSession(
       path,
       contender,
       data: declareSelf(holder.env, contender.kind === 'semaphore' ? contender.permits : undefined),
-      waitMs,
+      waitMs: remainingMs,
       signal: AbortSignal.any([holder.interruption(), invalidRules.signal]),
       onWait(wait) {
         queuedAt ??= performance.now();
