@@ -2,7 +2,7 @@
 import { formatJson, inShellQuotes } from '../../runtime/text/encode-text.js';
 import {
   deriveFileHelper,
-  deriveStartProbe,
+  deriveRehearsalPod,
   findContainer,
   HELPER_LABELS,
   smallResourcesOf,
@@ -33,7 +33,7 @@ export function formatHelperVariables({ set, pods }: Replicas, container: string
   // The script appends the image.
   const { name, image: _image, ...fields } = containers[0];
   const helper = [...formatPod('recovery', spec), '  containers:', `  - name: ${name}`, ...toYamlLines(fields, '    ')];
-  const rehearsal = formatPod('rehearsal', deriveStartProbe(template, POD_PLACEHOLDER, RESOURCES_PLACEHOLDER));
+  const rehearsal = formatPod('rehearsal', deriveRehearsalPod(template, POD_PLACEHOLDER, RESOURCES_PLACEHOLDER));
   const server = findContainer(template, container);
   // Without any resources, a container gets the defaults of a LimitRange.
   const resources = [smallResourcesOf(server), {}, server.resources ?? {}];

@@ -79,7 +79,7 @@ export function deriveFileHelper(spec: PodSpec, request: FileHelper): HelperSpec
  * Returns a pod that needs the same images, Secrets and ConfigMaps as a server, and the node of the pod `neighbour`. It
  * runs none of the server's commands. It mounts no claim, because that could relabel the files of a running server.
  */
-export function deriveStartProbe(spec: PodSpec, neighbour: string, resources: unknown): Fields {
+export function deriveRehearsalPod(spec: PodSpec, neighbour: string, resources: unknown): Fields {
   const volumes = (spec.volumes ?? []).filter((volume) => CONFIGURATION_VOLUMES.some((type) => type in volume));
   const containers = [...(spec.initContainers ?? []), ...spec.containers].map((container) => ({
     ...pick(container, ['name', 'envFrom', ...CONTAINER_FIELDS]),

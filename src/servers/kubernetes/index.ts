@@ -4,7 +4,7 @@ export type { KubeRequest } from './discover.js';
 export { getByNames } from './get-by-names.js';
 export {
   deriveFileHelper,
-  deriveStartProbe,
+  deriveRehearsalPod,
   findContainer,
   HELPER_CONTAINER,
   HELPER_LABELS,

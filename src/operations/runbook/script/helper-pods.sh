@@ -54,7 +54,7 @@ $output"
 ## Starts, beside each server, a pod with everything that its next pod needs. A server that is not serving gets its
 ## helper pod, through which zkd reads its files.
 rehearse() {
-  local server node probes='' helpers='' checked=''
+  local server node rehearsals='' helpers='' checked=''
   [[ $(read_field .status.updateRevision) == "$REVISION" ]] ||
     fail "The template of $STATEFULSET has changed since this script was written. Write a new runbook."
   doing 'creating pods for the rehearsal'
@@ -62,7 +62,7 @@ rehearse() {
     node=$(read_pod "$server" '{.spec.nodeName}')
     if [[ $node ]]; then
       create_pod rehearsal_pod || break
-      probes+=" $server-rehearsal"
+      rehearsals+=" $server-rehearsal"
     fi
     ## The container of a crash loop runs now and then, so only serving counts.
     if [[ $'\n'$serving != *$'\n'"$server:"* ]]; then
@@ -75,7 +75,7 @@ rehearse() {
     warn "a pod of the rehearsal was rejected, so nothing shows that the servers can start again after a stop."
   fi
   # shellcheck disable=SC2086 # the name of a pod has no spaces
-  expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $probes || true
+  expect_pods 'Running|Succeeded|Failed' 'after a stop, the servers may not start again' $rehearsals || true
   ## The quorum is not kept down for minutes to wait for a pod that has already failed to start.
   # shellcheck disable=SC2086
   expect_pods Running 'after a stop, the recovery would fail, because it needs the files of every server' $helpers ||
