@@ -23,7 +23,7 @@ const LAYERS = {
     'engine|zookeeper',
     'runtime',
   ],
-  'src/operations': ['runbook', 'backup|disk|doctor', 'top'],
+  'src/operations': ['runbook', 'backup|disk|doctor|history', 'data|top'],
   'src/services': ['deployment', 'balancer|recipes', 'configuration', 'registry'],
   'src/services/balancer': ['haproxy', 'servers', 'model'],
   'src/services/configuration': ['delivery', 'files', 'templates', 'formats', 'store'],

@@ -1,5 +1,5 @@
 /** Converts the past changes of a znode for the browser. Logs ignore ACLs, so each value passes the secret filter. */
-import type { PastChange, PastValue } from '../operations/backup/index.js';
+import type { PastChange, PastValue } from '../operations/history/index.js';
 import { dataDocument } from '../cli/render/znode.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 import { decompress } from '../znodes/index.js';

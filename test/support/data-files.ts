@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { adler32 } from '../../src/zookeeper/files/adler32.js';
 import { formatLog, type NewTransaction } from '../../src/zookeeper/files/transaction-log.js';
-import type { DataSource } from '../../src/operations/backup/index.js';
-import { sourceOf } from '../../src/operations/backup/sources/data-source.js';
+import type { DataSource } from '../../src/operations/data/index.js';
+import { sourceOf } from '../../src/operations/data/sources/data-source.js';
 import { OP, PacketWriter } from '../../src/zookeeper/jute/index.js';
 
 /** The base of the timestamps: transaction N happens N seconds after it. */

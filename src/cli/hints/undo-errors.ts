@@ -1,6 +1,7 @@
 /** The errors of `znode restore --deleted` that lead to another command. */
 import { ZkdError } from '../../errors.js';
-import { formatPoint, type LogPoint, type UndoChoice, type UndoPlan } from '../../operations/backup/index.js';
+import { formatPoint, type LogPoint } from '../../operations/data/index.js';
+import type { UndoChoice, UndoPlan } from '../../operations/history/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { Owners } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';

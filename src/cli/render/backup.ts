@@ -4,7 +4,7 @@ import {
   describeSkippedCheck,
   describeUnconfirmed,
   type BackupManifest,
-} from '../../operations/backup/index.js';
+} from '../../operations/data/index.js';
 import { formatBytes, formatSize } from '../../runtime/text/quantities.js';
 import { formatCount } from '../../runtime/text/plural.js';
 

@@ -1,5 +1,5 @@
 /** Formats the past changes of znodes. */
-import type { HistoryEntry } from '../../operations/backup/index.js';
+import type { HistoryEntry } from '../../operations/history/index.js';
 import type { Owner, Owners } from '../../servers/sessions/index.js';
 import { formatAclEntry, isOpenAcl, NULL_DATA } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';

@@ -1,5 +1,6 @@
 /** Describes the plan of `znode restore`, for the terminal and the web UI. */
-import { formatStamp, type UndoPlan } from '../../operations/backup/index.js';
+import { formatStamp } from '../../operations/data/index.js';
+import type { UndoPlan } from '../../operations/history/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Owner } from '../../servers/sessions/index.js';

@@ -1,11 +1,6 @@
 /** Formats the advice on how to undo a deletion. */
-import {
-  formatStamp,
-  isUnclear,
-  type Deletion,
-  type UndoChoice,
-  type UndoPoint,
-} from '../../operations/backup/index.js';
+import { formatStamp } from '../../operations/data/index.js';
+import { isUnclear, type Deletion, type UndoChoice, type UndoPoint } from '../../operations/history/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Owner } from '../../servers/sessions/index.js';
 import { formatHex } from '../../zookeeper/index.js';

@@ -1,5 +1,5 @@
 /** Selects the files of a target's running servers. */
-import type { HistoryOrigin } from '../../operations/backup/index.js';
+import type { HistoryOrigin } from '../../operations/data/index.js';
 import type { Connection, InspectorOptions } from '../../servers/connection/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { readOwners, type SessionlessLookupContext, type Owners } from '../../servers/sessions/index.js';

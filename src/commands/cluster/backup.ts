@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
+import { describeBackupLoss, describeSkippedCheck } from '../../operations/data/index.js';
 import {
-  describeBackupLoss,
-  describeSkippedCheck,
   ensembleSubject,
   loadExternalBackup,
   planBackup,

@@ -1,16 +1,14 @@
 import { boolean } from '@oclif/core/flags';
+import { chooseUndo, History, type HistoryEntry } from '../../operations/history/index.js';
 import {
-  chooseUndo,
   formatStamp,
-  History,
   openReachableLogs,
   withProgress,
   type DataOrigin,
   type DataSource,
-  type HistoryEntry,
   type HistoryOrigin,
   type LogFault,
-} from '../../operations/backup/index.js';
+} from '../../operations/data/index.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';

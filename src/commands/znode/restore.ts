@@ -2,16 +2,13 @@ import { boolean } from '@oclif/core/flags';
 import {
   findDeletion,
   isUnclear,
-  parseLogPoint,
   planTreeRestore,
   planUndo,
-  type DataSource,
-  type HistoryOrigin,
-  type LogPoint,
   type TreeRestoreContext,
   type TreeRestorePlan,
   type UndoPlan,
-} from '../../operations/backup/index.js';
+} from '../../operations/history/index.js';
+import { parseLogPoint, type DataSource, type HistoryOrigin, type LogPoint } from '../../operations/data/index.js';
 import { RestoreCommand, type RestoreFlagValues } from '../../cli/base/restore-command.js';
 import type { Flags } from '../../cli/base/session-command.js';
 import type { WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';

@@ -21,9 +21,7 @@ import {
   type Folder,
   type Transaction,
 } from '../../zookeeper/files/index.js';
-import { LogChain, type LogFault } from './formats/log-chain.js';
-import type { BackupFile } from './formats/manifest.js';
-import type { DataSource } from './sources/data-source.js';
+import { LogChain, type BackupFile, type DataSource, type LogFault } from '../data/index.js';
 import { MIB } from '../../runtime/bytes.js';
 
 const OWNER = { uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };

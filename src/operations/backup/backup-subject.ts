@@ -1,6 +1,6 @@
 /** The interface between `cluster backup` and the ZooKeeper that it backs up. */
 import type { CopyRequest } from './copy-server.js';
-import type { BackupManifest } from './formats/manifest.js';
+import type { BackupManifest } from '../data/index.js';
 
 export interface BackupSubject {
   /** The start of generated file names. No other ZooKeeper has the same one. */

@@ -25,11 +25,15 @@ import {
 } from './copy-server.js';
 import { VerificationServer, unloadableError, type LoadedData } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
-import { formatManifest, parseManifest, type BackupManifest } from './formats/manifest.js';
+import {
+  factsOf,
+  formatManifest,
+  openMemberFiles,
+  parseManifest,
+  type BackupManifest,
+  type DataSource,
+} from '../data/index.js';
 import { findMissingSettings } from './required-settings.js';
-import type { DataSource } from './sources/data-source.js';
-import { factsOf } from './sources/open-data.js';
-import { openMemberFiles } from './sources/member-files.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';

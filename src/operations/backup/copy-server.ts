@@ -6,8 +6,15 @@ import type { Bytes } from '../../runtime/streams/tar.js';
 import type { Scope } from '../../servers/access/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { DataCopy, endArchive, type CopyInspector } from './archive.js';
-import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
-import { withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
+import {
+  formatManifest,
+  MANIFEST_NAME,
+  parseManifest,
+  withProgress,
+  type BackupManifest,
+  type DataSource,
+  type ReadContext,
+} from '../data/index.js';
 import type { LoadedData, VerificationServer } from './verification-server.js';
 
 /** Consumes the backup while it is created. The backup has failed if the writer rejects or the stream throws. */

@@ -2,9 +2,7 @@
 import type { BackupMember } from '../../cluster/index.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { snapshotZxids } from '../../zookeeper/files/index.js';
-import { readTransactionLogs } from './read-logs.js';
-import type { DataSource, ReadContext } from './sources/data-source.js';
-import { openMembers } from './sources/open-data.js';
+import { openMembers, readTransactionLogs, type DataSource, type ReadContext } from '../data/index.js';
 
 /**
  * Returns a member that has a snapshot at or before the zxid `since`, and all changes after that snapshot. If there is

@@ -18,10 +18,8 @@ import { OP } from '../../zookeeper/jute/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
 import { backUp } from './backup.js';
 import type { Transaction } from '../../zookeeper/files/index.js';
-import { readTransactionLogs } from './read-logs.js';
+import { openData, readTransactionLogs, type DataSource, type EnsembleFacts } from '../data/index.js';
 import type { RestoreRequest } from './restore-request.js';
-import type { DataSource } from './sources/data-source.js';
-import { openData, type EnsembleFacts } from './sources/open-data.js';
 
 type DowngradeRequest = Pick<UpRequest, 'name' | 'acceptDataLoss'> & Pick<Downgrade, 'wayBack'>;
 

@@ -8,7 +8,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { backupName, checkBackupFile, unconfirmedBackupName, writeBackupFile } from './backup-file.js';
 import type { BackupSubject, PreparedBackup } from './backup-subject.js';
 import type { BackupWriter } from './copy-server.js';
-import type { BackupManifest } from './formats/manifest.js';
+import type { BackupManifest } from '../data/index.js';
 import {
   applyRetention,
   findBackupToSetAside,

@@ -20,14 +20,21 @@ import { tapChunks } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
 import { adaptToTarget, verifyRestoredData, type RestoredData, type VerifiedData } from './verify-restore.js';
 import { archivePath, FOLDERS, snapshotsIn, type Folder } from '../../zookeeper/files/index.js';
-import { describeBackupLoss, type BackupFile, type BackupManifest } from './formats/manifest.js';
-import { loadData, type LoadedState } from './load-data.js';
+import {
+  chooseTemporaryImage,
+  describeBackupLoss,
+  loadData,
+  sourceOf,
+  type BackupFile,
+  type BackupManifest,
+  type DataSource,
+  type EnsembleFacts,
+  type LoadedState,
+  type OpenedData,
+  type SourceContext,
+} from '../data/index.js';
 import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
-import { sourceOf, type DataSource } from './sources/data-source.js';
-import type { SourceContext } from './sources/engine-locations.js';
-import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
-import { chooseTemporaryImage } from './sources/temporary-image.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
 import { DEFAULT_IMAGE } from '../../engine/images/index.js';

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
-import type { DataVisitor, LoadedState } from './load-data.js';
+import type { DataVisitor, LoadedState } from '../data/index.js';
 import { isSolrPath } from './solr.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';

@@ -1,9 +1,7 @@
 /** The request and the result of a restore. */
 import type { ExplicitSettings, UpResult } from '../../cluster/index.js';
 import type { PullPolicy } from '../../engine/images/index.js';
-import type { BackupManifest } from './formats/manifest.js';
-import type { LogPoint } from './log-point.js';
-import type { DataOrigin } from './sources/open-data.js';
+import type { BackupManifest, DataOrigin, LogPoint } from '../data/index.js';
 
 export interface RestoreRequest {
   readonly from: DataOrigin;

@@ -17,7 +17,7 @@ import { epochOf } from '../../zookeeper/index.js';
 import { archiveFolder } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
 import { createRestoreLog, epochAfter, FOLDERS, zxidIn } from '../../zookeeper/files/index.js';
-import { formatPoint } from './log-point.js';
+import { formatPoint, openData, type DataOrigin, type DataSource } from '../data/index.js';
 import { isPullSkipped, planRestore, toUpRequest, type RestorePlan } from './plan-restore.js';
 import type { NamedRequest, RestoreRequest, RestoreResult } from './restore-request.js';
 import {
@@ -31,8 +31,6 @@ import {
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
 import { warnAboutSolr } from './solr.js';
-import type { DataSource } from './sources/data-source.js';
-import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { USE_YES, requireConsent } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';

@@ -14,11 +14,9 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesOf, CONFIG_NODE, type Transaction } from '../../zookeeper/files/index.js';
-import { parseLogPoint, type LogPoint } from './log-point.js';
+import { openData, parseLogPoint, readTransactionLogs, type DataOrigin, type LogPoint } from '../data/index.js';
 import { toUpRequest, type RestorePlan } from './plan-restore.js';
-import { readTransactionLogs } from './read-logs.js';
 import type { NamedRequest, RestoreRequest, RestoreResult } from './restore-request.js';
-import { openData, type DataOrigin } from './sources/open-data.js';
 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 

@@ -10,8 +10,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { isNewBeginning } from '../../zookeeper/files/index.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { backupName, writeBackupFile } from './backup-file.js';
-import type { BackupManifest, ExternalOrigin } from './formats/manifest.js';
-import { readBackup } from './sources/read-backup.js';
+import { readBackup, type BackupManifest, type ExternalOrigin } from '../data/index.js';
 
 /** A backup that is kept although it exceeds the limit, or although its file is replaced. */
 export interface KeptBackup {

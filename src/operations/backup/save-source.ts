@@ -8,7 +8,7 @@ import type { Engine } from '../../engine/index.js';
 import { gzip } from '../../runtime/streams/compress.js';
 import { DataCopy, endArchive } from './archive.js';
 import { writeBackupFile } from './backup-file.js';
-import { formatManifest, MANIFEST_NAME } from './formats/manifest.js';
+import { formatManifest, MANIFEST_NAME } from '../data/index.js';
 import type { RestorePlan } from './plan-restore.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 

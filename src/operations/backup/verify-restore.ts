@@ -9,10 +9,15 @@ import { step } from '../../runtime/step-observer.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { DataCopy } from './archive.js';
 import { stripDigests, type Folder } from '../../zookeeper/files/index.js';
-import { incompleteDataError, type LoadedState } from './load-data.js';
+import {
+  incompleteDataError,
+  sourceOf,
+  takeBytes,
+  type DataSource,
+  type LoadedState,
+  type SourceContext,
+} from '../data/index.js';
 import type { DataRequirements } from './required-settings.js';
-import { sourceOf, takeBytes, type DataSource } from './sources/data-source.js';
-import type { SourceContext } from './sources/engine-locations.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { VerificationServer, type LoadedData } from './verification-server.js';
 

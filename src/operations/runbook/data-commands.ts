@@ -3,7 +3,8 @@ import { resolve } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
 import { formatBranchName } from '../../zookeeper/files/index.js';
-import { formatPoint, prepareData, type SourceContext } from '../backup/index.js';
+import { formatPoint, type SourceContext } from '../data/index.js';
+import { prepareData } from '../backup/index.js';
 import type { Recovery, Restore } from './request.js';
 import type { Survey } from './survey.js';
 

@@ -1,7 +1,7 @@
 /** Writes the comment with which a runbook starts, and which it prints before it asks. Pure. */
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import { formatBranchName } from '../../zookeeper/files/index.js';
-import { formatPoint } from '../backup/index.js';
+import { formatPoint } from '../data/index.js';
 import type { Recovery, RunbookRequest } from './request.js';
 import type { Site } from './site.js';
 

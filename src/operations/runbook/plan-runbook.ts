@@ -7,7 +7,7 @@ import { checkReplaceable } from '../../runtime/replace-file.js';
 import { step } from '../../runtime/step-observer.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { describeCopy } from '../../zookeeper/files/index.js';
-import type { SourceContext } from '../backup/index.js';
+import type { SourceContext } from '../data/index.js';
 import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
 import { formatScript } from './format-script.js';

@@ -1,7 +1,8 @@
 /** What a runbook is written for. */
 import type { Connection } from '../../servers/connection/index.js';
 import type { Kubectl } from '../../servers/kubernetes/index.js';
-import type { LogPoint, UnpackOrigin } from '../backup/index.js';
+import type { LogPoint } from '../data/index.js';
+import type { UnpackOrigin } from '../backup/index.js';
 
 export interface Rescue {
   readonly kind: 'rescue';

@@ -12,7 +12,7 @@ import { loadServerInspector } from '../../servers/connection/index.js';
 import { compareServers, type ServerCopy } from '../../servers/copies/index.js';
 import type { Copy, Stock } from '../../zookeeper/files/index.js';
 import { parseServerStatus, type Address, type ServerList, type ServerStatus } from '../../zookeeper/index.js';
-import type { SourceContext } from '../backup/index.js';
+import type { SourceContext } from '../data/index.js';
 import { addHelperCopies } from './helper-copies.js';
 import { readMemoryClues, type MemoryClues } from './memory-clues.js';
 import { noRunbookError } from './no-runbook.js';

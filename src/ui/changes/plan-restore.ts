@@ -1,5 +1,6 @@
 /** Plans to bring back a deleted tree, as `znode restore --deleted` does. */
-import { findUndoPoint, planUndo, type DataSource, type UndoPlan } from '../../operations/backup/index.js';
+import { findUndoPoint, planUndo, type UndoPlan } from '../../operations/history/index.js';
+import type { DataSource } from '../../operations/data/index.js';
 import { describeExceptions, describeResetVersions, listUndoWarnings } from '../../cli/render/undo-plan.js';
 import { undoCommand } from '../../cli/render/undo.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';

@@ -1,5 +1,5 @@
 /** Plans to give one znode the data or the ACL that it had before a change. Nothing else about it is reverted. */
-import { VersionReader, type PastChange, type PastValue } from '../../operations/backup/index.js';
+import { VersionReader, type PastChange, type PastValue } from '../../operations/history/index.js';
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** The feed for the history of a znode. */
-import { VersionReader, type PastChange, type PastValue } from '../../operations/backup/index.js';
+import { VersionReader, type PastChange, type PastValue } from '../../operations/history/index.js';
 import { ownerOfChange } from '../../cli/render/history.js';
 import { hasCode } from '../../errors.js';
 import { systemClock } from '../../runtime/async/retry-until.js';

@@ -2,7 +2,7 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { readBackup } from '../../../src/operations/backup/index.js';
+import { readBackup } from '../../../src/operations/data/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { flipped, logOf, snapshotOf, stepsOf } from '../../support/data-files.js';
 import { createBackupWorld } from '../../support/worlds/backup-world.js';

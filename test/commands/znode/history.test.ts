@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { adler32 } from '../../../src/zookeeper/files/adler32.js';
-import { backupSource, readBackup } from '../../../src/operations/backup/sources/read-backup.js';
+import { backupSource, readBackup } from '../../../src/operations/data/sources/read-backup.js';
 import { PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Files, type Step } from '../../support/data-files.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readDeletion } from '../../../src/operations/backup/undo/read-deletion.js';
+import { readDeletion } from '../../../src/operations/history/undo/read-deletion.js';
 import { Scratch } from '../../../src/znodes/index.js';
 import { temporaryAclOf } from '../../../src/znodes/transfer/temporary-acl.js';
 import { formatLog, type NewTransaction } from '../../../src/zookeeper/files/transaction-log.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { groupLocations, isSingleServer } from '../../../src/operations/backup/sources/group-locations.js';
+import { groupLocations, isSingleServer } from '../../../src/operations/data/sources/group-locations.js';
 import { formatEmptySnapshot } from '../../../src/zookeeper/files/index.js';
 import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Files } from '../../support/data-files.js';
 import { useFolder } from '../../support/worlds/backup-world.js';

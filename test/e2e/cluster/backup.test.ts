@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { BackupManifest } from '../../../src/operations/backup/index.js';
+import type { BackupManifest } from '../../../src/operations/data/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readBackup } from '../../../src/operations/backup/index.js';
+import { readBackup } from '../../../src/operations/data/index.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';

@@ -4,13 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
-import {
-  backUp,
-  restore,
-  writeBackupFile,
-  type BackupManifest,
-  type RestoreResult,
-} from '../../../src/operations/backup/index.js';
+import { backUp, restore, writeBackupFile, type RestoreResult } from '../../../src/operations/backup/index.js';
+import type { BackupManifest } from '../../../src/operations/data/index.js';
 import type { RestoreRequest } from '../../../src/operations/backup/restore-request.js';
 import type { UpContext } from '../../../src/cluster/index.js';
 import type { Engine } from '../../../src/engine/index.js';

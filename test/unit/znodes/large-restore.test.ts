@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { readPastTree } from '../../../src/operations/backup/index.js';
+import { readPastTree } from '../../../src/operations/history/index.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
 import { planRevert, Scratch, type RevertPlan } from '../../../src/znodes/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';

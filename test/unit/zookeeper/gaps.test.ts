@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { StoredFiles } from '../../../src/cluster/observe/files/stored-files.js';
 import type { Engine } from '../../../src/engine/index.js';
-import { readTransactionLogs } from '../../../src/operations/backup/read-logs.js';
+import { readTransactionLogs } from '../../../src/operations/data/read-logs.js';
 import { Stock } from '../../../src/zookeeper/files/index.js';
 import { flipped, logOf, RESERVE_BYTES, snapshotOf, sourceWith, type Files } from '../../support/data-files.js';
 

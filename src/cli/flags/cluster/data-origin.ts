@@ -1,6 +1,6 @@
 /** Flags for the location of ZooKeeper's data files. */
 import { string } from '@oclif/core/flags';
-import type { DataOrigin, NamedLocation } from '../../../operations/backup/index.js';
+import type { DataOrigin, NamedLocation } from '../../../operations/data/index.js';
 import { advanced } from '../common/help-group.js';
 import { repeatedValues } from '../common/repeated.js';
 

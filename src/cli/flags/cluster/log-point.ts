@@ -1,7 +1,7 @@
 /** The flag for a point in the history of an ensemble. */
 import { custom } from '@oclif/core/flags';
 import type { OptionFlag } from '@oclif/core/interfaces';
-import { formatPoint, parseLogPoint, type LogPoint } from '../../../operations/backup/index.js';
+import { formatPoint, parseLogPoint, type LogPoint } from '../../../operations/data/index.js';
 import type { Explainable, Explanation } from '../common/explained.js';
 
 const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;

@@ -1,9 +1,7 @@
 /** Selects what a backup copies from a server whose files may be damaged. */
 import { logsSince, type LoadableCopy } from '../../../zookeeper/files/index.js';
 import type { ServerCopy } from '../../../servers/copies/index.js';
-import { takeBytes, type DataSource } from '../sources/data-source.js';
-import { toDataSource } from '../sources/member-files.js';
-import { withEmptySnapshot } from '../sources/take-stock.js';
+import { takeBytes, toDataSource, withEmptySnapshot, type DataSource } from '../../data/index.js';
 
 /** Returns the snapshot of the copy's best state, and the logs up to the end of that state. */
 export function selectLoadableFiles(copy: LoadableCopy<ServerCopy>): DataSource {

@@ -4,9 +4,7 @@ import type { Engine } from '../../../engine/index.js';
 import { hasCode, hasReason } from '../../../errors.js';
 import { DEFAULT_IMAGE } from '../../../engine/images/index.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
-import type { SkippedCheck } from '../formats/manifest.js';
-import type { ReadContext } from '../sources/data-source.js';
-import { chooseTemporaryImage } from '../sources/temporary-image.js';
+import { chooseTemporaryImage, type ReadContext, type SkippedCheck } from '../../data/index.js';
 
 export interface Verifier {
   readonly engine: Engine;

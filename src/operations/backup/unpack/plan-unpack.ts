@@ -7,7 +7,7 @@ import { checkCreatable } from '../../../runtime/check-writable.js';
 import { createFolders } from '../../../runtime/folders.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { createRestoreLog, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
-import type { SourceContext } from '../sources/engine-locations.js';
+import type { SourceContext } from '../../data/index.js';
 import { listWithoutDigests } from '../verify-restore.js';
 import { prepareData, type DataSummary, type PreparationRequest, type PreparedData } from './prepare-data.js';
 

@@ -11,15 +11,20 @@ import {
 } from '../../../zookeeper/files/index.js';
 import { epochOf, formatHex, parseServerList } from '../../../zookeeper/index.js';
 import { checkRestoredVersion } from '../downgrade.js';
-import type { BackupManifest } from '../formats/manifest.js';
-import { incompleteDataError, loadData, type LoadedState, type LoadRequest } from '../load-data.js';
+import {
+  incompleteDataError,
+  loadData,
+  openData,
+  readServers,
+  type BackupManifest,
+  type DataSource,
+  type LoadedState,
+  type LoadRequest,
+  type SourceContext,
+} from '../../data/index.js';
 import { warnAboutBackup } from '../plan-restore.js';
 import { DataRequirements, requireSettings } from '../required-settings.js';
 import { lastEpochIn } from '../restore.js';
-import type { DataSource } from '../sources/data-source.js';
-import type { SourceContext } from '../sources/engine-locations.js';
-import { openData } from '../sources/open-data.js';
-import { readServers } from '../sources/take-stock.js';
 import {
   listLosses,
   listOmittedWrites,

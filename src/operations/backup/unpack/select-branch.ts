@@ -22,9 +22,14 @@ import {
   type Source,
   type Stock,
 } from '../../../zookeeper/files/index.js';
-import type { LoadRequest } from '../load-data.js';
-import { takeBytes, type DataSource } from '../sources/data-source.js';
-import { DIVERGED_HEADING, filesOf, withEmptySnapshot } from '../sources/take-stock.js';
+import {
+  DIVERGED_HEADING,
+  filesOf,
+  takeBytes,
+  withEmptySnapshot,
+  type DataSource,
+  type LoadRequest,
+} from '../../data/index.js';
 import type { CopiedServer } from './server-copies.js';
 
 export type ComparedServer = CopiedServer & Source;

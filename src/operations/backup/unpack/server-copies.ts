@@ -6,10 +6,15 @@ import { isFolder } from '../../../runtime/folders.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { DataLocation } from '../../../servers/access/index.js';
 import { FOLDERS, VERSION_FOLDER, type Folder } from '../../../zookeeper/files/index.js';
-import { sourceOf, type DataSource, type LocatedFolder } from '../sources/data-source.js';
-import { findFolders } from '../sources/find-folders.js';
-import { groupLocations, type LocationContent } from '../sources/group-locations.js';
-import { openFolder } from '../sources/local-files.js';
+import {
+  findFolders,
+  groupLocations,
+  openFolder,
+  sourceOf,
+  type DataSource,
+  type LocatedFolder,
+  type LocationContent,
+} from '../../data/index.js';
 
 export interface CopiedServer {
   /** The folder that the user has passed, or the first of the two. */

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { DataCopy } from '../../../../src/operations/backup/archive.js';
-import type { DataSource } from '../../../../src/operations/backup/sources/data-source.js';
+import type { DataSource } from '../../../../src/operations/data/sources/data-source.js';
 import { unpackArchive } from '../../../../src/engine/docker/archive.js';
 import { END_OF_TAR } from '../../../../src/runtime/streams/tar.js';
 import { flipped, logOf, snapshotOf, sourceWith } from '../../../support/data-files.js';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { backUpBeforeDowngrade, checkEnsembleLogs, readBackup } from '../../../../src/operations/backup/index.js';
+import { backUpBeforeDowngrade, checkEnsembleLogs } from '../../../../src/operations/backup/index.js';
+import { readBackup } from '../../../../src/operations/data/index.js';
 import { saveRecord } from '../../../../src/cluster/apply/save-record.js';
 import { observe } from '../../../../src/cluster/observe/observe.js';
 import { withImage } from '../../../../src/cluster/plan/plan-adoption.js';

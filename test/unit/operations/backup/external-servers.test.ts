@@ -1,7 +1,8 @@
 /** Which logs the history reads from servers that zkd does not manage, and what it says about the others. */
 import { PassThrough } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { History, openData } from '../../../../src/operations/backup/index.js';
+import { History } from '../../../../src/operations/history/index.js';
+import { openData } from '../../../../src/operations/data/index.js';
 import { Connection } from '../../../../src/servers/connection/index.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { withCleanUp } from '../../../../src/runtime/async/clean-up.js';

@@ -1,7 +1,7 @@
 /** `restore --replace` saves the last writes. With a real application: test/soak/replace.test.ts. */
 import { mkdtemp } from 'node:fs/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readBackup } from '../../../../src/operations/backup/index.js';
+import { readBackup } from '../../../../src/operations/data/index.js';
 import { restartMembers } from '../../../../src/cluster/index.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';

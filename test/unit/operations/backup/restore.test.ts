@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { parseLogPoint, type BackupManifest } from '../../../../src/operations/backup/index.js';
+import { parseLogPoint, type BackupManifest } from '../../../../src/operations/data/index.js';
 import { findRestoreTarget, readStatus } from '../../../../src/cluster/index.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { isReadOnlyCall, interceptEngine } from '../../../fakes/intercepted-engine.js';

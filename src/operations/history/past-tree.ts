@@ -14,11 +14,17 @@ import {
 } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
-import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
-import { formatStamp } from './log-point.js';
+import {
+  formatStamp,
+  loadData,
+  readTransactionLogs,
+  type DataSource,
+  type DataVisitor,
+  type LoadedState,
+  type LoadRequest,
+  type ReadContext,
+} from '../data/index.js';
 import { isRelated, parentCounterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
-import { readTransactionLogs } from './read-logs.js';
-import type { DataSource, ReadContext } from './sources/data-source.js';
 import { step } from '../../runtime/step-observer.js';
 
 /** Collects the changes of a tree and of the parents of its root. */

@@ -10,9 +10,15 @@ import {
   type TreeRecord,
 } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
-import { incompleteDataError, loadData, type LoadedState } from '../load-data.js';
-import { readTransactionLogs } from '../read-logs.js';
-import { withProgress, type DataSource, type ReadContext } from '../sources/data-source.js';
+import {
+  incompleteDataError,
+  loadData,
+  readTransactionLogs,
+  withProgress,
+  type DataSource,
+  type LoadedState,
+  type ReadContext,
+} from '../../data/index.js';
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import { DeletionReplay, type DeletionStart } from './deletion-replay.js';
 import { DeletionSummary } from './deletion-summary.js';

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseLogPoint, readPastTree, type LogPoint } from '../../../../src/operations/backup/index.js';
+import { parseLogPoint, type LogPoint } from '../../../../src/operations/data/index.js';
+import { readPastTree } from '../../../../src/operations/history/index.js';
 import { SILENT_PROGRESS } from '../../../../src/cli/terminal/progress.js';
 import { comparePaths, relativePath, Scratch, type PastRecord } from '../../../../src/znodes/index.js';
 import { NULL_DATA, OPEN_ACL, parentPath, parseAcl } from '../../../../src/zookeeper/index.js';

@@ -4,11 +4,8 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { absolutePath, isReserved, planRevert, Scratch, type PastTree, type RevertPlan } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { FOLDERS } from '../../zookeeper/files/index.js';
-import type { LoadRequest } from './load-data.js';
+import { openData, type DataSource, type HistoryOrigin, type LoadRequest, type SourceContext } from '../data/index.js';
 import { readPastTree } from './past-tree.js';
-import type { DataSource } from './sources/data-source.js';
-import type { SourceContext } from './sources/engine-locations.js';
-import { openData, type HistoryOrigin } from './sources/open-data.js';
 
 interface TreeRestoreRequest extends LoadRequest {
   /** The root of the tree, relative to the chroot of the session. */

@@ -4,12 +4,16 @@ import { step } from '../../../runtime/step-observer.js';
 import { absolutePath, planUndelete, type UndeletePlan } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { chooseUndo, type UndoChoice } from '../choose-undo.js';
-import type { LogFault } from '../formats/log-chain.js';
+import {
+  compareToPoint,
+  withProgress,
+  type DataSource,
+  type HistoryOrigin,
+  type LogFault,
+  type ReadContext,
+} from '../../data/index.js';
 import { History, type HistoryRequest } from '../history.js';
-import { compareToPoint } from '../log-point.js';
 import { readForRestore, type TreeRestoreContext, type TreeRestorePlan } from '../plan-tree-restore.js';
-import { withProgress, type DataSource, type ReadContext } from '../sources/data-source.js';
-import type { HistoryOrigin } from '../sources/open-data.js';
 import type { DeletionStart } from './deletion-replay.js';
 import { readDeletion, type PastDeletion } from './read-deletion.js';
 

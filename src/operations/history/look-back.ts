@@ -2,8 +2,7 @@
 import { chooseUndo, isBacklog, RETRY_WINDOW_MS } from './choose-undo.js';
 import { MAX_PAUSE_MS, type Deletion } from './deletions.js';
 import type { HistoryRequest, HistoryScan } from './history-scan.js';
-import type { TransactionStamp } from './log-point.js';
-import type { Bound } from './select-logs.js';
+import type { Bound, TransactionStamp } from '../data/index.js';
 
 interface LookBack {
   readonly request: HistoryRequest;

@@ -11,8 +11,7 @@ import {
   type Transaction,
 } from '../../zookeeper/files/index.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
-import { compareToPoint, type LogPoint, type TransactionStamp } from './log-point.js';
-import type { LogBatch } from './read-logs.js';
+import { compareToPoint, type LogBatch, type LogPoint, type TransactionStamp } from '../data/index.js';
 
 export interface HistoryRequest {
   /** The requested path. Like the paths of the entries, it is relative to the chroot. */

@@ -1,6 +1,6 @@
 /** The versions of a znode and the deleted trees below it, as they are read from snapshots and logs. */
 import { describe, expect, it } from 'vitest';
-import { findUndoPoint, VersionReader } from '../../../../src/operations/backup/index.js';
+import { findUndoPoint, VersionReader } from '../../../../src/operations/history/index.js';
 import { showValue } from '../../../../src/ui/past-changes.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
 import { logOf, snapshotOf, sourceWith, stepsOf, type Files, type Step } from '../../../support/data-files.js';

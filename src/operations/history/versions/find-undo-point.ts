@@ -1,7 +1,7 @@
 /** Finds the point to which a deleted tree has to be restored. */
 import { formatHex } from '../../../zookeeper/index.js';
 import { History } from '../history.js';
-import type { DataSource } from '../sources/data-source.js';
+import type { DataSource } from '../../data/index.js';
 
 /**
  * Returns the zxid before which the tree was most complete, for the deletion that has removed its root at `zxid`.

@@ -1,6 +1,6 @@
 /** Summarizes a deletion as the trees that it has removed. Pure. */
 import { isWithin, relativePath } from '../../../znodes/index.js';
-import type { TransactionStamp } from '../log-point.js';
+import type { TransactionStamp } from '../../data/index.js';
 
 export interface DeletedTree {
   /** The path relative to the root of the restore. */

@@ -2,7 +2,7 @@
 import { isWithin } from '../../znodes/index.js';
 import { OP } from '../../zookeeper/jute/index.js';
 import { checkContinuity, type LoggedChange, type TransactionHeader } from '../../zookeeper/files/index.js';
-import type { TransactionStamp } from './log-point.js';
+import type { TransactionStamp } from '../data/index.js';
 
 /** After a longer pause, the next delete of a session starts a new operation. A leader election takes less time. */
 export const MAX_PAUSE_MS = 60_000;

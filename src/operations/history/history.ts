@@ -2,15 +2,21 @@
 import { absolutePath, isWithin } from '../../znodes/index.js';
 import { catchDamage, DamageError, readSnapshot, zxidIn } from '../../zookeeper/files/index.js';
 import { MAX_PAUSE_MS, type Deletion, type OldEphemerals } from './deletions.js';
-import type { LogFault } from './formats/log-chain.js';
+import {
+  compareToPoint,
+  findLogEnd,
+  findLogStart,
+  findOldestRecord,
+  listSnapshots,
+  readFromAnyMember,
+  readTransactionLogs,
+  type DataSource,
+  type LogBatch,
+  type LogFault,
+  type TransactionStamp,
+} from '../data/index.js';
 import { HistoryScan, type HistoryEntry, type HistoryRequest } from './history-scan.js';
-import { compareToPoint, type TransactionStamp } from './log-point.js';
 import { findCandidates, findEarlierBound, findSnapshotBefore } from './look-back.js';
-import { readTransactionLogs, type LogBatch } from './read-logs.js';
-import { findLogEnd, findLogStart, findOldestRecord } from './select-logs.js';
-import type { DataSource } from './sources/data-source.js';
-import { listSnapshots } from './sources/find-committed.js';
-import { readFromAnyMember } from './sources/lost-members.js';
 
 export { CAUSES, isCounterChange, type HistoryEntry, type HistoryRequest } from './history-scan.js';
 

@@ -1,6 +1,6 @@
 /** Merges the changes of a znode up to the delete that is to be undone, and ignores those after it. Pure. */
 import type { SortRules } from '../../../znodes/index.js';
-import type { TransactionStamp } from '../log-point.js';
+import type { TransactionStamp } from '../../data/index.js';
 import { counterChange, REPLAY_RULES, type NodeChange } from '../node-changes.js';
 
 export interface TrackedNode {

@@ -13,12 +13,14 @@ import {
   type LoggedChange,
   type Transaction,
 } from '../../../zookeeper/files/index.js';
-import type { LogFault } from '../formats/log-chain.js';
+import {
+  listSnapshots,
+  readFromAnyMember,
+  readTransactionLogs,
+  type DataSource,
+  type LogFault,
+} from '../../data/index.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
-import { readTransactionLogs } from '../read-logs.js';
-import type { DataSource } from '../sources/data-source.js';
-import { listSnapshots } from '../sources/find-committed.js';
-import { readFromAnyMember } from '../sources/lost-members.js';
 import { DeletedTrees } from './deleted-trees.js';
 import { PastState, type SnapshotState, type Transition } from './past-state.js';
 

@@ -1,13 +1,8 @@
 /** A history that skips old logs says the same as one that has all transactions in a single log. */
 import { describe, expect, it } from 'vitest';
-import { findCutoff } from '../../../../src/operations/backup/find-cutoff.js';
-import {
-  chooseUndo,
-  findUndoPoint,
-  History,
-  type DataSource,
-  type LogPoint,
-} from '../../../../src/operations/backup/index.js';
+import { findCutoff } from '../../../../src/operations/data/find-cutoff.js';
+import { chooseUndo, findUndoPoint, History } from '../../../../src/operations/history/index.js';
+import type { DataSource, LogPoint } from '../../../../src/operations/data/index.js';
 import { formatLog, type NewTransaction } from '../../../../src/zookeeper/files/transaction-log.js';
 import { RESERVE_BYTES, snapshotOf, sourceWith, START_MS, stepsOf, type Step } from '../../../support/data-files.js';
 

@@ -6,8 +6,7 @@ import { copyData } from '../../../zookeeper/index.js';
 import { OP } from '../../../zookeeper/jute/index.js';
 import { MAX_PAUSE_MS } from '../deletions.js';
 import { isCounterChange } from '../history.js';
-import type { DataVisitor } from '../load-data.js';
-import type { TransactionStamp } from '../log-point.js';
+import type { DataVisitor, TransactionStamp } from '../../data/index.js';
 import { counterChange, isRelated, parentCounterChange, toNodeChange, type NodeChange } from '../node-changes.js';
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 
