@@ -42,10 +42,10 @@ export { walk } from './tree/walk.js';
 export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { watchTree } from './watch/watch.js';
 export { previewWrite, writeNode, type WriteResult } from './write.js';
-export { absolutePath, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
+export { absolutePath, commonAncestor, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {
   COUNTER_CHILD_NAME,
-  impliedCounterOf,
+  hasLowCounters,
   DEFAULT_COUNTER_LIMIT,
   type CounterOutcome,
   type CounterReport,
@@ -53,6 +53,8 @@ export {
 } from './transfer/counters.js';
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
+export { planUnwrite, type SkippedNode, type UnwritePlan, type WrittenNode } from './transfer/unwrite-plan.js';
+export { isTemporaryAcl } from './transfer/temporary-acl.js';
 export { Spool } from './spool/spool.js';
 export type { PastRecord, PastTree } from './transfer/compare-past.js';
 export { RECORD_CODEC } from './transfer/codecs.js';

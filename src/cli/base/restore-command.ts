@@ -1,14 +1,16 @@
 /** The base class of `znode restore`, which shows, confirms and applies a plan, however that plan was made. */
-import type { ZkdError } from '../../errors.js';
+import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
-import type { RevertPlan } from '../../znodes/index.js';
-import { counterOptions, type CounterFlagValues } from '../flags/znode/write-tree.js';
+import { hasLowCounters, type CounterReport, type RevertPlan, type WriteTreeResult } from '../../znodes/index.js';
+import { counterOptions, type CounterFlagValues, type CounterOptions } from '../flags/znode/write-tree.js';
 import { describeResetVersions } from '../render/undo-plan.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';
 
 const LINES_PER_WRITE = 500;
+const ENSEMBLE_RESTORE =
+  'A restore of the whole ensemble would keep all counters, but it loses all later writes and ends all sessions';
 
 export interface RestoreFlagValues extends CounterFlagValues {
   readonly prune: boolean;
@@ -22,7 +24,8 @@ interface PlanPresentation {
 }
 
 export abstract class RestoreCommand extends WriteTreeCommand {
-  protected executePlan(
+  /** Exits with 9 if a sequence counter stays too low. */
+  protected async executePlan(
     path: string,
     plan: RevertPlan,
     { prune, yes, ...flags }: RestoreFlagValues,
@@ -33,20 +36,15 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     const lowCounterCount = flags['keep-counters'] ? plan.lowCounterCount : 0;
     if (lowCounterCount > 0)
       this.output.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
-    // A dry run lists the counters after the plan instead.
-    if (plan.hasCounterGaps && !this.isDryRun)
-      this.output.printInfo(
-        'To restore sequence counters, zkd creates and deletes temporary children, up to --counter-limit',
-      );
     const count = changeCount + parents.length + lowCounterCount;
     const newerCount = prune ? 0 : differentCount - changeCount;
     if (newerCount > 0)
       this.output.printInfo(
         `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
       );
+    const rehearse = (): Promise<WriteTreeResult> => this.#rehearse(plan, counters);
     const preview = async (): Promise<WriteTreeCommandResult> => {
-      const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
-      this.reportCounters(result.counters);
+      const result = await rehearse();
       this.output.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
@@ -65,15 +63,48 @@ export abstract class RestoreCommand extends WriteTreeCommand {
       explain?.();
       const resetVersions = describeResetVersions(plan);
       if (resetVersions !== undefined) this.output.printWarning(resetVersions);
+      if (!this.isDryRun) await rehearse().catch((error: unknown) => this.#warnAboutFailures(error));
     };
     // Without changes nothing is confirmed, so the steps would not be shown.
     if (count === 0) explain?.();
-    return this.execute({
+    const outcome = await this.execute({
       showSteps: count === 0 ? undefined : showSteps,
       questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?`, noTerminalError }],
       preview,
       apply: count === 0 ? preview : apply,
     });
+    if (hasLowCounters(outcome.counters)) this.reportShortfall('A sequence counter is still too low');
+    return outcome;
+  }
+
+  /** Makes the command exit with 9, unless it is a dry run. */
+  protected reportShortfall(reason: string): void {
+    if (this.isDryRun) return;
+    this.output.printError(`${reason}, so the restore is incomplete`);
+    this.setExitCode('partial');
+  }
+
+  /** Runs the plan without writing, and says what it would do to the sequence counters. */
+  async #rehearse({ write }: RevertPlan, options: CounterOptions): Promise<WriteTreeResult> {
+    const report = (counters: CounterReport): void => {
+      this.reportCounters(counters, true);
+      if (counters.overLimit > 0) this.output.printInfo(ENSEMBLE_RESTORE);
+    };
+    try {
+      const result = await write({ ...options, dryRun: true, signal: this.interruption() });
+      report(result.counters);
+      return result;
+    } catch (error) {
+      const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
+      if (counters) report(counters as CounterReport);
+      throw error;
+    }
+  }
+
+  /** The other znodes can still be restored, so the user decides. */
+  #warnAboutFailures(error: unknown): void {
+    if (!hasCode(error, 'partial', 'denied', 'conflict')) throw error;
+    this.output.printWarning(`The restore will be incomplete: ${messageOf(error)}`);
   }
 
   /** Prints one line for each change of the plan. */

@@ -31,10 +31,10 @@ export function unclearChoiceError(
   const deletions = [choice.deletion, ...choice.alternatives];
   const sessions = deletions.map(({ session }) => formatHex(session));
   const owners = new Map(sessions.map((session) => [session, ownerOfChange({ session, declared: null }, clients)]));
-  const points = deletions.flatMap(({ first, best }) => [first, best]);
+  const points = deletions.flatMap(({ starts }) => starts);
   return new ZkdError('usage', UNCLEAR_CHOICE, {
     suggestions: listCandidates(choice, { ...restore, owners }),
-    details: { candidates: Array.from(new Set(points), ({ zxid }) => formatHex(zxid)) },
+    details: { candidates: points.map(({ zxid }) => formatHex(zxid)) },
   });
 }
 

@@ -1,12 +1,18 @@
 /** Describes what has happened to the sequence counters of a written tree. */
+import { formatSize } from '../../runtime/text/quantities.js';
 import type { CounterOutcome, CounterReport, LowCounter } from '../../znodes/index.js';
 
 const MAX_LISTED_COUNTERS = 3;
 
-export function describeRaisedCounters(report: CounterReport, isDryRun: boolean): string[] {
+const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
+
+export function describeRaisedCounters(report: CounterReport, isPlan: boolean): string[] {
   if (report.raised === 0) return [];
   const list = listCounters(report, 'raised', ({ found, expected }) => `from ${found} to ${expected}`);
-  return [`${isDryRun ? 'Would raise' : 'Raised'} the sequence counter of ${list}`];
+  const cost = describeCost(report.logBytes.raised + report.logBytes.overtaken);
+  return isPlan
+    ? [`Would raise the sequence counter of ${list}. In total, that writes ${cost}`]
+    : [`Raised the sequence counter of ${list}. In total, that wrote ${cost}`];
 }
 
 /** Returns the warnings about sequence counters. Parent znodes with the same problem share one warning. */
@@ -15,18 +21,21 @@ export function counterWarnings(report: CounterReport): string[] {
     const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
     return `New sequential znodes will get numbers that were already used below ${list}`;
   };
+  const { logBytes, neededLimit } = report;
   const warnings: string[] = [];
   const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
   const access = isRestricted
     ? ', and either use credentials that may create children of these znodes, or choose a new target path'
     : '';
   if (report.skipped > 0)
-    warnings.push(`${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}`);
-  if (report.overLimit > 0) {
-    const gaps = withOutcome(report, 'overLimit').map(({ found, expected }) => expected - found);
-    const flags = `--keep-counters --counter-limit ${Math.max(...gaps)}`;
     warnings.push(
-      `${describeReuse('overLimit')}. The gap exceeds the counter limit; to raise the counters, use ${flags}`,
+      `${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}. That writes ${describeCost(logBytes.skipped)}`,
+    );
+  if (report.overLimit > 0) {
+    const cost = describeCost(logBytes.overLimit + logBytes.skipped);
+    warnings.push(
+      `${describeReuse('overLimit')}. The gap exceeds the counter limit; to raise the counters, ` +
+        `use --keep-counters --counter-limit ${neededLimit}. That also writes ${cost}`,
     );
   }
   const [failed] = withOutcome(report, 'failed');

@@ -10,7 +10,8 @@ import { formatNodeCount } from '../terminal/node-progress.js';
 import { describeSession, undoCommand, type RestoreArguments } from './undo.js';
 import { listPaths } from './znode.js';
 
-const MAX_LISTED = 20;
+export const MAX_LISTED = 20;
+const MAX_LISTED_OTHERS = 3;
 
 interface DeletedTreeDocument {
   readonly path: string;
@@ -56,7 +57,7 @@ export function deletionDocument(
     treeCount: summary.treeCount,
     recreated: later.recreated,
     recreatedCount: later.recreatedCount,
-    consumedCount: later.consumedCount + (past.omittedEntries?.count ?? 0),
+    consumedCount: later.consumedCount + countOthers(past),
   };
 }
 
@@ -71,11 +72,13 @@ export function describeDeletedTrees({ start, past }: UndoPlan, root: string, ow
   ];
 }
 
-const mentionRest = (count: number): string[] => (count > MAX_LISTED ? [`  and ${count - MAX_LISTED} more`] : []);
+export const mentionRest = (count: number, listed = MAX_LISTED): string[] =>
+  count > listed ? [`  and ${count - listed} more`] : [];
 
 /** Explains where the plan differs from the deletion. */
 export function describeExceptions({ past, later }: UndoPlan): string[] {
   const counts = [
+    ['Missing from the damaged files, and therefore not restored', past.lostCount],
     ['Ephemeral, and therefore not restored', past.ephemeralCount],
     ['Already restored once and removed by a later deletion, and therefore not restored again', later.consumedCount],
     ['Deleted separately, but restored as parents', later.ancestorCount],
@@ -90,7 +93,7 @@ export interface UndoWarning {
 }
 
 export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): UndoWarning[] {
-  return [warnAboutRecreated, warnAboutQueues, warnAboutRepeats, warnAboutRequests]
+  return [warnAboutRecreated, warnAboutClosedParents, warnAboutOthers, warnAboutRequests]
     .map((warn) => warn(plan, restore))
     .filter((one) => one !== undefined);
 }
@@ -111,22 +114,27 @@ function warnAboutRecreated({ later }: UndoPlan, { fileFlags }: RestoreArguments
   };
 }
 
-function warnAboutQueues({ past }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
-  if (!past.omittedEntries?.count) return undefined;
-  const { count, queues } = past.omittedEntries;
-  const commands = Array.from(queues, ([path, zxid]) => undoPart(restore, path, zxid));
+function warnAboutClosedParents({ closedParents }: UndoPlan): UndoWarning | undefined {
+  if (closedParents.length === 0) return undefined;
+  const reasons = { denied: 'does not let you create children', ephemeral: 'is ephemeral now' };
+  const lines = closedParents.slice(0, MAX_LISTED).map(({ path, reason }) => `  ${path} ${reasons[reason]}`);
   return {
-    text: `The session also deleted ${formatNodeCount(count)} from queues, which zkd takes as consumed and leaves out. To restore those too:`,
-    details: [...commands.slice(0, MAX_LISTED), ...mentionRest(queues.size)],
+    text: 'The znodes below these parents will stay deleted:',
+    details: [...lines, ...mentionRest(closedParents.length)],
   };
 }
 
-function warnAboutRepeats({ past, changeCount }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
-  const { firstRepeat } = past.summary;
-  if (firstRepeat === undefined || changeCount === 0) return undefined;
+const countOthers = ({ others }: UndoPlan['past']): number => others.reduce((sum, { count }) => sum + count, 0);
+
+function warnAboutOthers({ past }: UndoPlan, restore: RestoreArguments): UndoWarning | undefined {
+  if (past.others.length === 0) return undefined;
+  const largest = past.others.toSorted((a, b) => b.count - a.count).slice(0, MAX_LISTED_OTHERS);
   return {
-    text: 'The session deleted some znodes twice. They come back as they were the first time. For their later state:',
-    details: [undoPart(restore, '/', firstRepeat)],
+    text: `The session also deleted ${formatNodeCount(countOthers(past))} at that time, which zkd takes for its usual work and leaves out. To restore those too:`,
+    details: [
+      ...largest.map(({ area, zxid }) => undoPart(restore, area, zxid)),
+      ...mentionRest(past.others.length, MAX_LISTED_OTHERS),
+    ],
   };
 }
 

@@ -48,7 +48,7 @@ export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, 
   const deletions = [...alternatives, deletion].sort((a, b) => Number(b.first.zxid - a.first.zxid));
   const lines = deletions.flatMap((candidate) => [
     `  ${describeDeletion(candidate, context)}`,
-    ...Array.from(new Set([candidate.best, candidate.first]), (point) => describeOption(candidate, point, context)),
+    ...describeStarts(candidate, context),
   ]);
   if (omitted === 0) return lines;
   const start = formatHex((deletions.at(-1) ?? deletion).first.zxid);
@@ -60,19 +60,23 @@ export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, 
   ];
 }
 
-function describeOption(deletion: Deletion, point: UndoPoint, context: UndoContext): Suggestion {
-  if (!point.isRestorable) return `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-  const part = point.earlierCount === 0 ? 'it' : `only the last ${deletion.count - point.earlierCount}`;
-  return advice`    to undo ${part}: ${undoCommand(context, point.zxid, ...flagsFor(deletion))}`;
+/** Returns a command for each point at which the deletion may have started, the most likely one first. */
+export function describeStarts(deletion: Deletion, restore: RestoreArguments): Suggestion[] {
+  return deletion.starts.map((point) => {
+    if (!point.isRestorable) return `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
+    const part =
+      point.count === deletion.first.count ? 'it' : `only the last ${point.count}, from ${formatTime(point)}`;
+    return advice`    to undo ${part}: ${undoCommand(restore, point.zxid, ...flagsFor(deletion))}`;
+  });
 }
+
+const formatTime = ({ timeMs }: UndoPoint): string => new Date(timeMs).toISOString();
 
 export const describeSession = (session: bigint, owner: Owner | null | undefined): string =>
   `Session ${formatHex(session)}${owner ? ` of ${describeOwner(owner)}` : ''}`;
 
-function describeDeletion(
-  { session, count, first, lastPath, mayStartEarlier }: Deletion,
-  { owners }: UndoContext,
-): string {
+function describeDeletion({ session, first, lastPath, mayStartEarlier }: Deletion, { owners }: UndoContext): string {
+  const { count } = first;
   const deleted = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
   const caveat = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
   const deleter = describeSession(session, owners.get(formatHex(session)));

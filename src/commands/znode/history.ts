@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { chooseUndo, History, type HistoryEntry } from '../../operations/history/index.js';
+import { chooseUndo, History, isUnclear, type HistoryEntry } from '../../operations/history/index.js';
 import {
   formatStamp,
   openReachableLogs,
@@ -14,6 +14,7 @@ import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/clu
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
+import { suggestChangeUndo } from '../../cli/render/undo-change.js';
 import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -22,14 +23,16 @@ import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { isWithin, relativePath } from '../../znodes/index.js';
+import { formatHex } from '../../zookeeper/index.js';
 
 interface UndoRequest {
   readonly path: string;
   /** The files that the user has named. */
   readonly files: DataOrigin | undefined;
-  /** The known clients of the sessions that have deleted znodes. */
-  readonly deleters: ReadonlyMap<string, Owner>;
+  /** The known clients of the sessions that have changed or deleted znodes. */
+  readonly writers: ReadonlyMap<string, Owner>;
 }
 
 const PROGRESS_INTERVAL_MS = 3000;
@@ -50,7 +53,7 @@ export default class ZnodeHistory extends SessionCommand<Streamed> {
     'refused',
   ];
   static override summary = 'Show who created, changed and deleted a znode, and when.';
-  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. After a deletion, it ends with who deleted what, and the "znode restore" command that undoes it. Without a quorum, it reads the most complete logs that it can reach, and exits with 9.
+  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. It ends with the "znode restore" commands that undo a deletion, and the last changes of data and of ACLs. Without a quorum, it reads the most complete logs that it can reach, and exits with 9.
 
 TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   static override examples = [
@@ -99,11 +102,11 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       ]);
       (await this.output.progress()).close();
       if (source.isUnconfirmed) this.setExitCode('partial');
-      const deleters = new Map<string, Owner>();
+      const writers = new Map<string, Owner>();
       const describe = (entry: HistoryEntry): HistoryDocument => {
         const document = historyDocument(entry, flags.data, owners);
         const { type, cause, session, owner } = document;
-        if (type === 'deleted' && cause !== 'session-end' && owner) deleters.set(session, owner);
+        if (type !== 'created' && cause !== 'session-end' && owner) writers.set(session, owner);
         return document;
       };
       const trackedSource = withProgress(source, signal, this.#createProgressPrinter());
@@ -112,7 +115,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       // The client of a closed session is unknown in any case.
       const hasUnknownClient = [...history.openSessions].some((session) => !owners?.view.connections.has(session));
       if (hasUnknownClient) for (const text of ownerWarnings) this.output.printWarning(text);
-      this.#suggestUndo(history, { path: args.path, files, deleters });
+      this.#suggestUndo(history, { path: args.path, files, writers });
     });
     return {};
   }
@@ -160,26 +163,37 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     return true;
   }
 
-  #suggestUndo(history: History, { path, files, deleters }: UndoRequest): void {
+  #suggestUndo(history: History, { path, files, writers }: UndoRequest): void {
     if (this.output.isJson) return;
     if (history.hasDeleteBehindDamage)
       this.output.printInfo('The deletions behind the damage cannot be undone from these files.');
     const choice = chooseUndo(history.deletions);
-    if (!choice) return;
+    const changes = history.latestChanges;
+    if (!choice && changes.length === 0) return;
     // The paths in named files are absolute, but "znode restore" works below the target's chroot.
     const chroot = files ? (this.targets.selection.chroot ?? '/') : '/';
     if (!isWithin(chroot, path)) {
-      this.output.printInfo(
-        `To get the command that undoes a deletion, select the servers without the chroot ${chroot}`,
-      );
+      this.output.printInfo(`To get the command for an undo, select the servers without the chroot ${chroot}`);
       return;
     }
     const fileFlags = files ? formatOriginFlags(files) : [];
-    const { notes, next } = renderUndo(choice, { path: relativePath(chroot, path), fileFlags, owners: deleters });
-    for (const note of this.output.suggestions.render(notes)) this.output.printInfo(note);
     const { cluster, connect, access } = this.targets.selection;
     if (files && (cluster ?? connect ?? access.kube) === undefined) this.output.printInfo(SELECT_TARGET);
-    if (next) this.output.suggestNext(next);
+    // A `config apply` that removes keys is more than a deletion.
+    const isPartOfChange = changes.some(({ first }) => first.zxid === choice?.deletion.first.zxid);
+    if (choice && (!isPartOfChange || isUnclear(choice))) {
+      const { notes, next } = renderUndo(choice, { path: relativePath(chroot, path), fileFlags, owners: writers });
+      this.#printNotes(notes);
+      if (next) this.output.suggestNext(next);
+    }
+    for (const change of changes.filter(({ area }) => isWithin(chroot, area))) {
+      const owner = writers.get(formatHex(change.session));
+      this.#printNotes(suggestChangeUndo({ ...change, area: relativePath(chroot, change.area) }, owner, fileFlags));
+    }
+  }
+
+  #printNotes(notes: readonly Suggestion[]): void {
+    for (const note of this.output.suggestions.render(notes)) this.output.printInfo(note);
   }
 
   /** Returns a callback that prints progress as plain lines, because a redrawn display would mix with the result. */

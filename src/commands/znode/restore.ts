@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import {
   findDeletion,
   isUnclear,
+  planChangeUndo,
   planTreeRestore,
   planUndo,
   type TreeRestoreContext,
@@ -31,9 +32,11 @@ import {
   describeExceptions,
   listUndoWarnings,
   type DeletionDocument,
+  type UndoWarning,
 } from '../../cli/render/undo-plan.js';
+import { changeDocument, describeChange, warnAboutSkipped, type ChangeDocument } from '../../cli/render/undo-change.js';
 import { undoCommand, type RestoreArguments } from '../../cli/render/undo.js';
-import { trackNodes } from '../../cli/terminal/node-progress.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { findEnsembleWithFiles, findNamedEnsemble, findServingEnsemble } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
 import { ZkdError } from '../../errors.js';
@@ -52,10 +55,13 @@ interface RestoreResult extends WriteTreeCommandResult {
   readonly resetVersions: number;
   /** Present only with `--deleted`. */
   readonly deletion?: DeletionDocument;
+  /** Present only with `--changed`. */
+  readonly change?: ChangeDocument;
 }
 
 interface FlagValues extends RestoreFlagValues {
   readonly deleted: boolean;
+  readonly changed: boolean;
   readonly before?: LogPoint;
   readonly since?: LogPoint;
 }
@@ -76,8 +82,8 @@ export default class ZnodeRestore extends RestoreCommand {
     'refused',
   ];
   static override changes = true;
-  static override summary = 'Undo a delete, or restore a tree of znodes to an earlier state.';
-  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. Otherwise, also reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
+  static override summary = 'Undo a delete or a change, or restore a tree of znodes to an earlier state.';
+  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
 
 Ephemeral znodes are not restored. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
@@ -97,6 +103,10 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
   static override args = pathArgument;
   static override flags = {
     deleted: boolean({ summary: 'Undo only one deletion at or below PATH.' }),
+    changed: boolean({
+      summary: 'Undo only the change of data or ACLs that starts at --before ZXID.',
+      exclusive: ['deleted', 'prune'],
+    }),
     since: logPointFlag({
       summary: `Look for the deletion from this zxid or time on. The default is ${DEFAULT_SINCE}.`,
     }),
@@ -110,7 +120,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     ...advanced({
       'no-recursive': boolean({
         summary: 'Restore only PATH itself, and none of the znodes below it.',
-        exclusive: ['deleted', 'prune'],
+        exclusive: ['deleted', 'changed', 'prune'],
       }),
       'accept-data-loss': boolean({ summary: 'Use the intact part of damaged files.' }),
       ...counterFlags,
@@ -147,6 +157,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
         trackComparison: () => trackNodes(progress, `compare ${path}`),
       };
       if (flags.deleted) return this.#undoDeletion(request, flags, context);
+      if (flags.changed && before && 'zxid' in before) return this.#undoChange(request, before.zxid, flags, context);
       const plan = await planTreeRestore({ ...request, isRootOnly: flags['no-recursive'] }, context);
       return this.#report(plan, await this.executePlan(path, plan, flags));
     });
@@ -175,13 +186,38 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
       if (!before) this.#printNotes([advice`To select this deletion again: ${undoCommand(request, zxid)}`]);
     };
     const noTerminalError = unconfirmedUndoError(plan, request);
-    const outcome = await this.executePlan(path, plan, flags, { explain, noTerminalError });
-    if (outcome.counters.skipped > 0) this.output.suggestNext(undoCommand(request, zxid, '--keep-counters'));
+    // A deleted znode that exists again gets its counter back too.
+    const outcome = await this.executePlan(
+      path,
+      plan,
+      { ...flags, 'keep-counters': true },
+      { explain, noTerminalError },
+    );
+    const { overLimit, neededLimit } = outcome.counters;
+    if (plan.past.lostCount > 0) this.reportShortfall('The files do not contain all deleted znodes');
+    if (overLimit > 0) this.output.suggestNext(undoCommand(request, zxid, '--counter-limit', String(neededLimit)));
     else if (plan.later.consumedCount > 0)
       this.#printNotes([
         advice`To find the later deletion: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`,
       ]);
-    return this.#report(plan, outcome, deletionDocument(plan, path, owner));
+    return this.#report(plan, outcome, { deletion: deletionDocument(plan, path, owner) });
+  }
+
+  async #undoChange(
+    request: RestoreRequest,
+    zxid: bigint,
+    flags: FlagValues,
+    context: TreeRestoreContext,
+  ): Promise<RestoreResult> {
+    const plan = await planChangeUndo({ ...request, zxid }, context);
+    const warning = warnAboutSkipped(plan, request);
+    const explain = (): void => {
+      this.output.printInfo(describeChange(plan));
+      if (warning) this.#printWarning(warning);
+    };
+    const outcome = await this.executePlan(request.path, plan, { ...flags, prune: true }, { explain });
+    if (warning) this.reportShortfall(`The change remains in ${formatNodeCount(plan.skipped.count)}`);
+    return this.#report(plan, outcome, { change: changeDocument(plan) });
   }
 
   /** Who has deleted the znodes is only additional information, so a failed lookup does not affect the result. */
@@ -196,10 +232,12 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
 
   #explainUndo(plan: UndoPlan, request: RestoreRequest, owner: Owner | null): void {
     this.#printNotes([...describeDeletedTrees(plan, request.path, owner), ...describeExceptions(plan)]);
-    for (const { text, details } of listUndoWarnings(plan, request)) {
-      this.output.printWarning(text);
-      this.#printNotes(details);
-    }
+    for (const warning of listUndoWarnings(plan, request)) this.#printWarning(warning);
+  }
+
+  #printWarning({ text, details }: UndoWarning): void {
+    this.output.printWarning(text);
+    this.#printNotes(details);
   }
 
   #printNotes(notes: readonly Suggestion[]): void {
@@ -209,20 +247,24 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
   async #report(
     { zxid, different, resetVersions }: TreeRestorePlan,
     outcome: WriteTreeCommandResult,
-    deletion?: DeletionDocument,
+    undone: Pick<RestoreResult, 'deletion' | 'change'> = {},
   ): Promise<RestoreResult> {
-    const result = { ...outcome, ...(deletion && { deletion }), resetVersions: resetVersions.count, zxid, different };
+    const result = { ...outcome, ...undone, resetVersions: resetVersions.count, zxid, different };
     await this.output.writeLongResult(result);
     return result;
   }
 }
 
 function checkFlags(
-  { deleted, before, since, prune, yes }: FlagValues,
+  { deleted, changed, before, since, prune, yes }: FlagValues,
   restore: RestoreArguments,
   isDryRun: boolean,
 ): void {
   const { path, fileFlags } = restore;
+  if (changed && !(before && 'zxid' in before))
+    throw new ZkdError('usage', '--changed requires --before ZXID', {
+      suggestions: [advice`To find the zxid: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`],
+    });
   if (!deleted) {
     if (since) throw new ZkdError('usage', '--since requires --deleted');
     if (before || fileFlags.length > 0) return;

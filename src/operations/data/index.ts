@@ -13,7 +13,14 @@ export {
   type SkippedCheck,
   type Unconfirmed,
 } from './formats/manifest.js';
-export { incompleteDataError, loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
+export {
+  incompleteDataError,
+  loadData,
+  lossHandler,
+  type DataVisitor,
+  type LoadedState,
+  type LoadRequest,
+} from './load-data.js';
 export {
   compareToPoint,
   formatPoint,

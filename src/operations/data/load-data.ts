@@ -125,6 +125,14 @@ async function replayFromStart<Visitor extends DataVisitor>(
   return best;
 }
 
+/** Returns the function that rejects a loss in the files, or only warns about it if the user has accepted that. */
+export const lossHandler =
+  (acceptDataLoss: boolean, observer: ReadContext['observer']) =>
+  (message: string): void => {
+    if (!acceptDataLoss) throw incompleteDataError(message);
+    observer.warn(`The data is damaged or incomplete: ${message}`);
+  };
+
 export const incompleteDataError = (reason: string, details: object = {}): ZkdError =>
   new ZkdError('refused', `The data is damaged or incomplete: ${reason}`, {
     suggestions: ['Use the files of another server, or another backup', 'Run the same command with --accept-data-loss'],

@@ -1,8 +1,7 @@
 /** Turns consecutive transactions into the changes of a znode or a tree. Pure. */
 import { readDeclaration, type DeclaredOwner } from '../../servers/sessions/index.js';
-import { absolutePath, COUNTER_CHILD_NAME, isWithin, relativePath } from '../../znodes/index.js';
+import { absolutePath, COUNTER_CHILD_NAME, isReserved, isWithin, relativePath } from '../../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../../zookeeper/index.js';
-import { DeletionTracker, type Deletion, type OldEphemerals } from './deletions.js';
 import {
   changesOf,
   isBareClose,
@@ -12,6 +11,9 @@ import {
 } from '../../zookeeper/files/index.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
 import { compareToPoint, type LogBatch, type LogPoint, type TransactionStamp } from '../data/index.js';
+import { isUndoable, LatestChanges, type ChangeSummary } from './changes/latest-changes.js';
+import { DeletionList, type Deletion } from './deletions/deletion-list.js';
+import { isTransient, type OldEphemerals } from './deletions/removal-finder.js';
 
 export interface HistoryRequest {
   /** The requested path. Like the paths of the entries, it is relative to the chroot. */
@@ -20,7 +22,7 @@ export interface HistoryRequest {
   readonly recursive: boolean;
   readonly since?: LogPoint;
   readonly until?: LogPoint;
-  /** Set if only the deletion with this zxid matters, so that no logs are read in search of earlier attempts. */
+  /** Set if only the deletion that ends at this zxid matters. */
   readonly deletionAt?: bigint;
 }
 
@@ -47,7 +49,7 @@ export const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
 ]);
 
 /** zkd creates thousands of these znodes to raise a sequence counter, and deletes each in the same transaction. */
-export const isCounterChange = ({ type }: Transaction, { path }: LoggedChange): boolean =>
+const isCounterChange = ({ type }: Transaction, { path }: LoggedChange): boolean =>
   type === OP.multi && path.endsWith(`/${COUNTER_CHILD_NAME}`);
 
 /** Only the state of open sessions and a limited number of recent changes are kept in memory. */
@@ -67,7 +69,8 @@ export class HistoryScan {
   /** The ephemeral znodes in the requested tree, by session. The logs of ZooKeeper 3.5 do not record their removal. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
   readonly #owners = new Map<string, bigint>();
-  readonly #tracker: DeletionTracker;
+  readonly #deletions: DeletionList;
+  readonly #latestChanges = new LatestChanges();
   readonly #chroot: string;
   /** The requested path as the logs have it. */
   readonly #root: string;
@@ -79,7 +82,7 @@ export class HistoryScan {
   ) {
     this.#chroot = request.chroot ?? '/';
     this.#root = absolutePath(this.#chroot, request.path);
-    this.#tracker = new DeletionTracker(this.#root, snapshots, oldEphemerals);
+    this.#deletions = new DeletionList(this.#root, snapshots, oldEphemerals);
   }
 
   /**
@@ -87,16 +90,23 @@ export class HistoryScan {
    * those that end with the requested znode count.
    */
   get deletions(): Deletion[] {
-    const all = this.#tracker.finish();
+    const all = this.#deletions.finish();
     const deletions = this.request.recursive ? all : all.filter(({ lastPath }) => lastPath === this.#root);
     return deletions.map((deletion) => ({ ...deletion, lastPath: relativePath(this.#chroot, deletion.lastPath) }));
+  }
+
+  /** The last listed changes of data and of ACLs that can be undone. */
+  get latestChanges(): ChangeSummary[] {
+    return this.#latestChanges.all
+      .filter(({ first, area }) => this.#deletions.isRestorable(first.zxid) && isWithin(this.#chroot, area))
+      .map((change) => ({ ...change, area: relativePath(this.#chroot, change.area) }));
   }
 
   /** Adds the next batch, and returns its changes in the requested period. */
   add({ fault, transactions }: LogBatch): HistoryEntry[] {
     const [next] = transactions;
-    if (this.#lastReplayable && fault?.kind === 'loss') this.#tracker.interruptAt(this.#lastReplayable);
-    if (next && (!this.first || fault?.kind === 'loss')) this.#tracker.resumeAt(next);
+    if (this.#lastReplayable && fault?.kind === 'loss') this.#deletions.interruptAt(this.#lastReplayable);
+    if (next && (!this.first || fault?.kind === 'loss')) this.#deletions.resumeAt(next);
     this.first ??= next;
     this.last = transactions.at(-1) ?? this.last;
     if (next && !next.followsDamage) this.#lastReplayable = this.last;
@@ -117,7 +127,7 @@ export class HistoryScan {
         ({ type, bytes }) => type === OP.close && (bytes.length === TRANSACTION_HEADER_BYTES || isBareClose(bytes)),
       )
       .filter((close) => !this.#isBeforePeriod(close) && !this.#isAfterPeriod(close))
-      .some(({ session }) => !opened.has(session) && !this.#tracker.hasSeenStartOf(session));
+      .some(({ session }) => !opened.has(session) && !this.#deletions.hasSeenStartOf(session));
   }
 
   /** Returns whether the gap between the last replayable transaction and `next` overlaps the requested period. */
@@ -141,7 +151,10 @@ export class HistoryScan {
     const { recursive } = this.request;
     const path = this.#root;
     const changes = changesOf(transaction);
-    if (!followsDamage) this.#tracker.recordSession(transaction);
+    const isListed = !this.#isBeforePeriod(transaction);
+    const isAfterPeriod = this.#isAfterPeriod(transaction);
+    if (!followsDamage) this.#deletions.add(transaction, isAfterPeriod ? [] : changes, isListed);
+    if (!followsDamage && !isAfterPeriod) this.#recordWrites(transaction, changes, isListed);
     if (type === OP.close && changes.length === 0)
       for (const ephemeralPath of this.#ephemerals.get(session) ?? [])
         changes.push({ type: 'deleted', path: ephemeralPath });
@@ -150,10 +163,7 @@ export class HistoryScan {
       if (declared) this.#declared.set(session, declared);
       if (!isWithin(path, change.path) || isCounterChange(transaction, change)) continue;
       this.#trackEphemeralOwner(change);
-      if (this.#isAfterPeriod(transaction)) continue;
-      const isListed = !this.#isBeforePeriod(transaction);
-      if (!followsDamage) this.#tracker.recordChange(transaction, change, isListed);
-      if (!isListed || (!recursive && change.path !== path)) continue;
+      if (isAfterPeriod || !isListed || (!recursive && change.path !== path)) continue;
       entries.push(this.#toEntry(transaction, change));
       this.hasDeleteBehindDamage ||= followsDamage && change.type === 'deleted' && type !== OP.close;
       if (session !== 0n) this.openSessions.add(formatHex(session));
@@ -162,6 +172,19 @@ export class HistoryScan {
     this.openSessions.delete(formatHex(session));
     this.#declared.delete(session);
     this.#ephemerals.delete(session);
+  }
+
+  #recordWrites(transaction: Transaction, changes: readonly LoggedChange[], isListed: boolean): void {
+    const root = this.#root;
+    const relevant = changes.filter(
+      ({ path }, index) =>
+        isUndoable(root, path, this.#chroot) &&
+        !isReserved(path, null) &&
+        !this.#owners.has(path) &&
+        !isTransient(changes, index),
+    );
+    const isRequested = isListed && (this.request.recursive || relevant.some(({ path }) => path === root));
+    this.#latestChanges.add(transaction, changes, relevant, isRequested);
   }
 
   #trackEphemeralOwner(change: LoggedChange): void {

@@ -1,7 +1,6 @@
 /** Reads the changes of a znode or a tree from the transaction logs that cover a period. */
 import { absolutePath, isWithin } from '../../znodes/index.js';
 import { catchDamage, DamageError, readSnapshot, zxidIn } from '../../zookeeper/files/index.js';
-import { MAX_PAUSE_MS, type Deletion, type OldEphemerals } from './deletions.js';
 import {
   compareToPoint,
   findLogEnd,
@@ -15,10 +14,14 @@ import {
   type LogFault,
   type TransactionStamp,
 } from '../data/index.js';
+import type { ChangeSummary } from './changes/latest-changes.js';
+import type { Deletion } from './deletions/deletion-list.js';
+import { findCandidates, findEarlierBound, findSnapshotBefore } from './deletions/look-back.js';
+import type { OldEphemerals } from './deletions/removal-finder.js';
+import { MAX_PAUSE_MS } from './deletions/removal.js';
 import { HistoryScan, type HistoryEntry, type HistoryRequest } from './history-scan.js';
-import { findCandidates, findEarlierBound, findSnapshotBefore } from './look-back.js';
 
-export { CAUSES, isCounterChange, type HistoryEntry, type HistoryRequest } from './history-scan.js';
+export { CAUSES, type HistoryEntry, type HistoryRequest } from './history-scan.js';
 
 /** The first transaction of a standalone server, and that of an ensemble. */
 const FIRST_ZXIDS = [0x1n, 0x100000001n];
@@ -40,6 +43,8 @@ export class History {
   openSessions: ReadonlySet<string> = new Set();
   /** See {@link HistoryScan.deletions}. Only those that the user may want to undo are followed back to their start. */
   deletions: Deletion[] = [];
+  /** See {@link HistoryScan.latestChanges}. */
+  latestChanges: ChangeSummary[] = [];
   /** See {@link HistoryScan.hasDeleteBehindDamage}. */
   hasDeleteBehindDamage = false;
 
@@ -73,6 +78,7 @@ export class History {
     this.first = oldest ?? first;
     this.last = last && end !== undefined && last.zxid >= end ? undefined : last;
     this.openSessions = openSessions;
+    this.latestChanges = scan.latestChanges;
     this.hasDeleteBehindDamage = scan.hasDeleteBehindDamage;
     // The files of a running server may have grown by the next scan.
     this.deletions = await this.#completeDeletions(source, scan, { start, end: last && last.zxid + 1n });
@@ -80,14 +86,14 @@ export class History {
 
   /** Scans again from earlier logs, for as long as these could change which deletion to undo, or how. */
   async #completeDeletions(source: DataSource, firstScan: HistoryScan, range: LogRange): Promise<Deletion[]> {
-    const { request } = this;
+    const { deletionAt } = this.request;
     const { end } = range;
     let { start } = range;
     let scan = firstScan;
     let ephemerals: OldEphemerals | undefined;
     for (let stepMs = MAX_PAUSE_MS; start; stepMs *= 2) {
       const snapshots = await listSnapshots(source, start.zxid);
-      const bound = findEarlierBound(scan, { request, start, snapshots: snapshots.map(zxidIn), stepMs });
+      const bound = findEarlierBound(scan, { deletionAt, start, snapshots: snapshots.map(zxidIn), stepMs });
       if (bound) start = await findLogStart(source, bound);
       else if (ephemerals) break;
       else {
@@ -99,25 +105,26 @@ export class History {
     return scan.deletions;
   }
 
-  /** Reads the ephemeral znodes of a snapshot, if a deletion may only be the release of one from the skipped logs. */
+  /** Reads the ephemeral znodes of a snapshot, if a deletion may include the release of one from the skipped logs. */
   async #readOldEphemerals(
     source: DataSource,
     { deletions }: HistoryScan,
     snapshots: readonly string[],
   ): Promise<OldEphemerals | undefined> {
     const { request } = this;
-    const unverified = findCandidates(deletions, request).filter(
-      ({ isTree, count, oldestZxid }) => oldestZxid === 0n && (!isTree || count === 1),
+    const unverified = findCandidates(deletions, request.deletionAt).filter(
+      ({ isTree, isByApplication, first, oldestZxid }) =>
+        oldestZxid === 0n && (!isTree || isByApplication || first.count === 1),
     );
     const zxid = findSnapshotBefore(unverified, snapshots.map(zxidIn));
     const name = snapshots.find((candidate) => zxidIn(candidate) === zxid);
     if (name === undefined) return undefined;
     const root = absolutePath(request.chroot ?? '/', request.path);
-    const paths = new Set<string>();
-    const snapshot = await readSnapshot(source.read('data', name), ({ path, kind }) => {
-      if (kind === 'ephemeral' && isWithin(root, path)) paths.add(path);
+    const owners = new Map<string, bigint>();
+    const snapshot = await readSnapshot(source.read('data', name), ({ path, owner }) => {
+      if (owner !== null && isWithin(root, path)) owners.set(path, owner);
     }).catch(catchDamage);
-    return snapshot instanceof DamageError || paths.size === 0 ? undefined : { zxid: zxidIn(name), paths };
+    return snapshot instanceof DamageError || owners.size === 0 ? undefined : { zxid: zxidIn(name), owners };
   }
 
   async #createScan(source: DataSource, { start }: LogRange, ephemerals?: OldEphemerals): Promise<HistoryScan> {

@@ -1,8 +1,9 @@
 /** Plans to bring back a deleted tree, as `znode restore --deleted` does. */
-import { findUndoPoint, planUndo, type UndoPlan } from '../../operations/history/index.js';
+import { findDeletionOf, planUndo, type UndoPlan } from '../../operations/history/index.js';
 import type { DataSource } from '../../operations/data/index.js';
+import { counterWarnings, describeRaisedCounters } from '../../cli/render/counters.js';
 import { describeExceptions, describeResetVersions, listUndoWarnings } from '../../cli/render/undo-plan.js';
-import { undoCommand } from '../../cli/render/undo.js';
+import { describeStarts, undoCommand } from '../../cli/render/undo.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
@@ -14,6 +15,8 @@ import { exposureError, hasClosedAncestor } from './exposure.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 import { writePlan } from './write-plan.js';
+
+const UNCLEAR_START = 'The start of this deletion is unclear, and the plan uses the most likely one. For the others:';
 
 /** Rejects if a znode would come back without the protection that the ACL of a parent gave it. */
 async function checkSecrets(
@@ -48,20 +51,27 @@ export async function planRestore(path: string, id: string, context: PlanContext
   const { session, ui, signal, warn, defer } = context;
   const [, deletedAt] = /^(0x[0-9a-f]{1,16})\.\d+$/.exec(id) ?? [];
   if (deletedAt === undefined) throw invalidValue('Change', id, 'the id of a change in the history');
-  const findStart = (source: DataSource): Promise<bigint> =>
-    findUndoPoint(source, absolutePath(session.chroot ?? '/', path), BigInt(deletedAt));
+  const restore = { path, fileFlags: [] };
+  const findStart = async (source: DataSource): Promise<bigint> => {
+    const deletion = await findDeletionOf(source, absolutePath(session.chroot ?? '/', path), BigInt(deletedAt));
+    if (!deletion) return BigInt(deletedAt);
+    const [, ...others] = ui.renderSuggestions(describeStarts(deletion, restore));
+    if (others.length > 0) warn([UNCLEAR_START, ...others].join('\n'));
+    return deletion.starts[0].zxid;
+  };
   const files = await describeFiles(ui, context);
   const trackComparison = () => ({ onProgress() {}, done() {} });
   const plan = await planUndo(
     { path, origin: files.origin, findStart, acceptDataLoss: false },
     { ...files.context, session, signal, defer, trackComparison },
   );
-  const restore = { path, fileFlags: [] };
   const command = undoCommand(restore, plan.start.zxid);
   await checkSecrets(session, path, plan, command);
-  const count = plan.changeCount + plan.parents.length;
+  const count = plan.changeCount + plan.parents.length + plan.lowCounterCount;
   for (const { text, details } of listUndoWarnings(plan, restore))
     warn([text, ...ui.renderSuggestions(details)].join('\n'));
+  const { counters } = await plan.write({ counters: 'all', dryRun: true, signal });
+  for (const text of counterWarnings(counters)) warn(text);
   const resetVersions = describeResetVersions(plan);
   if (resetVersions !== undefined) warn(resetVersions);
   return {
@@ -70,12 +80,12 @@ export async function planRestore(path: string, id: string, context: PlanContext
     lines: linesOfWrite(plan),
     notes: [
       'Ephemeral znodes, versions and times do not come back.',
-      ...describeExceptions(plan).map((note) => `${note}.`),
+      ...[...describeExceptions(plan), ...describeRaisedCounters(counters, true)].map((note) => `${note}.`),
     ],
     command,
     async apply() {
       await checkSecrets(session, path, plan, command);
-      return `Restored ${formatNodeCount(await writePlan(plan, 'created', context))}`;
+      return `Restored ${formatNodeCount(await writePlan(plan, 'all', context))}`;
     },
   };
 }

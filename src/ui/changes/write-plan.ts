@@ -6,7 +6,7 @@ import type { PlanContext } from './plan.js';
 /** Writes the znodes that are still as they were planned, and returns their number. */
 export async function writePlan(
   plan: RevertPlan,
-  counters: 'none' | 'created',
+  counters: 'none' | 'all',
   { signal, onProgress, warn }: PlanContext,
 ): Promise<number> {
   let written = 0;

@@ -42,12 +42,17 @@ export const PLANNED_RECORD_CODEC: Codec<PlannedRecord> = {
   write(writer, record) {
     RECORD_CODEC.write(writer, record);
     writeRevision(writer, record.planned ?? null);
-    writer.bool(record.isCounterOnly === true);
+    for (const flag of [record.isCounterOnly, record.isDataKept, record.isAclKept]) writer.bool(flag === true);
   },
   read(reader) {
     const record = RECORD_CODEC.read(reader);
     // `Object.assign` is several times faster than a spread with additional fields.
-    return Object.assign(record, { planned: readRevision(reader), isCounterOnly: reader.bool() });
+    return Object.assign(record, {
+      planned: readRevision(reader),
+      isCounterOnly: reader.bool(),
+      isDataKept: reader.bool(),
+      isAclKept: reader.bool(),
+    });
   },
 };
 

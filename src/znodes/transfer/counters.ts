@@ -23,11 +23,8 @@ export const DEFAULT_COUNTER_LIMIT = 100_000;
 /** The name of the child that is created and deleted in one transaction to raise a counter. */
 export const COUNTER_CHILD_NAME = 'zkd-counter';
 
-/**
- * Which parents get their counters raised: none, those that the command creates, or existing ones as well. `colliding`
- * is like `created`, but adds the parents whose sequential creates would fail because of the command's new children.
- */
-export type CounterScope = 'none' | 'created' | 'colliding' | 'all';
+/** Which parents get their counters raised: none, those that the command creates, or existing ones as well. */
+export type CounterScope = 'none' | 'created' | 'all';
 
 /**
  * What happened to a counter that was too low. `overtaken` means that it was raised, but another client had already
@@ -45,8 +42,17 @@ export interface LowCounter {
   readonly error?: string;
 }
 
-/** The number of parents with each outcome. `parents` lists up to `MAX_LISTED_PARENTS` of them for each outcome. */
-export type CounterReport = Readonly<Record<CounterOutcome, number>> & { readonly parents: readonly LowCounter[] };
+type ByOutcome = Record<CounterOutcome, number>;
+
+/** The number of parents with each outcome. */
+export interface CounterReport extends Readonly<ByOutcome> {
+  /** Up to `MAX_LISTED_PARENTS` parents for each outcome. */
+  readonly parents: readonly LowCounter[];
+  /** For each outcome, about how much each server writes to its transaction log if those counters are raised. */
+  readonly logBytes: Readonly<ByOutcome>;
+  /** The lowest limit with which all counters can be raised. */
+  readonly neededLimit: number;
+}
 
 /** A parent whose children have been written. */
 export interface WrittenParent {
@@ -55,8 +61,6 @@ export interface WrittenParent {
   /** Who created the parent: this run, an interrupted run (`resumed`), or another client. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
-  /** The counter that the names of the created children require. */
-  readonly requiredCounter: number;
   /**
    * Whether the parent has a temporary ACL. If its counter is not to be raised, it has one only because its final ACL
    * does not let this user create children.
@@ -80,24 +84,25 @@ const MAX_PAIRS_PER_TRANSACTION = 1000;
 const SMALL_REQUEST_BYTES = 1024;
 /** The ACL of the temporary child. It is unreadable, so that servers from 3.9.2 on hide it from recursive watches. */
 const UNREADABLE_ACL: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
-/** Matches a sequence number with a leading zero. Ten digits without one are more likely to be a Unix time. */
-const SEQUENCE_SUFFIX = /(?<!\d)0\d{9}$/;
+/** The size of a create and a delete in a logged transaction, without their paths. */
+const PAIR_LOG_BYTES = 60;
 const MAX_LOST_REPLIES = 5;
 const RESTRICTED_PARENT_MESSAGE = 'Its ACL does not let you create children';
 
-/** Returns the parent's minimum sequence counter, as implied by the number in this znode's name, or 0 without one. */
-export function impliedCounterOf(path: string): number {
-  const sequenceNumber = SEQUENCE_SUFFIX.exec(path.slice(-11))?.[0];
-  return sequenceNumber === undefined ? 0 : Number(sequenceNumber) + 1;
-}
+const zeroByOutcome = (): ByOutcome => ({ raised: 0, overtaken: 0, skipped: 0, overLimit: 0, failed: 0 });
+
+/** Returns whether a counter that was to be raised is still too low. */
+export const hasLowCounters = ({ overLimit, failed }: CounterReport): boolean => overLimit + failed > 0;
 
 export class Counters {
   readonly #session: ZooKeeperSession;
   readonly #options: CounterOptions;
   /** Large transactions delay all other clients, so they are sent one at a time. */
   readonly #largeTransactions = new WorkPool(1);
-  readonly #counts: Record<CounterOutcome, number> = { raised: 0, overtaken: 0, skipped: 0, overLimit: 0, failed: 0 };
+  readonly #counts = zeroByOutcome();
+  readonly #logBytes = zeroByOutcome();
   readonly #listed: LowCounter[] = [];
+  #neededLimit = 0;
 
   constructor(session: ZooKeeperSession, options: CounterOptions) {
     this.#session = session;
@@ -105,7 +110,8 @@ export class Counters {
   }
 
   get report(): CounterReport {
-    return { ...this.#counts, parents: this.#listed.toSorted((a, b) => compare(a.path, b.path)) };
+    const parents = this.#listed.toSorted((a, b) => compare(a.path, b.path));
+    return { ...this.#counts, parents, logBytes: { ...this.#logBytes }, neededLimit: this.#neededLimit };
   }
 
   /** Raises the parent's counter if it is too low and the options allow that, and adds the outcome to the report. */
@@ -114,8 +120,7 @@ export class Counters {
     const { scope, limit, dryRun } = this.#options;
     const found = await this.#readCounter(parent);
     if (found === undefined) return;
-    const collides = scope === 'colliding' && found < parent.requiredCounter;
-    const isInScope = scope === 'all' || collides || (scope !== 'none' && origin !== 'existing');
+    const isInScope = scope === 'all' || (scope !== 'none' && origin !== 'existing');
     const wasUsed = origin === 'created' && found > createdChildren;
     if (found >= expected && !wasUsed) return;
     const counter = { path, found, expected };
@@ -136,6 +141,10 @@ export class Counters {
   }
 
   #add(counter: LowCounter): void {
+    const missing = Math.max(counter.expected - counter.found, 0);
+    const child = joinPath(joinPath(this.#session.chroot ?? '/', counter.path), COUNTER_CHILD_NAME);
+    this.#logBytes[counter.outcome] += missing * (PAIR_LOG_BYTES + 2 * Buffer.byteLength(child));
+    this.#neededLimit = Math.max(this.#neededLimit, missing);
     this.#counts[counter.outcome] += 1;
     if (this.#counts[counter.outcome] <= MAX_LISTED_PARENTS) this.#listed.push(counter);
   }

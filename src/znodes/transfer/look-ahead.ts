@@ -4,7 +4,7 @@
  */
 import { parentPath } from '../../zookeeper/index.js';
 import { isWithin } from '../tree/tree-path.js';
-import { impliedCounterOf } from './counters.js';
+import { impliedCounterOf } from './implied-counter.js';
 import { allowsEverybody, type ParentWork } from './temporary-acl.js';
 import type { PlannedRecord } from './write-tree-options.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -88,7 +88,10 @@ class RecordWindow {
     }
     if (ancestor?.record.path === parentPath(record.path)) {
       if (record.kind !== 'ephemeral' || this.#options.ephemerals) ancestor.children += 1;
-      ancestor.nextSequence = Math.max(ancestor.nextSequence, impliedCounterOf(record.path));
+      ancestor.nextSequence = Math.max(
+        ancestor.nextSequence,
+        impliedCounterOf(record.path, ancestor.record.nextSequence),
+      );
     }
     const entry = { record, children: 0, nextSequence: record.nextSequence ?? 0, isComplete: false };
     this.#branch.push(entry);

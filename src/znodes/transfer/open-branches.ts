@@ -6,8 +6,9 @@
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
-import { impliedCounterOf, type Counters, type WrittenParent } from './counters.js';
+import type { Counters, WrittenParent } from './counters.js';
 import type { NodeAccess } from './create-node.js';
+import { hasSequenceNumber, impliedCounterOf } from './implied-counter.js';
 import { readAcl, type ParentAccess } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
 import { finalAclOf, isTemporaryAcl, type ParentWork, type Position } from './temporary-acl.js';
@@ -26,7 +27,6 @@ export class Branch {
   isResumed = false;
   children = 0;
   createdChildren = 0;
-  requiredCounter = 0;
   hasFailedChild = false;
   /** The number of events to wait for: the znode's own write, the last record of its subtree, and each open child. */
   pendingCount = 2;
@@ -73,6 +73,8 @@ interface BranchContext {
   readonly dryRun: boolean;
   /** Whether the ACLs of existing znodes must not be touched. */
   readonly ignoreAcl: boolean;
+  /** Returns what is known about a parent that has no record, or undefined if its counter needs no check. */
+  readonly describeParent: (path: string) => Branch['source'] | undefined;
 }
 
 export class OpenBranches {
@@ -98,12 +100,18 @@ export class OpenBranches {
   /** Opens the branch of a record. Call it in tree order, and call {@link settle} for each branch that it returns. */
   enter(path: string, source: Branch['source']): Branch {
     while (this.#last && !isWithin(this.#last.path, path)) this.#leave(this.#last);
-    const nextSequence = impliedCounterOf(path);
-    const parent = nextSequence > 0 ? parentPath(path) : null;
-    // The parent has no record of its own, but the sequence number in this child's name shows what its counter must be.
-    if (parent !== null && this.#last?.path !== parent) this.settle(this.#push(parent, {}), 'kept');
-    if (parent !== null && this.#last) this.#last.nextSequence = Math.max(this.#last.nextSequence, nextSequence);
+    if (hasSequenceNumber(path)) this.#applySequenceNumber(path);
     return this.#push(path, source);
+  }
+
+  /** Records what the name of a znode shows about its parent's counter, even if that parent has no record. */
+  #applySequenceNumber(path: string): void {
+    const parent = parentPath(path) ?? '/';
+    const unlisted = this.#last?.path === parent ? undefined : this.#context.describeParent(parent);
+    if (unlisted) this.settle(this.#push(parent, unlisted), 'kept');
+    const branch = this.#last;
+    if (branch?.path !== parent) return;
+    branch.nextSequence = Math.max(branch.nextSequence, impliedCounterOf(path, branch.source.nextSequence));
   }
 
   /** Marks the end of the records for all open branches. Call it after the last record. */
@@ -117,10 +125,7 @@ export class OpenBranches {
     if (parent) {
       if (outcome === 'failed') parent.hasFailedChild = true;
       else if (outcome !== 'omitted') parent.children += 1;
-      if (outcome === 'created') {
-        parent.createdChildren += 1;
-        parent.requiredCounter = Math.max(parent.requiredCounter, impliedCounterOf(branch.path));
-      }
+      if (outcome === 'created') parent.createdChildren += 1;
     }
     this.#release(branch);
   }
@@ -157,12 +162,11 @@ export class OpenBranches {
 
   async finish(branch: Branch): Promise<void> {
     const { counters, failures, dryRun } = this.#context;
-    const { path, origin, createdChildren, requiredCounter } = branch;
+    const { path, origin, createdChildren } = branch;
     try {
       const expected = branch.nextSequence;
       const isRestricted = branch.isTemporary;
-      if (branch.mayHaveLowCounter)
-        await counters.finish({ path, expected, origin, createdChildren, requiredCounter, isRestricted });
+      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });
       if (branch.isTemporary && !dryRun) await this.#setFinalAcl(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;

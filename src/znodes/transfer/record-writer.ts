@@ -66,7 +66,7 @@ export class RecordWriter {
       const desired = {
         data,
         acl,
-        isAclKept: ignoreAcl,
+        isAclKept: ignoreAcl || record.isAclKept === true,
         isDataKept: record.isDataKept ?? false,
         kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
         ttlMs,

@@ -2,7 +2,7 @@
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
-import { absolutePath, isWithin } from '../tree/tree-path.js';
+import { absolutePath } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
 import { compareWithPast, asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
@@ -23,8 +23,6 @@ export interface RevertPlan {
   readonly changeCount: number;
   /** The number of znodes that differ only by a lower sequence counter. */
   readonly lowCounterCount: number;
-  /** Whether recreating a znode and its children would leave its sequence counter lower than it was before. */
-  readonly hasCounterGaps: boolean;
   readonly resetVersions: Readonly<ResetVersions>;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
@@ -98,6 +96,7 @@ export async function planWrites(
     pastParents.get(absolutePath(session.chroot ?? '/', path));
   const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
+  const parentCounter = pastParent(parentPath(root) ?? '/')?.nextSequence;
   const { different, records, extras } = plan;
   return {
     different,
@@ -105,7 +104,6 @@ export async function planWrites(
     changes: { [Symbol.asyncIterator]: () => plan.readChanges() },
     changeCount: plan.writeCount + extras.removableCount,
     lowCounterCount: plan.lowCounterCount,
-    hasCounterGaps: plan.counterGap > 0 || parents.some(({ nextSequence = 0 }) => nextSequence > 1),
     resetVersions: plan.resetVersions,
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
@@ -115,11 +113,17 @@ export async function planWrites(
       return writeTree(session, root, records[Symbol.asyncIterator](), {
         ...options,
         mode,
-        plan: { parents, unchanged, extras, checksRevisions: !ignoresRevisions },
+        plan: { parents, parentCounter, unchanged, extras, checksRevisions: !ignoresRevisions },
       });
     },
   };
 }
+
+/** Makes a plan skip each znode that another client writes after it was made, even if nobody was asked to confirm. */
+export const sparingOthers = (plan: RevertPlan): RevertPlan => ({
+  ...plan,
+  write: (options) => plan.write({ ...options, ignoresRevisions: false, onDrift: undefined }),
+});
 
 function hasLowerCounter({ nextSequence = 0 }: TreeRecord, past: TreeRecord): boolean {
   // Servers would remove an unused container as soon as its counter was raised.
@@ -143,10 +147,6 @@ class PlanBuilder {
   writeCount = 0;
   unchangedCount = 0;
   lowCounterCount = 0;
-  /** The sum of the counters of the recreated znodes, minus the number of their children. */
-  counterGap = 0;
-  /** The root of the deleted subtree that was added last. */
-  #lastMissingRoot: string | undefined;
 
   constructor(
     scratch: Scratch,
@@ -166,7 +166,6 @@ class PlanBuilder {
       this.records.add({ planned: revision, ...(revision ? asPersistent(past) : past) });
       this.writeCount += 1;
       this.#checkVersion(path, past, revision ? revision.version + 1 : 0);
-      if (!current) this.#countMissing(path, past);
     } else if (past) {
       this.unchangedCount += 1;
       if (current && hasLowerCounter(current, past)) {
@@ -183,12 +182,6 @@ class PlanBuilder {
     const reset = this.resetVersions;
     reset.count += 1;
     if (version > (reset.highest?.version ?? 0)) reset.highest = { path, version };
-  }
-
-  #countMissing(path: string, { nextSequence = 0 }: TreeRecord): void {
-    this.counterGap += nextSequence;
-    if (this.#lastMissingRoot !== undefined && isWithin(this.#lastMissingRoot, path)) this.counterGap -= 1;
-    else this.#lastMissingRoot = path;
   }
 
   async *readChanges(): AsyncGenerator<Difference, void, undefined> {

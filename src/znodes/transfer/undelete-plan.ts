@@ -1,14 +1,14 @@
 /** Plans how to create deleted znodes again, without changing any znode that another client has written. */
-import { hasReason } from '../../errors.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
-import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
+import { findClosedParents, type ClosedParent } from './closed-parents.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
-import { impliedCounterOf } from './counters.js';
-import { readAcl } from './parent-access.js';
+import { hasSequenceNumber } from './implied-counter.js';
+import { readCurrentNode } from './read-current.js';
 import type { TreeRecord } from './record-format.js';
-import { planWrites, type PlanOptions, type RevertPlan } from './revert-plan.js';
+import { planWrites, sparingOthers, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
@@ -41,6 +41,8 @@ export interface LaterChanges {
 
 export interface UndeletePlan extends RevertPlan {
   readonly later: Readonly<LaterChanges>;
+  /** The existing znodes whose deleted children cannot be created. */
+  readonly closedParents: readonly ClosedParent[];
 }
 
 const MAX_RECREATED = 1000;
@@ -56,18 +58,22 @@ export async function planUndelete(
   const compare = () => selectWrites(readCurrentNodes(session, root, past, options.signal), later);
   const comparison = { compare, pastParents: past.parents, mode: 'create' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: false });
-  return {
-    ...plan,
-    later,
-    write: (writeOptions) =>
-      plan.write({
-        ...writeOptions,
-        counters: writeOptions.counters === 'all' ? 'all' : 'colliding',
-        // A znode that appears after the plan was made belongs to another client, even if nobody was asked to confirm.
-        ignoresRevisions: false,
-        onDrift: undefined,
-      }),
-  };
+  const closedParents = await findClosedParents(session, await listExistingParents(plan));
+  return { ...sparingOthers(plan), later, closedParents };
+}
+
+/** Lists the existing znodes below which the plan creates children. */
+async function listExistingParents({ changes, parents }: RevertPlan): Promise<Set<string>> {
+  const [topParent] = parents;
+  if (topParent) return new Set([parentPath(topParent.path) ?? '/']);
+  const existing = new Set<string>();
+  let missingRoot: string | undefined;
+  for await (const { path, kind } of changes) {
+    if (kind !== 'missing' || (missingRoot !== undefined && isWithin(missingRoot, path))) continue;
+    missingRoot = path;
+    existing.add(parentPath(path) ?? '/');
+  }
+  return existing;
 }
 
 interface NodePair {
@@ -100,7 +106,7 @@ async function* selectWrites(
 }
 
 /** Applications create empty parents all the time, so finding one again does not show that it was restored. */
-const isDistinctive = ({ path, past }: NodePair): boolean => Boolean(past.data?.length) || impliedCounterOf(path) > 0;
+const isDistinctive = ({ path, past }: NodePair): boolean => Boolean(past.data?.length) || hasSequenceNumber(path);
 
 /** Records how an existing znode differs, and yields it if its counter or its temporary ACL may need work. */
 function* keepExisting(
@@ -118,7 +124,7 @@ function* keepExisting(
   // An interrupted restore has created this znode, and has yet to finish it.
   if (current.acl && isTemporaryAcl(current.acl))
     yield { ...pair, difference: { path, kind: 'changed', fields: ['acl'] } };
-  else if (deletedAt !== undefined && current.kind === 'persistent') yield { ...pair, difference: undefined };
+  else if (current.kind === 'persistent') yield { ...pair, difference: undefined };
 }
 
 async function* readCurrentNodes(
@@ -132,7 +138,7 @@ async function* readCurrentNodes(
   const isKnownMissing = (path: string): boolean => missingRoot !== undefined && isWithin(missingRoot, path);
   const readPair = async (past: DeletedRecord): Promise<NodePair> => {
     const path = absolutePath(root, past.path);
-    return { path, past, current: isKnownMissing(path) ? undefined : await readNode(session, path) };
+    return { path, past, current: isKnownMissing(path) ? undefined : await readCurrentNode(session, path) };
   };
   for await (const batch of inBatches(tree.readRecords(), CONCURRENCY)) {
     signal.throwIfAborted();
@@ -140,26 +146,5 @@ async function* readCurrentNodes(
       if (!pair.current && !isKnownMissing(pair.path)) missingRoot = pair.path;
       yield pair;
     }
-  }
-}
-
-async function readNode(session: ZooKeeperSession, path: string): Promise<TreeRecord | undefined> {
-  try {
-    const { data, stat } = await session.get(path);
-    const found = await readAcl(session, path);
-    const acl = found && isUnmaskedAcl(found.acl) ? found.acl : null;
-    return asPersistent({
-      path,
-      data,
-      acl,
-      kind: stat.kind,
-      ttlMs: stat.ttlMs,
-      stat,
-      nextSequence: nextSequenceOf(stat),
-    });
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return undefined;
-    if (hasReason(error, 'no-auth')) return { path, data: null, acl: null, kind: null, ttlMs: null, stat: null };
-    throw error;
   }
 }

@@ -207,6 +207,7 @@ function fieldsToWrite(existing: ExistingNode, desired: DesiredNode): Field[] {
 }
 
 function mayBeUnfinishedCopy({ kind, numChildren }: Stat, desired: DesiredNode): boolean {
+  if (desired.isDataKept === true) return false;
   return kind === desired.kind && numChildren === 0 && desired.data.length > 0 && !isOpenAcl(desired.acl);
 }
 

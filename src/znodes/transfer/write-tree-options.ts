@@ -20,11 +20,15 @@ export interface PlannedRecord extends TreeRecord {
   readonly isCounterOnly?: boolean;
   /** Whether an existing node keeps its data, so that `data` applies only to a new node. */
   readonly isDataKept?: boolean;
+  /** Whether an existing node keeps its ACL. */
+  readonly isAclKept?: boolean;
 }
 
 /** The planned changes that were shown to the user before the write. Paths are absolute. */
 export interface WritePlan {
   readonly parents: readonly MissingParent[];
+  /** The sequence counter that the parent of the target had in the source, if it is known. */
+  readonly parentCounter: number | undefined;
   /** The number of nodes that need no change, and are therefore not among the records. */
   readonly unchanged: number;
   readonly extras: Extras;

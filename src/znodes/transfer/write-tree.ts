@@ -113,11 +113,23 @@ class TreeWriter {
     this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal, onCounter });
     this.#access = new ParentAccess(session);
     const context = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
-    this.#branches = new OpenBranches({ ...context, dryRun, ignoreAcl });
+    this.#branches = new OpenBranches({
+      ...context,
+      dryRun,
+      ignoreAcl,
+      describeParent: this.#describeParent.bind(this),
+    });
     this.#writer = new RecordWriter({ ...context, branches: this.#branches, count: this.#count.bind(this) }, options);
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
+
+  /** A plan has a record for each znode in the tree whose counter is too low. */
+  #describeParent(path: string): Branch['source'] | undefined {
+    const { plan } = this.#options;
+    if (!plan) return {};
+    return isWithin(this.#target, path) ? undefined : { nextSequence: plan.parentCounter };
+  }
 
   async run(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     try {

@@ -2,7 +2,7 @@
  * Functions for paths in a tree: relative paths ("/" is the root of the tree), tree order, and ZooKeeper's own nodes.
  * Pure.
  */
-import { joinPath } from '../../zookeeper/index.js';
+import { joinPath, parentPath } from '../../zookeeper/index.js';
 
 /** Returns a path within the tree relative to its root. For example, `/app/a` relative to `/app` is `/a`. */
 export function relativePath(root: string, path: string): string {
@@ -18,6 +18,13 @@ export function absolutePath(root: string, relative: string): string {
 /** Whether the path is the root or below it. */
 export function isWithin(root: string, path: string): boolean {
   return path === root || root === '/' || path.startsWith(`${root}/`);
+}
+
+/** Returns the deepest path that both paths are within. */
+export function commonAncestor(first: string, second: string): string {
+  let ancestor = first;
+  while (!isWithin(ancestor, second)) ancestor = parentPath(ancestor) ?? '/';
+  return ancestor;
 }
 
 /**

@@ -3,89 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { readDeletion } from '../../../src/operations/history/undo/read-deletion.js';
 import { Scratch } from '../../../src/znodes/index.js';
 import { temporaryAclOf } from '../../../src/znodes/transfer/temporary-acl.js';
-import { formatLog, type NewTransaction } from '../../../src/zookeeper/files/transaction-log.js';
-import { formatHex, nextSequenceOf, OPEN_ACL, parentPath } from '../../../src/zookeeper/index.js';
+import { formatHex, OPEN_ACL, parseAcl } from '../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
-import { snapshotOf, sourceWith, stepsOf, writeFolder, type Step } from '../../support/data-files.js';
-import type { RunOptions } from '../../support/run-command.js';
-import { useFolder } from '../../support/worlds/backup-world.js';
-import { CONNECT, createZnodeWorld } from '../../support/worlds/znode-world.js';
+import { snapshotOf, sourceWith } from '../../support/data-files.js';
+import { app, CONFIRM, other, useLoggedTrees } from '../../support/worlds/logged-tree.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
-const inFolder = useFolder();
-const app = stepsOf(0xan);
-const admin = stepsOf(0xbn);
-const other = stepsOf(0xcn);
+const createTree = useLoggedTrees();
 const MINUTE = 60_000;
-const CONFIRM = { tty: true, columns: 400, env: { NO_COLOR: '1' }, answer: () => true };
-
-/** A tree in memory whose changes are also written to a transaction log, which ends now. */
-class LoggedTree {
-  readonly world = createZnodeWorld();
-  readonly znodes = this.world.znodes;
-  snapshot = snapshotOf('root');
-  timeMs = 0;
-  zxid = 1n;
-  readonly #transactions: NewTransaction[] = [];
-
-  constructor(...paths: string[]) {
-    this.znodes.put('/app', { data: 'root' });
-    for (const client of [app, admin, other]) this.log(client.open());
-    for (const path of paths) this.put(path, path);
-  }
-
-  log(step: Step) {
-    this.#transactions.push({ ...step, zxid: this.zxid++, timeMs: this.timeMs });
-  }
-
-  has = (path: string) => this.znodes.tree.stat(path) !== null;
-  pathsIn = (root: string) => this.znodes.tree.paths.filter((path) => `${path}/`.startsWith(`${root}/`)).sort();
-
-  counterOf(path: string) {
-    const stat = this.znodes.tree.stat(path);
-    return stat ? nextSequenceOf(stat) : 0;
-  }
-
-  put(path: string, data: string) {
-    const parent = parentPath(path) ?? '/';
-    if (!this.has(parent)) this.put(parent, '');
-    this.log(this.has(path) ? app.set(path, data) : app.create(path, data, false, this.counterOf(parent) + 1));
-    this.znodes.put(path, { data });
-  }
-
-  /** Deletes a tree, and returns the zxid of its first delete. */
-  remove(root: string, client = admin) {
-    const first = formatHex(this.zxid);
-    for (const path of this.pathsIn(root).reverse()) {
-      this.log(client.delete(path));
-      this.znodes.remove(path);
-    }
-    return first;
-  }
-
-  get files() {
-    const offset = Date.now() - this.timeMs;
-    const log = formatLog(this.#transactions.map((one) => ({ ...one, timeMs: one.timeMs + offset })));
-    return { 'snapshot.0': this.snapshot, 'log.1': Buffer.concat([log, Buffer.alloc(100)]) };
-  }
-
-  async restore(line: string, options?: RunOptions) {
-    const folder = await writeFolder(inFolder('logged'), this.files);
-    return this.world.run('restore', [...line.split(' '), '--from-dir', folder], options);
-  }
-
-  undo = (zxid: string, path = '/app') => this.restore(`${path} --deleted --before ${zxid} --yes`);
-
-  /** Runs each restore that a text suggests, and returns their number. */
-  async follow(text: string) {
-    const lines = Array.from(text.matchAll(/zkd znode restore (.*)/g), ([, line = '']) => line.split(' '));
-    for (const argv of lines) expect(await this.world.run('restore', argv, CONFIRM)).toMatchObject({ exitCode: 0 });
-    return lines.length;
-  }
-}
 
 describe('znode restore --deleted', () => {
   it('finds the deletion, says who made it, and leaves later writes and deletes alone', async () => {
-    const tree = new LoggedTree('/app/topic/state', '/app/epoch', '/app/queue/n-0000000000');
+    const tree = createTree('/app/topic/state', '/app/epoch', '/app/queue/n-0000000000');
     tree.put('/app/topic/state', 'last');
     tree.remove('/app/topic');
     tree.put('/app/epoch', '8');
@@ -99,7 +28,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('gives a script the command that selects the same deletion, below a chroot too', async () => {
-    const tree = new LoggedTree('/app/a/b');
+    const tree = createTree('/app/a/b');
     const zxid = tree.remove('/app/a');
     const { exitCode, stderr } = await tree.restore(`/ --deleted --quiet --connect ${CONNECT}/app`);
     expect([exitCode, tree.has('/app/a')]).toEqual([2, false]);
@@ -109,7 +38,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('looks back one hour, unless --since or --before says otherwise', async () => {
-    const tree = new LoggedTree('/app/a/b');
+    const tree = createTree('/app/a/b');
     const zxid = tree.remove('/app/a');
     tree.timeMs += 61 * MINUTE;
     expect(await tree.restore('/app --deleted --dry-run')).toMatchObject({ exitCode: 3 });
@@ -128,14 +57,14 @@ describe('znode restore --deleted', () => {
     ['--deleted --before 0x5', 3],
     ['--deleted --before 0x99', 12],
   ])('changes nothing with %s', async (flags, exitCode) => {
-    const tree = new LoggedTree('/app/a/b');
+    const tree = createTree('/app/a/b');
     tree.remove('/app/a');
     expect(await tree.restore(`/app ${flags}`, CONFIRM)).toMatchObject({ exitCode });
     expect(tree.has('/app/a')).toBe(false);
   });
 
   it('lists the attempts of an interrupted delete, which can be undone in any order', async () => {
-    const tree = new LoggedTree('/app/a', '/app/a/b/c', '/app/a/d');
+    const tree = createTree('/app/a', '/app/a/b/c', '/app/a/d');
     const first = tree.remove('/app/a/b', other);
     tree.remove('/app/a');
     const { exitCode, stderr } = await tree.restore('/app --deleted', CONFIRM);
@@ -147,7 +76,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('ends the deletion at a pause of more than a minute', async () => {
-    const tree = new LoggedTree('/app/a', '/app/b', '/app/c');
+    const tree = createTree('/app/a', '/app/b', '/app/c');
     const zxid = tree.remove('/app/a');
     tree.timeMs += MINUTE;
     tree.remove('/app/b');
@@ -159,22 +88,22 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app')).toEqual(['/app', '/app/a', '/app/b']);
   });
 
-  it('keeps a recreated znode, and gives the commands for its data and its counter', async () => {
-    const tree = new LoggedTree('/app/a', '/app/a/b', '/app/a/gone');
+  it('keeps a recreated znode, raises its counter, and gives the command for its data', async () => {
+    const tree = createTree('/app/a', '/app/a/b', '/app/a/gone');
     tree.remove('/app/a/gone', app);
     const zxid = tree.remove('/app/a');
     tree.put('/app/a', 'new');
     const { stderr } = await tree.undo(zxid);
-    expect([tree.znodes.text('/app/a'), tree.counterOf('/app/a'), tree.has('/app/a/b')]).toEqual(['new', 1, true]);
+    expect([tree.znodes.text('/app/a'), tree.counterOf('/app/a'), tree.has('/app/a/b')]).toEqual(['new', 2, true]);
     tree.put('/app/a/b', 'later');
     expect(stderr).toContain('/app/a --no-recursive --before');
-    expect(await tree.follow(stderr)).toBe(2);
+    expect(await tree.follow(stderr)).toBe(1);
     expect([tree.znodes.text('/app/a'), tree.counterOf('/app/a')]).toEqual(['/app/a', 2]);
     expect(tree.znodes.text('/app/a/b')).toBe('later');
   });
 
   it('has a form that overwrites a znode, but not the descendants that it had then', async () => {
-    const tree = new LoggedTree('/app/a', '/app/a/epoch', '/app/a/entry');
+    const tree = createTree('/app/a', '/app/a/epoch', '/app/a/entry');
     const zxid = tree.remove('/app/a');
     tree.put('/app/a/epoch', '8');
     expect(await tree.restore(`/app/a --no-recursive --before ${zxid} --yes`)).toMatchObject({ exitCode: 0 });
@@ -182,7 +111,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('raises the counter of a recreated queue that the restored entries would block', async () => {
-    const tree = new LoggedTree('/app/q/n-0000000000', '/app/q/n-0000000001');
+    const tree = createTree('/app/q/n-0000000000', '/app/q/n-0000000001');
     tree.remove('/app/q/n-0000000000', app);
     const zxid = tree.remove('/app/q');
     tree.put('/app/q', '');
@@ -193,20 +122,56 @@ describe('znode restore --deleted', () => {
     );
   });
 
-  it('leaves out the queue entries that the deleting session has consumed, and gives their command', async () => {
-    const paths = ['/app/q/n-0000000000', '/app/tree', '/app/q/n-0000000001'];
-    const tree = new LoggedTree(...paths);
-    const [first = '', , last = ''] = paths.map((path) => tree.remove(path));
-    const { stderr } = await tree.undo(first);
-    expect(paths.filter(tree.has)).toEqual(['/app/tree']);
-    await tree.undo(last);
-    expect(paths.filter(tree.has)).toEqual(paths.slice(1));
-    await tree.follow(stderr);
+  it('restores the queue entries of a recursive delete that has stopped before their parent', async () => {
+    const paths = ['/app/tree/a', '/app/q/n-0000000001', '/app/q/n-0000000000'];
+    const tree = createTree(...paths.toReversed());
+    const [first = ''] = paths.map((path) => tree.remove(path));
+    expect(await tree.undo(first)).toMatchObject({ exitCode: 0 });
     expect(paths.filter(tree.has)).toEqual(paths);
   });
 
+  it('names a counter above the limit before it asks, exits with 9, and suggests a limit that works', async () => {
+    const tree = createTree('/app/log');
+    tree.log(app.create('/app/log/n-0000110000', '', false, 110_001));
+    tree.znodes.put('/app/log/n-0000110000', { data: '' });
+    const zxid = tree.remove('/app/log');
+    const question = await tree.restore('/app --deleted');
+    expect(question.stderr).toMatch(
+      /was 110001.*--counter-limit 110000. That also writes about 10 MB .*\n.*ends all sessions/,
+    );
+    expect(await tree.restore('/app --deleted --dry-run')).toMatchObject({ exitCode: 0 });
+    expect(await tree.undo(zxid)).toMatchObject({ exitCode: 9 });
+    const again = await tree.undo(zxid);
+    expect(again).toMatchObject({ exitCode: 9, stderr: expect.stringContaining('is still too low') as string });
+    expect(await tree.follow(again.stderr)).toBe(1);
+    expect(tree.counterOf('/app/log')).toBe(110_001);
+    expect(await tree.undo(zxid)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('nothing to do') as string,
+    });
+  });
+
+  it.each([
+    ['/app/blobs', '/app'],
+    ['/app/blobs/x-0985452873', '/app'],
+    ['/app/blobs/x-0985452873', '/app/blobs/x-0985452873'],
+  ])('takes the counter from the logs, and not from a name, if %s is restored with %s', async (deleted, path) => {
+    const tree = createTree('/app/blobs/x-0985452873');
+    const { exitCode, stderr } = await tree.undo(tree.remove(deleted), path);
+    expect([exitCode, stderr.includes('counter'), tree.counterOf('/app/blobs') <= 2]).toEqual([0, false, true]);
+  });
+
+  it('says before it asks that a parent does not allow its children back', async () => {
+    const tree = createTree('/app/a/b', '/app/c/d');
+    const [zxid = ''] = ['/app/a/b', '/app/c/d'].map((path) => tree.remove(path));
+    await (await openFakeSession(tree.znodes)).setAcl('/app/a', parseAcl('world:anyone:r'));
+    expect((await tree.restore('/app --deleted')).stderr).toContain('stay deleted:\n  /app/a does not let you create');
+    expect(await tree.undo(zxid)).toMatchObject({ exitCode: 9 });
+    expect(['/app/a/b', '/app/c/d'].map(tree.has)).toEqual([false, true]);
+  });
+
   it('revives a znode that was restored and deleted again only as the parent of one that was not', async () => {
-    const tree = new LoggedTree('/app/a/task', '/app/a/parent', '/app/a/parent/child');
+    const tree = createTree('/app/a/task', '/app/a/parent', '/app/a/parent/child');
     const zxid = tree.remove('/app/a');
     for (const path of ['/app/a/task', '/app/a/parent']) {
       tree.put(path, path);
@@ -216,26 +181,31 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app/a')).toEqual(['/app/a', '/app/a/parent', '/app/a/parent/child']);
   });
 
-  it('warns if one session has deleted a tree twice, or has started before --since', async () => {
-    const tree = new LoggedTree('/app/a/b');
+  it('takes a tree that one session has deleted twice for two deletions', async () => {
+    const tree = createTree('/app/a/b');
     tree.remove('/app/a');
     tree.put('/app/a/b', 'newer');
     const second = tree.remove('/app/a');
-    const { stderr } = await tree.restore(`/app --deleted --since ${second} --dry-run`);
-    expect(stderr).toContain('started before --since');
-    await tree.follow(/twice.*\n.*/.exec(stderr)?.[0] ?? '');
+    await tree.restore(`/app --deleted --since ${second}`, CONFIRM);
     expect(tree.znodes.text('/app/a/b')).toBe('newer');
   });
 
+  it('warns if the deletion has started before --since', async () => {
+    const tree = createTree('/app/a/b');
+    tree.remove('/app/a');
+    const { stderr } = await tree.restore(`/app --deleted --since ${tree.zxid - 1n} --dry-run`);
+    expect(stderr).toContain('started before --since');
+  });
+
   it('does not take a gap in the logs for the absence of a deletion', async () => {
-    const tree = new LoggedTree('/app/a');
+    const tree = createTree('/app/a');
     tree.zxid += 1n;
     tree.put('/app/b', '');
     expect(await tree.restore('/app --deleted --dry-run')).toMatchObject({ exitCode: 12 });
   });
 
   it('keeps a znode that appears after the plan, even with --yes', async () => {
-    const tree = new LoggedTree('/app/a/b');
+    const tree = createTree('/app/a/b');
     const zxid = tree.remove('/app/a');
     const onOutput = ({ stdout }: { stdout: string }) => {
       if (stdout.includes('+ /app/a') && !tree.has('/app/a')) tree.put('/app/a', 'theirs');
@@ -246,7 +216,7 @@ describe('znode restore --deleted', () => {
 
   it('finishes an interrupted run, without reviving the entries that were consumed meanwhile', async () => {
     const entries = ['/app/q/n-0000000000', '/app/q/n-0000000001', '/app/q/n-0000000002'] as const;
-    const tree = new LoggedTree(...entries);
+    const tree = createTree(...entries);
     tree.remove(entries[0], app);
     const zxid = tree.remove('/app/q');
     tree.log(other.create('/app/q'));
@@ -262,7 +232,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('does not restore an ephemeral znode that is older than the logs', async () => {
-    const tree = new LoggedTree('/plain');
+    const tree = createTree('/plain');
     tree.snapshot = snapshotOf('', { owner: 0xdn, sessions: [0xdn] });
     const zxid = tree.remove('/app');
     tree.remove('/plain');
@@ -275,7 +245,7 @@ describe('znode restore --deleted', () => {
     [10 * MINUTE, 2],
     [1000, 0],
   ])('suggests leaving out a request only if the other trees are much older (%i ms)', async (ageMs, commands) => {
-    const tree = new LoggedTree('/app/topics/t/state', '/app/config/t', '/app/delete');
+    const tree = createTree('/app/topics/t/state', '/app/config/t', '/app/delete');
     tree.timeMs += ageMs;
     tree.put('/app/delete/t', '');
     tree.timeMs += 2000;
@@ -286,7 +256,7 @@ describe('znode restore --deleted', () => {
   });
 
   it('requires --accept-data-loss if the deletion may continue in a gap', async () => {
-    const tree = new LoggedTree('/app/a/b');
+    const tree = createTree('/app/a/b');
     const zxid = tree.remove('/app/a/b');
     tree.zxid += 1n;
     tree.remove('/app/a');
@@ -306,11 +276,11 @@ describe('a recursive delete among the writes, deletes and recreations of other 
 
   /** Deletes `/app/a`, and returns the data and the counter that each znode had at its first delete. */
   function play([before, during, after]: [Actions, Actions, Actions]) {
-    const tree = new LoggedTree();
+    const tree = createTree();
     const deleted = new Map<string, { data: string | undefined; counter: number }>();
     const deleteLeaf = () => {
       const path = tree.pathsIn('/app/a').at(-1);
-      if (path === undefined) return;
+      if (path === undefined || deleted.has('/app/a')) return;
       if (!deleted.has(path)) deleted.set(path, { data: tree.znodes.text(path), counter: tree.counterOf(path) });
       tree.remove(path);
     };
@@ -326,7 +296,7 @@ describe('a recursive delete among the writes, deletes and recreations of other 
     const { zxid } = tree;
     deleteLeaf();
     act(during);
-    while (tree.has('/app/a')) deleteLeaf();
+    while (tree.has('/app/a') && !deleted.has('/app/a')) deleteLeaf();
     act(after);
     return { tree, deleted, zxid };
   }

@@ -26,7 +26,7 @@ export interface CounterFlagValues {
   readonly 'counter-limit': number;
 }
 
-type CounterOptions = Pick<WriteTreeOptions, 'counters' | 'counterLimit'>;
+export type CounterOptions = Pick<WriteTreeOptions, 'counters' | 'counterLimit'>;
 
 export function counterOptions(flags: CounterFlagValues): CounterOptions {
   return { counters: flags['keep-counters'] ? 'all' : undefined, counterLimit: flags['counter-limit'] };

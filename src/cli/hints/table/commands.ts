@@ -290,7 +290,7 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   hintsFor('containers')('delete remove rm', 'To remove a registration: zkd containers deregister SERVICE/ID'),
   hintsFor('config')(
     'history rollback undo',
-    'To list the changes of all keys, with a command to undo them: zkd znode history /config --recursive',
+    'To list the changes of all keys, with a command that undoes the last one: zkd znode history /config --recursive',
   ),
   hintsFor('', 'config')('confd template', 'zkd config render TEMPLATE --out FILE'),
 ];

@@ -8,8 +8,6 @@ export interface TrackedNode {
   readonly change: NodeChange;
   /** The delete that is to be undone. If the deletion has removed a path twice, the first znode is the original. */
   readonly deleted?: TransactionStamp;
-  /** The zxid at which the deletion has removed the path for the second time. */
-  readonly repeatedAt?: bigint;
   /** The data with which a znode of this name was last created after that delete. */
   readonly recreatedWith?: Buffer;
   /** The highest sequence counter in the merged changes, even if a creation has reset it since. */
@@ -26,14 +24,13 @@ export const TRACKING_RULES: SortRules<TrackedNode> = {
     if (deleted) writer.long(deleted.zxid).long(BigInt(deleted.timeMs));
     writer.bool(recreatedWith !== undefined);
     if (recreatedWith) writer.buffer(recreatedWith);
-    writer.long(node.repeatedAt ?? 0n).int(maxCounterOf(node));
+    writer.int(maxCounterOf(node));
   },
   read(reader) {
     const change = REPLAY_RULES.read(reader);
     const deleted = reader.bool() ? { zxid: reader.long(), timeMs: reader.number() } : undefined;
     const recreatedWith = reader.bool() ? reader.buffer() : undefined;
-    const repeatedAt = reader.long() || undefined;
-    return { path: change.path, change, deleted, repeatedAt, recreatedWith, maxCounter: reader.int() };
+    return { path: change.path, change, deleted, recreatedWith, maxCounter: reader.int() };
   },
   combine(earlier, later) {
     const { path } = earlier;
@@ -43,7 +40,6 @@ export const TRACKING_RULES: SortRules<TrackedNode> = {
       path,
       change: REPLAY_RULES.combine(earlier.change, change),
       maxCounter: Math.max(maxCounterOf(earlier), maxCounterOf(later)),
-      repeatedAt: earlier.deleted ? (earlier.repeatedAt ?? later.deleted?.zxid) : later.repeatedAt,
       deleted: earlier.deleted ?? later.deleted,
       recreatedWith: later.deleted ? later.recreatedWith : (later.recreatedWith ?? earlier.recreatedWith),
     };

@@ -24,8 +24,6 @@ export class DeletionSummary {
   readonly trees: DeletedTree[] = [];
   treeCount = 0;
   nodeCount = 0;
-  /** The first delete of a path that the deletion had already removed once. */
-  firstRepeat: bigint | undefined;
   #current: DeletedTree | undefined;
 
   constructor(private readonly root: string) {}
@@ -41,10 +39,6 @@ export class DeletionSummary {
     this.nodeCount += 1;
     this.#current.count += 1;
     if (zxid < this.#current.firstZxid) this.#current.firstZxid = zxid;
-  }
-
-  addRepeat(zxid: bigint): void {
-    if (this.firstRepeat === undefined || zxid < this.firstRepeat) this.firstRepeat = zxid;
   }
 
   /**

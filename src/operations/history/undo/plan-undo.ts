@@ -3,7 +3,7 @@ import { ZkdError } from '../../../errors.js';
 import { step } from '../../../runtime/step-observer.js';
 import { absolutePath, planUndelete, type UndeletePlan } from '../../../znodes/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
-import { chooseUndo, type UndoChoice } from '../choose-undo.js';
+import { chooseUndo, type UndoChoice } from '../deletions/choose-undo.js';
 import {
   compareToPoint,
   withProgress,
@@ -85,7 +85,7 @@ export function findDeletion(
       observer.warn('The logs start after --since, so they may miss the deletion');
     if (choice?.deletion.mayStartEarlier)
       observer.warn('The deletion may have started earlier, where the logs are missing');
-    if (choice && request.since && compareToPoint(choice.deletion.first, request.since) < 0)
+    if (choice && request.since && compareToPoint(choice.deletion.starts[0], request.since) < 0)
       observer.warn('The deletion started before --since. To undo only its later part, pass a zxid as --before');
     return choice;
   });

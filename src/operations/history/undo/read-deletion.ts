@@ -9,20 +9,23 @@ import {
   type Scratch,
   type TreeRecord,
 } from '../../../znodes/index.js';
+import type { Transaction } from '../../../zookeeper/files/index.js';
+import { OP } from '../../../zookeeper/jute/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import {
-  incompleteDataError,
   loadData,
+  lossHandler,
   readTransactionLogs,
   withProgress,
   type DataSource,
   type LoadedState,
   type ReadContext,
 } from '../../data/index.js';
+import { MAX_PAUSE_MS } from '../deletions/removal.js';
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import { DeletionReplay, type DeletionStart } from './deletion-replay.js';
 import { DeletionSummary } from './deletion-summary.js';
-import { QueueEntries } from './queue-entries.js';
+import { selectDeletes, type OtherDeletes, type SelectedDeletes } from './select-deletes.js';
 
 export interface DeletionRequest {
   /** The root of the tree, as the logs have it. */
@@ -38,7 +41,10 @@ export interface PastDeletion extends PastTree<DeletedRecord> {
   readonly start: DeletionStart | undefined;
   readonly summary: DeletionSummary;
   readonly ephemeralCount: number;
-  readonly omittedEntries?: QueueEntries;
+  /** The number of deleted znodes that the damaged files do not contain. */
+  readonly lostCount: number;
+  /** What the session has deleted in the tree meanwhile. The paths are relative to the root. */
+  readonly others: readonly OtherDeletes[];
 }
 
 /** The records of the result can be read as long as `scratch` is open, even after the source is closed. */
@@ -49,29 +55,20 @@ export async function readDeletion(
 ): Promise<PastDeletion> {
   const { scratch, observer, signal } = context;
   const before = { text: formatHex(zxid), zxid };
-  const state = await loadData(
-    source,
-    { before, acceptDataLoss },
-    () => new DeletionReplay(root, zxid, scratch),
-    context,
-  );
-  const onLoss = (message: string): void => {
-    if (!acceptDataLoss) throw incompleteDataError(message);
-    observer.warn(`The data is damaged or incomplete: ${message}`);
-  };
+  const state = await loadData(source, { before, acceptDataLoss }, () => new DeletionReplay(root, scratch), context);
+  const onLoss = lossHandler(acceptDataLoss, observer);
   const stepName = 'read the deletion';
   const trackedSource = withProgress(source, signal, (note) => observer.update(stepName, note));
   return step(context, stepName, async () => {
-    await followLogs(trackedSource, state, onLoss);
+    const selected = await selectDeletes(trackedSource, root, zxid);
+    if (selected) await followLogs(trackedSource, state, selected, onLoss);
     const { nodes, start, ephemeralCount } = state.visitor;
     const readNodes = await nodes.finish(signal);
-    const facts = { zxid: formatHex(state.zxid), start, ephemeralCount };
-    const selectContext = { scratch, signal, onLoss };
-    const omittedEntries = new QueueEntries(root);
-    const selection = await selectDeleted(omittedEntries.omitFrom(readNodes()), root, selectContext);
-    if (selection.summary.nodeCount > 0) return { ...facts, ...selection, omittedEntries };
-    // If the deletion has nothing but queue entries, those are what the user wants back.
-    return { ...facts, ...(await selectDeleted(readNodes(), root, selectContext)) };
+    const deleted = await keepDeleted(readNodes(), root, { scratch, signal, onLoss });
+    const others = (selected?.others ?? [])
+      .filter(({ area }) => isWithin(root, area))
+      .map((other) => ({ ...other, area: relativePath(root, other.area) }));
+    return { ...deleted, zxid: formatHex(state.zxid), start, ephemeralCount, others };
   });
 }
 
@@ -79,13 +76,24 @@ export async function readDeletion(
 async function followLogs(
   source: DataSource,
   { zxid, visitor: replay }: LoadedState<DeletionReplay>,
+  selected: SelectedDeletes,
   onLoss: (message: string) => void,
 ): Promise<void> {
+  let mayContinue = true;
   for await (const { fault, transactions } of readTransactionLogs(source, zxid)) {
-    if (fault?.kind === 'loss' && !replay.hasEnded) onLoss(`${fault.message}. The deletion may continue there`);
-    for (const transaction of transactions) replay.follow(transaction);
-    if (replay.hasEnded && !replay.start) return;
+    if (fault?.kind === 'loss' && mayContinue) onLoss(`${fault.message}. The deletion may continue there`);
+    for (const transaction of transactions) {
+      replay.follow(transaction, selected);
+      mayContinue &&= !isAfterEnd(transaction, selected);
+    }
   }
+}
+
+function isAfterEnd({ zxid, timeMs, session, type }: Transaction, { first, last }: SelectedDeletes): boolean {
+  if (zxid < last.zxid) return false;
+  // The servers remove each expired znode for its own reason.
+  if (first.session === 0n) return true;
+  return (type === OP.close && session === first.session) || timeMs - last.timeMs > MAX_PAUSE_MS;
 }
 
 interface SelectContext {
@@ -95,21 +103,23 @@ interface SelectContext {
 }
 
 /** Keeps the deleted znodes and their ancestors. `nodes` must be in tree order. */
-async function selectDeleted(
+async function keepDeleted(
   nodes: AsyncIterable<TrackedNode>,
   root: string,
   { scratch, signal, onLoss }: SelectContext,
-): Promise<PastTree<DeletedRecord> & Pick<PastDeletion, 'summary'>> {
+): Promise<PastTree<DeletedRecord> & Pick<PastDeletion, 'summary' | 'lostCount'>> {
   const parents = new Map<string, TreeRecord>();
   const selected = new Spool(scratch, TRACKING_RULES);
   const summary = new DeletionSummary(root);
   /** The znodes of the current branch that are not selected yet. */
   let branch: TrackedNode[] = [];
+  let lostCount = 0;
   for await (const node of nodes) {
     signal.throwIfAborted();
     const { path, change, deleted } = node;
     if (change.type !== 'created') {
       onLoss(`the files do not contain the deleted znode "${path}"`);
+      lostCount += 1;
       continue;
     }
     if (!isWithin(root, path)) {
@@ -120,12 +130,11 @@ async function selectDeleted(
     if (!deleted) continue;
     for (const needed of branch.splice(0)) selected.add(needed);
     summary.add(path, change.createdMs, deleted);
-    if (node.repeatedAt !== undefined) summary.addRepeat(node.repeatedAt);
   }
   async function* readRecords(): AsyncGenerator<DeletedRecord, void, undefined> {
     for await (const node of selected) yield toRecord(root, node);
   }
-  return { parents, summary, readRecords };
+  return { parents, summary, lostCount, readRecords };
 }
 
 function toRecord(root: string, { path, change, deleted, recreatedWith }: TrackedNode): DeletedRecord {

@@ -1,6 +1,6 @@
 /** Reads the latest changes of a znode with the states before and after each, and the trees deleted below it. */
 import { readDeclaration, type DeclaredOwner } from '../../../servers/sessions/index.js';
-import { absolutePath, COUNTER_CHILD_NAME, isWithin, relativePath } from '../../../znodes/index.js';
+import { absolutePath, isWithin, relativePath } from '../../../znodes/index.js';
 import { copyData, type AclEntry } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import {
@@ -12,6 +12,7 @@ import {
   zxidIn,
   type LoggedChange,
   type Transaction,
+  type TransactionHeader,
 } from '../../../zookeeper/files/index.js';
 import {
   listSnapshots,
@@ -20,16 +21,17 @@ import {
   type DataSource,
   type LogFault,
 } from '../../data/index.js';
+import { findStarts } from '../deletions/find-starts.js';
+import { RemovalFinder } from '../deletions/removal-finder.js';
+import type { Removal } from '../deletions/removal.js';
+import { groupIntoTrees } from '../deletions/steps.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
-import { DeletedTrees } from './deleted-trees.js';
 import { PastState, type SnapshotState, type Transition } from './past-state.js';
 
 export interface PastChange extends Transition, Pick<HistoryEntry, 'type' | 'path' | 'cause' | 'declared'> {
   readonly zxid: bigint;
   /** The index of the change in its transaction. */
   readonly index: number;
-  /** Orders all changes of one result. */
-  readonly position: number;
   readonly timeMs: number;
   readonly session: bigint;
   /** The number of znodes in a deleted tree. It is 0 for other changes. */
@@ -57,67 +59,92 @@ interface Segment {
 /** The limit for the znode's own changes, and separately for deleted trees, so that neither displaces the other. */
 const MAX_CHANGES = 100;
 
+const newestFirst = (a: PastChange, b: PastChange): number => Number(b.zxid - a.zxid) || b.index - a.index;
+
 class ChangeCollector {
   readonly #own: PastChange[] = [];
-  readonly #deleted = new DeletedTrees<PastChange>(MAX_CHANGES);
-  readonly #ephemerals = new Set<string>();
+  /** The roots of the deleted trees below the znode. */
+  #deleted: PastChange[] = [];
+  /** The sizes of the deleted trees whose root is the znode itself, by the zxid of that delete. */
+  readonly #ownSizes = new Map<bigint, number>();
+  readonly #finder: RemovalFinder;
   readonly #declared = new Map<bigint, DeclaredOwner>();
-  #position = 0;
-  #ownCount = 0;
+  #isEphemeral = false;
+  #isTruncated = false;
 
-  constructor(private readonly path: string) {}
+  constructor(private readonly path: string) {
+    this.#finder = new RemovalFinder({ root: path, onRemoval: this.#addRemoval.bind(this) });
+  }
 
   collect(transaction: Transaction, state: PastState): void {
     const { session, zxid, type } = transaction;
-    for (const [index, change] of changesOf(transaction).entries()) {
+    const changes = changesOf(transaction);
+    for (const [index, change] of changes.entries()) {
       const isEphemeral = change.type === 'created' && change.owner !== null;
       const declared = isEphemeral && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
       const transition = state.apply(change, zxid);
-      if (!isWithin(this.path, change.path)) continue;
-      if (isEphemeral) this.#ephemerals.add(change.path);
-      if (transition) this.#addOwn({ ...this.#describe(transaction, change, index), ...transition });
-      else if (change.type === 'deleted') this.#addDeleted(transaction, change, index);
-      if (change.type === 'deleted') this.#ephemerals.delete(change.path);
+      if (!transition) continue;
+      this.#isEphemeral ||= isEphemeral || type === OP.close;
+      this.#addOwn({ ...this.#describe(transaction, change, index), ...transition, isEphemeral: this.#isEphemeral });
+      if (change.type === 'deleted') this.#isEphemeral = false;
     }
+    this.#finder.add(transaction, changes);
     if (type === OP.close) this.#declared.delete(session);
   }
 
   finish(): Pick<Versions, 'changes' | 'isTruncated'> {
-    const changes = [...this.#own, ...this.#deleted.finish()].sort((a, b) => b.position - a.position);
-    return { changes, isTruncated: this.#deleted.isTruncated || this.#ownCount > MAX_CHANGES };
+    this.#finder.finish();
+    this.#keepLatestDeleted();
+    const own = this.#own.map((change) =>
+      change.type === 'deleted' ? { ...change, deletedCount: this.#ownSizes.get(change.zxid) ?? 1 } : change,
+    );
+    return { changes: [...own, ...this.#deleted].sort(newestFirst), isTruncated: this.#isTruncated };
   }
 
   #addOwn(change: PastChange): void {
-    this.#ownCount += 1;
     this.#own.push(change);
-    if (this.#own.length > MAX_CHANGES) this.#own.shift();
+    if (this.#own.length <= MAX_CHANGES) return;
+    this.#own.shift();
+    this.#isTruncated = true;
   }
 
-  /** Adds a deleted descendant, unless it was a lock or another znode that is meant to disappear. */
-  #addDeleted(transaction: Transaction, change: LoggedChange, index: number): void {
-    const { path } = change;
-    const isByServer = transaction.type === OP.close || transaction.type === OP.deleteContainer;
-    if (isByServer || this.#ephemerals.has(path) || path.endsWith(`/${COUNTER_CHILD_NAME}`)) return;
-    const described = this.#describe(transaction, change, index);
-    this.#deleted.add(path, transaction, described.deletedCount, described);
+  /** Lists each tree once. The deletes before the most likely start are listed separately. */
+  #addRemoval(removal: Removal): void {
+    const [count] = findStarts(removal).counts;
+    const { deletes } = removal;
+    for (const tree of [deletes.slice(0, count), deletes.slice(count)].flatMap(groupIntoTrees)) {
+      const { transaction, path, index } = tree.root;
+      if (path === this.path) {
+        if (tree.count > 1) this.#ownSizes.set(transaction.zxid, tree.count);
+        continue;
+      }
+      this.#deleted.push({
+        ...this.#describe(transaction, { type: 'deleted', path }, index),
+        deletedCount: tree.count,
+      });
+      if (this.#deleted.length >= 2 * MAX_CHANGES) this.#keepLatestDeleted();
+    }
   }
 
-  #describe(transaction: Transaction, { type, path }: LoggedChange, index: number): PastChange {
+  #keepLatestDeleted(): void {
+    this.#isTruncated ||= this.#deleted.length > MAX_CHANGES;
+    this.#deleted = this.#deleted.sort(newestFirst).slice(0, MAX_CHANGES);
+  }
+
+  #describe(transaction: TransactionHeader, { type, path }: LoggedChange, index: number): PastChange {
     const { zxid, timeMs, session } = transaction;
-    this.#position += 1;
     return {
       type,
       path,
       zxid,
       index,
-      position: this.#position,
       timeMs,
       session,
       cause: CAUSES.get(transaction.type) ?? null,
       declared: this.#declared.get(session) ?? null,
-      deletedCount: type === 'deleted' ? this.#deleted.absorb(path, transaction) : 0,
-      isEphemeral: transaction.type === OP.close || this.#ephemerals.has(path),
+      deletedCount: 0,
+      isEphemeral: false,
     };
   }
 }
@@ -164,12 +191,12 @@ export class VersionReader {
 
   /** Fills in what existed before a segment from its earliest intact snapshot, if it has one. */
   async #resolve(source: DataSource, { state, first, lastZxid }: Segment, isFirst: boolean): Promise<void> {
-    const newestFirst = await listSnapshots(source);
-    const previous = newestFirst.find((name) => zxidIn(name) < first.zxid);
+    const snapshots = await listSnapshots(source);
+    const previous = snapshots.find((name) => zxidIn(name) < first.zxid);
     const followsPrevious =
       isFirst && previous !== undefined && checkContinuity(zxidIn(previous), first.zxid) !== 'gap';
     const oldest = followsPrevious ? zxidIn(previous) : first.zxid - 1n;
-    for (const name of newestFirst.toReversed()) {
+    for (const name of snapshots.toReversed()) {
       if (zxidIn(name) < oldest || zxidIn(name) > lastZxid) continue;
       const snapshot = await readFromAnyMember(() => this.#readSnapshot(source, name));
       if (!snapshot || snapshot.maxZxid > lastZxid) continue;

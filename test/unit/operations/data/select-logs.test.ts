@@ -1,7 +1,7 @@
 /** A history that skips old logs says the same as one that has all transactions in a single log. */
 import { describe, expect, it } from 'vitest';
 import { findCutoff } from '../../../../src/operations/data/find-cutoff.js';
-import { chooseUndo, findUndoPoint, History } from '../../../../src/operations/history/index.js';
+import { chooseUndo, findDeletionOf, History } from '../../../../src/operations/history/index.js';
 import type { DataSource, LogPoint } from '../../../../src/operations/data/index.js';
 import { formatLog, type NewTransaction } from '../../../../src/zookeeper/files/transaction-log.js';
 import { RESERVE_BYTES, snapshotOf, sourceWith, START_MS, stepsOf, type Step } from '../../../support/data-files.js';
@@ -127,7 +127,7 @@ describe.each(['zxid', 'time'])('a period that is selected by %s', (kind) => {
 describe('the undo point of a tree', () => {
   it('is the start of a long deletion, and needs no older logs', async () => {
     const { split, readLogs, lastZxid } = build([...deleteSlowly('a'), admin.delete('/app')]);
-    expect(await findUndoPoint(split, '/app', lastZxid)).toBe(7n);
+    expect(await findDeletionOf(split, '/app', lastZxid)).toMatchObject({ first: { zxid: 7n } });
     expect(readLogs).not.toContain('log.1');
   });
 });

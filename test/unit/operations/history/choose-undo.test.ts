@@ -15,8 +15,8 @@ const build = (jobs = JOBS): Step[] => ['/app/jobs', ...jobs].map((path) => app.
 const remove = (paths: readonly string[], by = admin): Step[] => paths.map((path) => by.delete(path));
 const churn = (...paths: string[]): Step[] => paths.flatMap((path) => [app.create(path), app.delete(path)]);
 
-/** A step, a pause in milliseconds, the expected restore point, a lost transaction, or the start of the period. */
-type Item = Step | number | 'here' | 'gap' | 'since';
+/** A step, a pause in milliseconds, or an event. `here` is the expected restore point. */
+type Item = Step | number | 'here' | 'gap' | 'election' | 'since';
 
 /** Returns the advice, with the zxid after `here` replaced by HERE. */
 async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
@@ -27,6 +27,7 @@ async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
   for (const item of [app.open(), admin.open(), other.open(), ...items]) {
     if (typeof item === 'number') timeMs += item;
     else if (typeof item === 'object') transactions.push({ ...item, zxid: zxid++, timeMs });
+    else if (item === 'election') zxid = (1n << 32n) + 1n;
     else if (item === 'gap') zxid += 1n;
     else marks.set(item, `0x${zxid.toString(16)}`);
   }
@@ -51,7 +52,8 @@ describe('the suggested restore', () => {
     ['the application creates and deletes znodes', [...churn('/app/s'), 'here', ...START, ...churn('/app/t'), ...REST]],
     ['the application continues afterwards', ['here', ...START, ...REST, ...churn('/app/t')]],
     ['the application recreates a part', ['here', ...START, ...REST, ...build(JOBS.slice(3))]],
-    ['an election interrupts it', ['here', ...START, 30_000, ...REST]],
+    ['an election interrupts it', ['here', ...START, 'election', 90_000, ...REST]],
+    ['a request is slow', ['here', ...START, 2000, ...REST]],
     ['--since starts in the middle of it', ['here', ...START, 'since', ...REST]],
     ['the session deleted something an hour earlier', [admin.delete('/app/old'), HOUR, 'here', ...START, ...REST]],
     ['the tree was deleted and rebuilt before', [...START, ...REST, 61_000, ...build(), 'here', ...START, ...REST]],
@@ -97,6 +99,11 @@ describe('the suggested restore', () => {
     ],
     ['another session deletes a part meanwhile', [...build(), 'here', ...START, other.delete('/app/old'), ...REST]],
     ['the session pauses for minutes', [...build(), 'here', ...START, 120_000, ...REST]],
+    [
+      'the session has deleted a znode seconds before',
+      [...build(), admin.delete('/app/old'), 10_000, 'here', ...START, ...REST],
+    ],
+    ['the session writes to the tree meanwhile', [...build(), 'here', ...START, admin.set('/app/jobs', 'x'), ...REST]],
     ['a smaller deletion follows', [...build(), ...START, ...REST, HOUR, 'here', other.delete('/app/config')]],
     [
       'a restored znode is deleted again',

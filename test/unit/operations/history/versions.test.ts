@@ -1,6 +1,6 @@
 /** The versions of a znode and the deleted trees below it, as they are read from snapshots and logs. */
 import { describe, expect, it } from 'vitest';
-import { findUndoPoint, VersionReader } from '../../../../src/operations/history/index.js';
+import { findDeletionOf, VersionReader } from '../../../../src/operations/history/index.js';
 import { showValue } from '../../../../src/ui/past-changes.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
 import { logOf, snapshotOf, sourceWith, stepsOf, type Files, type Step } from '../../../support/data-files.js';
@@ -104,6 +104,7 @@ describe('the undo point of a deleted tree', () => {
   it('is the start of its own deletion, even if the session has deleted a larger tree there before', async () => {
     const large = [create('/t'), create('/t/a'), create('/t/b'), remove('/t/a'), remove('/t/b'), remove('/t')];
     const source = sourceWith(filesOf([...large, create('/t'), create('/t/c'), remove('/t/c'), remove('/t')]));
-    expect([await findUndoPoint(source, '/t', 6n), await findUndoPoint(source, '/t', 10n)]).toEqual([4n, 9n]);
+    const deletions = [await findDeletionOf(source, '/t', 6n), await findDeletionOf(source, '/t', 10n)];
+    expect(deletions).toMatchObject([{ starts: [{ zxid: 4n }] }, { starts: [{ zxid: 9n }] }]);
   });
 });

@@ -1,9 +1,8 @@
 /** Decides which deletion a user probably wants to undo, or finds that this is unclear. Pure. */
-import { isWithin } from '../../znodes/index.js';
-import type { Deletion } from './deletions.js';
+import { isWithin } from '../../../znodes/index.js';
+import type { Deletion } from './deletion-list.js';
+import { RETRY_WINDOW_MS } from './removal.js';
 
-/** A deletion that ends at most this long before another starts may be a first attempt to delete the same znodes. */
-export const RETRY_WINDOW_MS = 600_000;
 /** A session with at least this many separate deletions of single znodes is considered a normal application. */
 const MIN_ROUTINE_DELETIONS = 3;
 const MAX_ALTERNATIVES = 2;
@@ -22,14 +21,14 @@ export interface UndoChoice {
  * deletions look like the routine work of an application.
  */
 export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefined {
-  const unusual = deletions.filter((candidate) => !isRoutine(candidate, deletions));
+  const unusual = leaveOutRoutine(deletions);
   const deletion = unusual
     .filter(({ isListed }) => isListed)
-    .sort((a, b) => a.best.existingCount - b.best.existingCount)
+    .sort((a, b) => a.starts[0].count - b.starts[0].count)
     .at(-1);
   if (!deletion) return undefined;
   // A recursive delete that was interrupted inside a queue looks like a consumer that processes a backlog.
-  const backlogs = deletions.filter((candidate) => isBacklog(candidate) && candidate.last.zxid < deletion.first.zxid);
+  const backlogs = deletions.filter((candidate) => candidate.isBacklog && candidate.last.zxid < deletion.first.zxid);
   const others = deletions.filter(
     (candidate) => candidate !== deletion && (unusual.includes(candidate) || backlogs.includes(candidate)),
   );
@@ -45,18 +44,16 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
 
 /** Returns whether only the user can say which deletion to undo, or where it has started. */
 export const isUnclear = ({ deletion, alternatives }: UndoChoice): boolean =>
-  alternatives.length > 0 || deletion.best !== deletion.first;
+  alternatives.length > 0 || deletion.starts.length > 1;
 
-/** Recognizes the consumer of a queue, and an application that keeps creating and deleting znodes. */
-function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
-  if (deletion.isTree) return false;
-  if (deletion.isSequential || 2 * deletion.best.existingCount <= deletion.count) return true;
-  if (deletion.count > 1) return false;
-  const singleDeletions = all.filter(({ session, count }) => session === deletion.session && count === 1);
-  return singleDeletions.length >= MIN_ROUTINE_DELETIONS;
+function leaveOutRoutine(deletions: readonly Deletion[]): Deletion[] {
+  const isSingle = ({ first, isTree }: Deletion): boolean => first.count === 1 && !isTree;
+  const singleCounts = new Map<bigint, number>();
+  for (const { session } of deletions.filter(isSingle)) singleCounts.set(session, (singleCounts.get(session) ?? 0) + 1);
+  const isHabit = (deletion: Deletion): boolean =>
+    isSingle(deletion) && (singleCounts.get(deletion.session) ?? 0) >= MIN_ROUTINE_DELETIONS;
+  return deletions.filter((deletion) => !deletion.isRoutine && !isHabit(deletion));
 }
-
-export const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.existingCount === count;
 
 function isAlternative(other: Deletion, chosen: Deletion): boolean {
   // A session that only deletes its own znodes is unrelated to the mistake of another session.
@@ -65,9 +62,10 @@ function isAlternative(other: Deletion, chosen: Deletion): boolean {
     // Before the period, only a first attempt to delete the same tree matters.
     if (!other.isListed && !isWithin(chosen.lastPath, other.lastPath)) return false;
     const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_WINDOW_MS;
+    const isOtherTree = other.isTree && !isWithin(other.lastPath, chosen.lastPath);
     // If the chosen deletion removed only znodes that are newer than the other deletion, the tree was rebuilt between
     // the two deletions.
-    return isRecent && chosen.oldestZxid < other.last.zxid;
+    return isRecent && (isOtherTree || chosen.oldestZxid < other.last.zxid);
   }
   // The deleted tree has come back, so the chosen deletion may already have been undone.
   if (isWithin(chosen.lastPath, other.lastPath)) return true;

@@ -1,0 +1,90 @@
+/** Finds the latest change of data and that of ACLs in a tree, for `history` to suggest their undo. Pure. */
+import { commonAncestor, isTemporaryAcl, isWithin } from '../../../znodes/index.js';
+import { parentPath } from '../../../zookeeper/index.js';
+import { OP, toAcl } from '../../../zookeeper/jute/index.js';
+import type { LoggedChange, Transaction } from '../../../zookeeper/files/index.js';
+import type { TransactionStamp } from '../../data/index.js';
+import { continuesChange, toWrite, type Write } from './group-changes.js';
+
+export interface ChangeSummary {
+  readonly kind: 'data' | 'acl';
+  readonly session: bigint;
+  readonly first: TransactionStamp;
+  /** The smallest tree that has all changed znodes, and that existed before the change. */
+  area: string;
+  /** The number of writes. */
+  count: number;
+}
+
+interface OpenChange {
+  readonly summary: ChangeSummary;
+  last: Write;
+  /** Whether it has replaced something. Mere creations and deletes have other commands. */
+  hasOverwritten: boolean;
+  isRequested: boolean;
+}
+
+export class LatestChanges {
+  readonly #latest = new Map<ChangeSummary['kind'], ChangeSummary>();
+  readonly #open = new Map<bigint, OpenChange>();
+  /** The znodes that zkd has created with a temporary ACL. Their final ACL is no change that a user has made. */
+  readonly #unfinished = new Set<string>();
+
+  /** The changes, the oldest first. */
+  get all(): ChangeSummary[] {
+    return [...this.#latest.values()].sort((a, b) => Number(a.first.zxid - b.first.zxid));
+  }
+
+  /**
+   * `changes` are all those of the transaction, and `relevant` those that an undo in the tree would revert.
+   * `isRequested` tells whether the history lists any of them.
+   */
+  add(
+    transaction: Transaction,
+    changes: readonly LoggedChange[],
+    relevant: readonly LoggedChange[],
+    isRequested: boolean,
+  ): void {
+    if (transaction.type === OP.close) return void this.#open.delete(transaction.session);
+    const written = relevant.filter((change) => !this.#isOwnBookkeeping(change));
+    if (written.length === 0) return;
+    const open = this.#continueOrStart(toWrite(transaction), written);
+    const { summary } = open;
+    for (const change of written) summary.area = commonAncestor(summary.area, areaOf(change));
+    summary.count += written.length;
+    // zkd also sets the state of a configuration root, outside the tree, if it only adds or removes keys.
+    open.hasOverwritten ||= changes.some(({ type }) => type === 'changed' || type === 'acl');
+    open.isRequested ||= isRequested;
+    if (open.hasOverwritten && open.isRequested) this.#latest.set(summary.kind, summary);
+  }
+
+  #isOwnBookkeeping(change: LoggedChange): boolean {
+    const isTemporary = 'acl' in change && change.acl.length > 1 && isTemporaryAcl(toAcl(change.acl));
+    if (isTemporary) this.#unfinished.add(change.path);
+    return isTemporary || (change.type === 'acl' && this.#unfinished.delete(change.path));
+  }
+
+  #continueOrStart(write: Write, [change]: readonly LoggedChange[]): OpenChange {
+    const current = this.#open.get(write.session);
+    if (current && continuesChange(current.last, write)) {
+      current.last = write;
+      return current;
+    }
+    const kind = write.type === OP.setAcl ? 'acl' : 'data';
+    const summary = { kind, session: write.session, first: write, area: change?.path ?? '/', count: 0 } as const;
+    const open = { summary, last: write, hasOverwritten: false, isRequested: false };
+    this.#open.set(write.session, open);
+    return open;
+  }
+}
+
+const areaOf = ({ type, path }: LoggedChange): string => (type === 'created' ? (parentPath(path) ?? '/') : path);
+
+/** zkd keeps the revisions of configuration roots here, which must never go back. */
+const OWN_STATE = '/zkd';
+
+/** Returns whether the undo of a change in the tree at `root` covers this znode. Both paths include the chroot. */
+export function isUndoable(root: string, path: string, chroot: string): boolean {
+  const ownState = chroot === '/' ? OWN_STATE : `${chroot}${OWN_STATE}`;
+  return isWithin(root, path) && (!isWithin(ownState, path) || isWithin(ownState, root));
+}

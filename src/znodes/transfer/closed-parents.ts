@@ -1,0 +1,39 @@
+/** Finds the existing znodes below which the session cannot create children. It changes nothing. */
+import { hasReason } from '../../errors.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
+import { joinPath, OPEN_ACL, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { concernsNodeOnly } from '../tree/failures.js';
+import { comparePaths } from '../tree/tree-path.js';
+import { CONCURRENCY } from '../tree/walk.js';
+import { readCurrentNode } from './read-current.js';
+import { allowsEverybody } from './temporary-acl.js';
+
+export interface ClosedParent {
+  readonly path: string;
+  readonly reason: 'denied' | 'ephemeral';
+}
+
+export async function findClosedParents(session: ZooKeeperSession, paths: Iterable<string>): Promise<ClosedParent[]> {
+  const closed: ClosedParent[] = [];
+  await forEachConcurrently([...paths], CONCURRENCY, async (path) => {
+    const parent = await readCurrentNode(session, path);
+    if (!parent) return;
+    if (parent.kind === 'ephemeral') closed.push({ path, reason: 'ephemeral' });
+    else if (session.isSuperUser || allowsEverybody(parent.acl ?? [], 'create')) return;
+    else if (await isDenied(session, path)) closed.push({ path, reason: 'denied' });
+  });
+  return closed.sort((a, b) => comparePaths(a.path, b.path));
+}
+
+/** Only the servers know whom an ACL entry matches. A transaction that creates the same child twice always fails. */
+async function isDenied(session: ZooKeeperSession, parent: string): Promise<boolean> {
+  const path = joinPath(parent, 'zkd-probe');
+  const create: TransactionStep = { kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL };
+  try {
+    await session.transact([create, create]);
+    return false;
+  } catch (error) {
+    if (!concernsNodeOnly(error)) throw error;
+    return hasReason(error, 'no-auth');
+  }
+}
