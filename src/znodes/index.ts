@@ -54,6 +54,7 @@ export {
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
 export { planUnwrite, type SkippedNode, type UnwritePlan, type WrittenNode } from './transfer/unwrite-plan.js';
+export { hasSequenceNumber } from './transfer/implied-counter.js';
 export { isTemporaryAcl } from './transfer/temporary-acl.js';
 export { Spool } from './spool/spool.js';
 export type { PastRecord, PastTree } from './transfer/compare-past.js';

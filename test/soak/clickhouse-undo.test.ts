@@ -134,9 +134,14 @@ it.each(['/clickhouse/dropped1', '/clickhouse'])('a DROP TABLE is undone exactly
 it('a deleteall is undone exactly, and the replicas continue', async () => {
   await deleteCompletely('deleted', await runTable('deleted'));
   const deletes = await listDeletesOfZkCli('/clickhouse/deleted');
-  expect(await runZkd(...(await expectExactPlan('/clickhouse/deleted', deletes)))).toMatchObject({ exitCode: 0 });
+  const undo = await expectExactPlan('/clickhouse/deleted', deletes);
+  expect(await runZkd(...undo)).toMatchObject({ exitCode: 0 });
   await expectRestored(deletes);
   await expectReplication('deleted');
+  // The replicas clean up restored znodes, which a second run must not bring back.
+  onTestFinished(keepInserting(replicas, 'deleted'));
+  await expect.poll(async () => (await runZkd(...undo, '--dry-run')).stderr, POLL).toContain('Already restored once');
+  expect((await runZkd(...undo)).stdout).toContain('nothing to do');
 });
 
 it('a deleteall that the replicas have interrupted is undone exactly, and they continue', async () => {

@@ -52,8 +52,10 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   }
 
   /** Prints the sequence counters that were raised, and warns about those that stay too low. */
-  protected reportCounters(counters: CounterReport, isPlan = this.isDryRun): void {
-    for (const line of describeRaisedCounters(counters, isPlan)) this.output.printInfo(line);
+  protected reportCounters(counters: CounterReport, isPlan = false): void {
+    const verb = isPlan ? 'Will raise' : 'Raised';
+    for (const line of describeRaisedCounters(counters, this.isDryRun ? 'Would raise' : verb))
+      this.output.printInfo(line);
     for (const warning of counterWarnings(counters)) this.output.printWarning(warning);
   }
 

@@ -6,13 +6,11 @@ const MAX_LISTED_COUNTERS = 3;
 
 const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
 
-export function describeRaisedCounters(report: CounterReport, isPlan: boolean): string[] {
+export function describeRaisedCounters(report: CounterReport, verb: 'Would raise' | 'Will raise' | 'Raised'): string[] {
   if (report.raised === 0) return [];
   const list = listCounters(report, 'raised', ({ found, expected }) => `from ${found} to ${expected}`);
   const cost = describeCost(report.logBytes.raised + report.logBytes.overtaken);
-  return isPlan
-    ? [`Would raise the sequence counter of ${list}. In total, that writes ${cost}`]
-    : [`Raised the sequence counter of ${list}. In total, that wrote ${cost}`];
+  return [`${verb} the sequence counter of ${list}. In total, that ${verb === 'Raised' ? 'wrote' : 'writes'} ${cost}`];
 }
 
 /** Returns the warnings about sequence counters. Parent znodes with the same problem share one warning. */

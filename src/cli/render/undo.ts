@@ -62,11 +62,14 @@ export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, 
 
 /** Returns a command for each point at which the deletion may have started, the most likely one first. */
 export function describeStarts(deletion: Deletion, restore: RestoreArguments): Suggestion[] {
-  return deletion.starts.map((point) => {
+  const { starts, first } = deletion;
+  return starts.map((point, index) => {
     if (!point.isRestorable) return `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-    const part =
-      point.count === deletion.first.count ? 'it' : `only the last ${point.count}, from ${formatTime(point)}`;
-    return advice`    to undo ${part}: ${undoCommand(restore, point.zxid, ...flagsFor(deletion))}`;
+    const command = undoCommand(restore, point.zxid, ...flagsFor(deletion));
+    if (starts.length === 1) return advice`    to undo it: ${command}`;
+    const part = point.count === first.count ? `all ${point.count}` : `the last ${point.count}`;
+    const rank = index === 0 ? ' (most likely)' : '';
+    return advice`    to undo ${part}, from ${formatTime(point)}${rank}: ${command}`;
   });
 }
 

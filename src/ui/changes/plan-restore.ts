@@ -80,7 +80,7 @@ export async function planRestore(path: string, id: string, context: PlanContext
     lines: linesOfWrite(plan),
     notes: [
       'Ephemeral znodes, versions and times do not come back.',
-      ...[...describeExceptions(plan), ...describeRaisedCounters(counters, true)].map((note) => `${note}.`),
+      ...[...describeExceptions(plan), ...describeRaisedCounters(counters, 'Will raise')].map((note) => `${note}.`),
     ],
     command,
     async apply() {

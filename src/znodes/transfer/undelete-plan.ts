@@ -5,7 +5,6 @@ import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
 import { findClosedParents, type ClosedParent } from './closed-parents.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
-import { hasSequenceNumber } from './implied-counter.js';
 import { readCurrentNode } from './read-current.js';
 import type { TreeRecord } from './record-format.js';
 import { planWrites, sparingOthers, type PlanOptions, type RevertPlan } from './revert-plan.js';
@@ -16,7 +15,7 @@ import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 export interface DeletedRecord extends PastRecord {
   /** The zxid of the delete. It is undefined for an ancestor, which is created only if it is missing. */
   readonly deletedAt: string | undefined;
-  /** Whether the znode was later created again with the same data. */
+  /** Whether an earlier undo has brought the znode back. */
   readonly wasRestored: boolean;
 }
 
@@ -93,7 +92,7 @@ async function* selectWrites(
     consumed = consumed.filter((other) => isWithin(other.path, path));
     if (current) {
       yield* keepExisting(pair, current, later);
-    } else if (past.wasRestored && (consumed.length > 0 || isDistinctive(pair))) {
+    } else if (past.wasRestored) {
       consumed.push(pair);
       later.consumedCount += 1;
     } else {
@@ -104,9 +103,6 @@ async function* selectWrites(
     }
   }
 }
-
-/** Applications create empty parents all the time, so finding one again does not show that it was restored. */
-const isDistinctive = ({ path, past }: NodePair): boolean => Boolean(past.data?.length) || hasSequenceNumber(path);
 
 /** Records how an existing znode differs, and yields it if its counter or its temporary ACL may need work. */
 function* keepExisting(

@@ -251,7 +251,7 @@ describe('znode restore', () => {
     const argv = [path, '--from-dir', await writeFolder(inFolder(`counter-${counter}`), files)];
     world.znodes.remove('/app');
     const { stderr } = await world.run('restore', argv);
-    expect(stderr.includes('Would raise the sequence counter')).toBe(counter > 1);
+    expect(stderr.includes('Will raise the sequence counter')).toBe(counter > 1);
     await world.run('restore', [...argv, '--yes']);
     const session = await openFakeSession(world.znodes);
     const next = await session.create('/app/n-', Buffer.alloc(0), { mode: 'persistent-sequential' });

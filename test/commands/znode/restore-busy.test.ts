@@ -87,6 +87,7 @@ describe('a tree that an application removes in the session of its clean-up', ()
 
   it.each<[string, (tree: LoggedTree) => void, ((tree: LoggedTree) => (index: number) => void)?]>([
     ['only a pause follows the clean-up', (tree) => (tree.timeMs += 1000)],
+    ['the removal follows the clean-up at once', () => undefined],
     ['the removal follows a write at once', (tree) => tree.put(`${TABLE}/host`, 'last')],
     [
       'another thread keeps writing to the tree',
@@ -102,6 +103,31 @@ describe('a tree that an application removes in the session of its clean-up', ()
     expect([offered.includes(zxid), offered.length <= 5]).toEqual([true, true]);
     await tree.undo(zxid, TABLE);
     expect(tree.pathsIn(TABLE)).toEqual(existing);
+  });
+
+  it('has its true start first among the candidates if the application has cleaned up only once', async () => {
+    const tree = createBusyTree({ rounds: 1 });
+    tree.timeMs += 400;
+    const zxid = drop(tree, tree.pathsIn(TABLE).toReversed());
+    expect((await listOffered(tree, TABLE))[0]).toBe(zxid);
+  });
+
+  it.each([0, 1, 3])('comes back whole if it stops halfway, with a queue after %i other znodes', async (position) => {
+    const others = ['/app/a', '/app/b', '/app/c'];
+    const tree = createTree(...others);
+    const fill = (count: number): string[] =>
+      Array.from({ length: count }, () => {
+        const path = `/app/q/e-${String(tree.counterOf('/app/q')).padStart(10, '0')}`;
+        tree.put(path, 'x');
+        return path;
+      });
+    for (let round = 0; round < 6; round += 1) drop(tree, fill(20));
+    const paths = others.toSpliced(position, 0, ...fill(50));
+    tree.timeMs += 5000;
+    const zxid = drop(tree, paths);
+    expect(await listOffered(tree, '/app')).toContain(zxid);
+    await tree.undo(zxid);
+    expect(paths.filter(tree.has)).toEqual(paths);
   });
 
   it('has its true start among the candidates if the session only consumes what another one creates', async () => {

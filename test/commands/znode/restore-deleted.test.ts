@@ -181,6 +181,20 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app/a')).toEqual(['/app/a', '/app/a/parent', '/app/a/parent/child']);
   });
 
+  it.each(['with data', 'without data'])('does not restore an empty znode twice, in a tree %s', async (kind) => {
+    const tree = createTree();
+    const paths = ['/app/parts', '/app/parts/a', '/app/parts/a/sum', '/app/parts/b', '/app/parts/c'];
+    const putAll = (client: typeof app): void => {
+      for (const path of paths) tree.put(path, kind === 'with data' && path.endsWith('sum') ? 'x' : '', client);
+    };
+    putAll(app);
+    const zxid = tree.remove('/app/parts');
+    putAll(other);
+    for (const path of ['/app/parts/a', '/app/parts/b']) tree.remove(path, app);
+    expect(await tree.undo(zxid)).toMatchObject({ exitCode: 0 });
+    expect(tree.pathsIn('/app/parts')).toEqual(['/app/parts', '/app/parts/c']);
+  });
+
   it('takes a tree that one session has deleted twice for two deletions', async () => {
     const tree = createTree('/app/a/b');
     tree.remove('/app/a');

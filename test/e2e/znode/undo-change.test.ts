@@ -94,6 +94,17 @@ it('a recursive change of ACLs is undone, but not later data', async () => {
   expect(acls).toEqual([OPEN_ACL, READ_WRITE, OPEN_ACL]);
 });
 
+it('a change of ACLs just before a recursive one in the same session stays', async () => {
+  const paths = ['/both', '/both/a', '/both/b'];
+  for (const path of paths) await session.create(path, Buffer.alloc(0));
+  await session.setAcl('/both/b', READ_WRITE);
+  for (const path of paths) await session.setAcl(path, parseAcl('world:anyone:ra'));
+  await run(...(await findUndo('/both', 'ACLs')));
+  await session.sync('/');
+  const acls = await Promise.all(paths.map(async (path) => (await session.getAcl(path)).acl));
+  expect(acls).toEqual([OPEN_ACL, OPEN_ACL, READ_WRITE]);
+});
+
 it('a config apply is undone with its new and its pruned keys, but not a later key', async () => {
   await apply('shop', { pool: '10', old: 'kept', other: 'same' });
   await apply('shop', { pool: '0', other: 'same', added: '1' });

@@ -1,7 +1,7 @@
 /** Groups the transactions of a session into the changes that a user makes with one command. Pure. */
-import { epochOf } from '../../../zookeeper/index.js';
-import { OP } from '../../../zookeeper/jute/index.js';
-import type { Transaction, TransactionHeader } from '../../../zookeeper/files/index.js';
+import { epochOf, formatAclEntry } from '../../../zookeeper/index.js';
+import { OP, toAcl } from '../../../zookeeper/jute/index.js';
+import type { LoggedChange, Transaction, TransactionHeader } from '../../../zookeeper/files/index.js';
 import { KIB } from '../../../runtime/bytes.js';
 import { LONG_PAUSE_MS } from '../deletions/clean-up.js';
 import { RETRY_WINDOW_MS } from '../deletions/removal.js';
@@ -12,20 +12,24 @@ const SPLIT_BYTES = 64 * KIB;
 /** A transaction without its content. */
 export interface Write extends TransactionHeader {
   readonly sizeBytes: number;
+  /** The ACL that it sets, as text. A recursive change gives all znodes the same one. */
+  readonly acl: string | undefined;
 }
 
-export const toWrite = ({ zxid, timeMs, session, type, bytes }: Transaction): Write => ({
-  zxid,
-  timeMs,
-  session,
-  type,
-  sizeBytes: bytes.length,
-});
+export function toWrite({ zxid, timeMs, session, type, bytes }: Transaction, [change]: readonly LoggedChange[]): Write {
+  const acl = change?.type === 'acl' && type === OP.setAcl ? toAcl(change.acl).map(formatAclEntry).join() : undefined;
+  return { zxid, timeMs, session, type, sizeBytes: bytes.length, acl };
+}
+
+/** Returns whether a change may still continue at the time of a transaction. */
+export function isInTime(previous: Write, { zxid, timeMs }: TransactionHeader): boolean {
+  const hasElection = epochOf(previous.zxid) !== epochOf(zxid);
+  return timeMs - previous.timeMs <= (hasElection ? RETRY_WINDOW_MS : LONG_PAUSE_MS);
+}
 
 /** Returns whether `next` continues the change of `previous`, which is its session's last write to the tree. */
 export function continuesChange(previous: Write, next: Write): boolean {
-  const hasElection = epochOf(previous.zxid) !== epochOf(next.zxid);
-  if (next.timeMs - previous.timeMs > (hasElection ? RETRY_WINDOW_MS : LONG_PAUSE_MS)) return false;
-  if (previous.type !== next.type) return false;
-  return next.type === OP.setAcl || (next.type === OP.multi && previous.sizeBytes + next.sizeBytes > SPLIT_BYTES);
+  if (previous.type !== next.type || !isInTime(previous, next)) return false;
+  if (next.type === OP.setAcl) return previous.acl === next.acl;
+  return next.type === OP.multi && previous.sizeBytes + next.sizeBytes > SPLIT_BYTES;
 }

@@ -6,6 +6,9 @@ import type { LoggedChange, Transaction } from '../../../zookeeper/files/index.j
 import type { TransactionStamp } from '../../data/index.js';
 import { continuesChange, toWrite, type Write } from './group-changes.js';
 
+/** zkd keeps the revisions of configuration roots here, which must never go back. */
+const OWN_STATE = '/zkd';
+
 export interface ChangeSummary {
   readonly kind: 'data' | 'acl';
   readonly session: bigint;
@@ -48,14 +51,22 @@ export class LatestChanges {
     if (transaction.type === OP.close) return void this.#open.delete(transaction.session);
     const written = relevant.filter((change) => !this.#isOwnBookkeeping(change));
     if (written.length === 0) return;
-    const open = this.#continueOrStart(toWrite(transaction), written);
+    for (const change of written) if (change.type === 'deleted') this.#forgetChangesOf(change.path);
+    const open = this.#continueOrStart(toWrite(transaction, written), written);
     const { summary } = open;
     for (const change of written) summary.area = commonAncestor(summary.area, areaOf(change));
     summary.count += written.length;
-    // zkd also sets the state of a configuration root, outside the tree, if it only adds or removes keys.
-    open.hasOverwritten ||= changes.some(({ type }) => type === 'changed' || type === 'acl');
+    // A `config apply` that only adds or removes keys also writes the state of its root, outside the tree.
+    open.hasOverwritten ||= changes.some(
+      ({ type, path }) => type === 'changed' || type === 'acl' || path.includes(`${OWN_STATE}/config/`),
+    );
     open.isRequested ||= isRequested;
     if (open.hasOverwritten && open.isRequested) this.#latest.set(summary.kind, summary);
+  }
+
+  /** Nothing is left of a change in a tree that has been deleted since. */
+  #forgetChangesOf(deleted: string): void {
+    for (const [kind, { area }] of this.#latest) if (area === deleted) this.#latest.delete(kind);
   }
 
   #isOwnBookkeeping(change: LoggedChange): boolean {
@@ -79,9 +90,6 @@ export class LatestChanges {
 }
 
 const areaOf = ({ type, path }: LoggedChange): string => (type === 'created' ? (parentPath(path) ?? '/') : path);
-
-/** zkd keeps the revisions of configuration roots here, which must never go back. */
-const OWN_STATE = '/zkd';
 
 /** Returns whether the undo of a change in the tree at `root` covers this znode. Both paths include the chroot. */
 export function isUndoable(root: string, path: string, chroot: string): boolean {

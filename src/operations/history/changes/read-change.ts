@@ -5,7 +5,7 @@ import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import { changesOf, type LoggedChange, type Transaction } from '../../../zookeeper/files/index.js';
 import { readTransactionLogs, type DataSource } from '../../data/index.js';
 import { isTransient } from '../deletions/removal-finder.js';
-import { continuesChange, toWrite, type Write } from './group-changes.js';
+import { continuesChange, isInTime, toWrite, type Write } from './group-changes.js';
 import { isUndoable } from './latest-changes.js';
 
 interface ChangeRequest {
@@ -42,21 +42,16 @@ class ChangeReader implements PastWrites {
 
   /** Returns false once the change has ended. */
   add(transaction: Transaction): boolean {
-    const write = toWrite(transaction);
     const last = this.#last;
-    if (!last) {
-      if (write.zxid !== this.request.zxid) return false;
-      this.first = write;
-      this.#record(write, this.#selectChanges(transaction));
-      return write.type === OP.setAcl || write.type === OP.multi;
-    }
-    const mayContinue = continuesChange(last, { ...write, type: last.type, sizeBytes: Infinity });
-    if (!mayContinue || write.session !== last.session) return mayContinue;
+    if (last ? !isInTime(last, transaction) : transaction.zxid !== this.request.zxid) return false;
+    if (last && transaction.session !== last.session) return true;
     const changes = this.#selectChanges(transaction);
-    if (changes.length === 0) return write.type !== OP.close;
-    if (!continuesChange(last, write)) return false;
+    const write = toWrite(transaction, changes);
+    if (last && changes.length === 0) return write.type !== OP.close;
+    if (last && !continuesChange(last, write)) return false;
+    this.first ??= write;
     this.#record(write, changes);
-    return true;
+    return write.type === OP.setAcl || write.type === OP.multi;
   }
 
   #selectChanges(transaction: Transaction): LoggedChange[] {

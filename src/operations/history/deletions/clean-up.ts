@@ -23,6 +23,10 @@ class UsualSize {
     this.#largest = size > largest.size ? { burst, size } : largest;
   }
 
+  isRecord(burst: Burst): boolean {
+    return this.#largest?.burst === burst && this.#largest.size > this.#secondLargest;
+  }
+
   isUsual(burst: Burst): boolean {
     return this.#largest?.burst !== burst || this.#largest.size < UNUSUAL_FACTOR * this.#secondLargest;
   }
@@ -51,6 +55,11 @@ export class Burst {
   get isCleanUp(): boolean {
     const { rounds, smallestTree, burstSizes, treeSizes } = this.parent;
     return rounds >= Math.max(MIN_ROUNDS, smallestTree) && burstSizes.isUsual(this) && treeSizes.isUsual(this);
+  }
+
+  /** Whether it is larger than all other bursts below its parent. */
+  get isLargest(): boolean {
+    return this.parent.burstSizes.isRecord(this);
   }
 
   addTree(size: number): void {

@@ -108,8 +108,8 @@ export class DeletionList {
     return this.#interruptions.some(({ zxid, timeMs }) => zxid >= first.zxid && timeMs - last.timeMs <= MAX_PAUSE_MS);
   }
 
-  #addRemoval(removal: Removal, isByApplication: boolean): void {
-    this.#deletions.push({ ...this.#describe(removal), isByApplication });
+  #addRemoval(removal: Removal): void {
+    this.#deletions.push(this.#describe(removal));
     if (this.#deletions.length < 2 * MAX_DELETIONS) return;
     const sorted = this.#sorted();
     const older = sorted.slice(0, -MAX_DELETIONS).filter(({ isListed, isRoutine }) => isListed && !isRoutine);
@@ -117,12 +117,13 @@ export class DeletionList {
     this.#deletions = [...largest, ...sorted.slice(-MAX_DELETIONS)];
   }
 
-  #describe(removal: Removal): Omit<Deletion, 'isInterrupted' | 'isByApplication'> {
+  #describe(removal: Removal): Omit<Deletion, 'isInterrupted'> {
     const { deletes, last, generations } = removal;
     const { session, zxid, timeMs } = last.transaction;
     const { counts, hasTurnover } = findStarts(removal);
     const [likeliest, ...others] = counts;
     const first = this.#pointAt(removal, deletes.length);
+    const toPoint = (count: number): UndoPoint => (count === first.count ? first : this.#pointAt(removal, count));
     const trees = groupIntoTrees(deletes);
     const isTree = trees.some(({ root, count }) => count > 1 || root.path === this.root);
     const isRepeated = trees.every(({ root }) => isCleanUp(root, this.root));
@@ -131,13 +132,14 @@ export class DeletionList {
     const resumption = this.#resumptionBefore(first.zxid);
     return {
       session,
-      starts: [this.#pointAt(removal, likeliest), ...others.map((count) => this.#pointAt(removal, count))],
+      starts: [toPoint(likeliest), ...others.map(toPoint)],
       first,
       last: { zxid, timeMs },
       lastPath: last.path,
       isTree,
       isRoutine: isRepeated || isQueue || (hasTurnover && !hasMainTree),
       isBacklog: deletes.length > 1 && generations.length === 0 && !isRepeated,
+      isByApplication: removal.session.isApplication,
       isOwn: deletes.every(({ isOwn }) => isOwn),
       oldestZxid: deletes.reduce(
         (oldest, { createdZxid }) => (createdZxid < oldest ? createdZxid : oldest),

@@ -7,10 +7,12 @@ import { CleanUpTracker } from './clean-up.js';
 import { RecentMap } from './recent-map.js';
 import { MAX_PAUSE_MS, type Removal } from './removal.js';
 import { splitRemovals } from './split-removals.js';
-import { isDelete, zxidOf, type Delete, type Step } from './steps.js';
+import { zxidOf, type Delete, type Step } from './steps.js';
 
 /** If a session has this many steps in memory, its finished removals are reported. */
 const MIN_STEP_LIMIT = 5000;
+/** The steps of an unfinished removal are examined again each time that they have grown by this factor. */
+const STEP_LIMIT_GROWTH = 4;
 
 /** The ephemeral znodes in the snapshot at `zxid`. They stand in for creations in logs that were not read. */
 export interface OldEphemerals {
@@ -21,8 +23,8 @@ export interface OldEphemerals {
 interface FinderOptions {
   /** The root of the tree, as the logs have it. */
   readonly root: string;
-  /** `isByApplication` tells whether the session has also written to the tree. The calls have no particular order. */
-  readonly onRemoval: (removal: Removal, isByApplication: boolean) => void;
+  /** The calls have no particular order. */
+  readonly onRemoval: (removal: Removal) => void;
   readonly oldEphemerals?: OldEphemerals;
   /** If set, only the removals of the session with this transaction are reported, and only from there on. */
   readonly startZxid?: bigint;
@@ -148,25 +150,31 @@ export class RemovalFinder {
     const state = this.#sessions.get(session);
     if (!state || state.steps.length < state.stepLimit) return;
     this.#report(state, timeMs - MAX_PAUSE_MS);
-    state.stepLimit = Math.max(MIN_STEP_LIMIT, 2 * state.steps.length);
+    state.stepLimit = Math.max(MIN_STEP_LIMIT, STEP_LIMIT_GROWTH * state.steps.length);
   }
 
   /** Reports the removals that have ended before a time, and forgets their steps. */
   #report(state: SessionState, beforeMs: number): void {
     const { root, startZxid, onRemoval } = this.options;
-    const reported = new Set<bigint>();
+    const reported: Removal[] = [];
     let firstKept: bigint | undefined;
-    for (const removal of splitRemovals(state.steps, { root, isStartKnown: startZxid !== undefined })) {
+    const options = { root, isApplication: state.hasWritten, isStartKnown: startZxid !== undefined };
+    for (const removal of splitRemovals(state.steps, options)) {
       const { zxid } = removal.first.transaction;
       if (removal.last.transaction.timeMs >= beforeMs) {
         if (firstKept === undefined || zxid < firstKept) firstKept = zxid;
         continue;
       }
-      onRemoval(removal, state.hasWritten);
-      for (const { transaction } of removal.deletes) reported.add(transaction.zxid);
+      onRemoval(removal);
+      reported.push(removal);
     }
-    const isKept = (step: Step): boolean =>
-      firstKept !== undefined && zxidOf(step) >= firstKept && !(isDelete(step) && reported.has(zxidOf(step)));
-    state.steps = state.steps.filter(isKept);
+    state.steps = firstKept === undefined ? [] : keepSteps(state.steps, firstKept, reported);
   }
+}
+
+/** Keeps the steps from a zxid on, except for the deletes of the reported removals. */
+function keepSteps(steps: readonly Step[], from: bigint, reported: readonly Removal[]): Step[] {
+  const overlapping = reported.filter(({ last }) => last.transaction.zxid >= from);
+  const reportedSteps = new Set<Step>(overlapping.flatMap(({ deletes }) => deletes));
+  return steps.filter((step) => zxidOf(step) >= from && !reportedSteps.has(step));
 }

@@ -5,7 +5,7 @@
  * tree. The logs do not show where one starts, so each break in that shape is a possible start.
  */
 import { commonAncestor, isWithin } from '../../../znodes/index.js';
-import { epochOf } from '../../../zookeeper/index.js';
+import { epochOf, parentPath } from '../../../zookeeper/index.js';
 import { LONG_PAUSE_MS, SHORT_PAUSE_MS } from './clean-up.js';
 import type { Activity, Delete } from './steps.js';
 
@@ -15,8 +15,8 @@ export const MAX_PAUSE_MS = 60_000;
 export const RETRY_WINDOW_MS = 600_000;
 /** An interval is a pause only if it is this many times as long as the average. */
 const PAUSE_FACTOR = 4;
-/** An application that does nothing else between its clean-up and a removal waits at least this long. */
-const IDLE_PAUSE_MS = 200;
+/** An application that waits between its clean-up and a removal does so for at least this long. */
+export const IDLE_PAUSE_MS = 200;
 /** An unclear removal is followed through this many rounds of clean-up. */
 const MAX_CLEAN_UPS = 3;
 /** It is also followed until its znodes have been replaced this often, which is more than a client retries. */
@@ -27,8 +27,15 @@ export interface Break {
   /** The number of deletes after this point. */
   readonly count: number;
   readonly pauseMs: number;
-  /** Whether more than a pause suggests that the earlier deletes are something else. */
+  /** Whether the earlier deletes look like something else. */
   readonly isLikely: boolean;
+}
+
+export interface SessionFacts {
+  /** Whether the session has also written to the tree. Then its earlier deletes may be its usual work. */
+  readonly isApplication: boolean;
+  /** Whether the caller has no deletes from before the start, so that the search needs no limit. */
+  readonly isStartKnown: boolean;
 }
 
 /** What lies between an earlier delete and the removal. */
@@ -40,7 +47,7 @@ interface Interval {
 
 export class Removal {
   /** The deletes, from the latest to the earliest. */
-  readonly deletes: Delete[];
+  readonly deletes: Delete[] = [];
   readonly breaks: Break[] = [];
   /** For each point after which one of the deleted znodes was created, the number of deletes after it. */
   readonly generations: number[] = [];
@@ -49,27 +56,24 @@ export class Removal {
   /** The common ancestor of all deleted znodes. */
   #area: string;
   /** The number of `activities` that are later than the first delete. */
-  #activityCount: number;
-  #newestCreation: bigint;
+  #activityCount = 0;
+  #newestCreation = 0n;
   /** The intervals between the transactions, without pauses and elections. */
   readonly #intervals = { count: 0, totalMs: 0 };
+  /** The parents of the deleted znodes. They are kept only for an application. */
+  readonly #parents = new Set<string>();
   #hasPassedActivity = false;
   #cleanUpCount = 0;
 
-  /**
-   * `activities` has what the session has done, from the latest on, and grows as the caller goes backwards. With
-   * `isStartKnown`, the caller has no deletes from before the start, so the search needs no limit.
-   */
+  /** `activities` has what the session has done, from the latest on, and grows as the caller goes backwards. */
   constructor(
     readonly last: Delete,
     private readonly activities: readonly Activity[],
-    private readonly isStartKnown: boolean,
+    readonly session: SessionFacts,
   ) {
-    this.deletes = [last];
     this.#first = last;
     this.#area = last.path;
-    this.#activityCount = activities.length;
-    this.#newestCreation = last.createdZxid;
+    this.#add(last);
   }
 
   get first(): Delete {
@@ -90,7 +94,7 @@ export class Removal {
     const interval = this.#measure(step, root);
     const isTooOld = interval.durationMs > RETRY_WINDOW_MS && !interval.hasElection;
     this.hasEnded ||= isTooOld || step.path === root || this.#followsCleanUp(step, interval);
-    return this.#addEarlier(step, interval);
+    return this.#addEarlier(step, interval, this.#isRevisit(step));
   }
 
   /** Adds the earlier delete of another tree if the session has gone straight from one to the other. */
@@ -98,7 +102,12 @@ export class Removal {
     const interval = this.#measure(step, commonAncestor(this.#area, step.path));
     const maxPauseMs = interval.hasElection ? RETRY_WINDOW_MS : MAX_PAUSE_MS;
     if (interval.hasActivity || interval.durationMs > maxPauseMs) return false;
-    return this.#addEarlier(step, interval);
+    const entersCleanUp = step.burst.isCleanUp && !this.#first.burst.isCleanUp && !this.last.burst.isCleanUp;
+    return this.#addEarlier(step, interval, entersCleanUp);
+  }
+
+  get #knowsPace(): boolean {
+    return this.#intervals.count > 1;
   }
 
   #measure({ transaction }: Delete, area: string): Interval {
@@ -114,49 +123,58 @@ export class Removal {
     if (hasElection && durationMs <= RETRY_WINDOW_MS) return false;
     const { count, totalMs } = this.#intervals;
     if (durationMs * count < PAUSE_FACTOR * totalMs) return false;
-    if (!burst.isCleanUp) return durationMs > LONG_PAUSE_MS;
-    return durationMs > (hasActivity ? SHORT_PAUSE_MS : IDLE_PAUSE_MS);
+    if (hasActivity) return durationMs > SHORT_PAUSE_MS;
+    return durationMs > (burst.isCleanUp || this.session.isApplication ? IDLE_PAUSE_MS : LONG_PAUSE_MS);
+  }
+
+  /** Returns whether the session has left the parent after this delete, and returned for more of its children. */
+  #isRevisit({ path }: Delete): boolean {
+    const parent = parentPath(path) ?? '/';
+    return this.#parents.has(parent) && !isWithin(parent, this.#first.path);
   }
 
   /** Returns whether the session was still using and cleaning up the tree at this delete, and stopped afterwards. */
   #followsCleanUp(step: Delete, interval: Interval): boolean {
     if (!step.burst.isCleanUp || !interval.hasActivity || !this.#isPause(step, interval)) return false;
-    if (!this.#hasPassedActivity) return true;
-    // Another thread has written to the tree during the removal, so this may be just a slow request.
+    if (!this.#hasPassedActivity && this.#knowsPace) return true;
+    // This may be just a slow request, while another thread writes to the tree.
     this.#cleanUpCount += 1;
-    return this.#cleanUpCount >= MAX_CLEAN_UPS && !this.isStartKnown;
+    return this.#cleanUpCount >= MAX_CLEAN_UPS && !this.session.isStartKnown;
   }
 
-  #addEarlier(step: Delete, interval: Interval): boolean {
+  /** `changesShape` tells whether the order or the kind of the deletes changes here. */
+  #addEarlier(step: Delete, interval: Interval, changesShape: boolean): boolean {
     const isOlderGeneration = step.transaction.zxid < this.#newestCreation;
-    this.hasEnded ||= isOlderGeneration && this.generations.length >= MAX_GENERATIONS && !this.isStartKnown;
+    this.hasEnded ||= isOlderGeneration && this.generations.length >= MAX_GENERATIONS && !this.session.isStartKnown;
     if (this.hasEnded) return false;
     if (isOlderGeneration) {
       this.generations.push(this.deletes.length);
       this.#newestCreation = 0n;
     }
-    const { durationMs, hasActivity, hasElection } = interval;
-    const isLastActivity = hasActivity && !this.#hasPassedActivity;
-    this.#hasPassedActivity ||= hasActivity;
-    if (isLastActivity || this.#isPause(step, interval))
-      this.breaks.push({
-        count: this.deletes.length,
-        pauseMs: durationMs,
-        isLikely: hasActivity || step.burst.isCleanUp,
-      });
-    else if (!hasElection) this.#addInterval(durationMs);
+    this.#recordInterval(step, interval, changesShape);
     this.#add(step);
     return true;
   }
 
-  #addInterval(durationMs: number): void {
-    this.#intervals.count += 1;
-    this.#intervals.totalMs += durationMs;
+  #recordInterval(step: Delete, interval: Interval, changesShape: boolean): void {
+    const { durationMs, hasActivity, hasElection } = interval;
+    const isPause = this.#isPause(step, interval);
+    const isLastActivity = hasActivity && !this.#hasPassedActivity;
+    this.#hasPassedActivity ||= hasActivity;
+    if (isPause || isLastActivity || changesShape) {
+      const hasStopped = isPause && hasActivity && this.#knowsPace;
+      const isLikely = step.burst.isCleanUp ? !step.burst.isLargest || isPause : hasStopped || changesShape;
+      this.breaks.push({ count: this.deletes.length, pauseMs: durationMs, isLikely });
+    } else if (!hasElection) {
+      this.#intervals.count += 1;
+      this.#intervals.totalMs += durationMs;
+    }
   }
 
   #add(step: Delete): void {
     this.deletes.push(step);
     this.#first = step;
+    if (this.session.isApplication) this.#parents.add(parentPath(step.path) ?? '/');
     this.#area = commonAncestor(this.#area, step.path);
     this.#activityCount = this.activities.length;
     if (step.createdZxid > this.#newestCreation) this.#newestCreation = step.createdZxid;

@@ -1,25 +1,54 @@
 /** Splits the deletes of one session into removals, going backwards from its last delete. Pure. */
 import { parentPath } from '../../../zookeeper/index.js';
-import { Removal } from './removal.js';
-import { isDelete, type Activity, type Delete, type Step } from './steps.js';
+import { SHORT_PAUSE_MS, type Burst } from './clean-up.js';
+import { Removal, type SessionFacts } from './removal.js';
+import { groupIntoTrees, isDelete, type Activity, type Delete, type Step } from './steps.js';
 
-interface SplitOptions {
+interface SplitOptions extends SessionFacts {
   /** The root of the tree that the user has named. Its delete is never a clean-up. */
   readonly root: string;
-  readonly isStartKnown: boolean;
 }
 
 /** Returns the removals, sorted from the latest to the earliest by their last deletes. */
 export function splitRemovals(steps: readonly Step[], options: SplitOptions): Removal[] {
-  const splitter = new Splitter(options);
-  for (const step of steps.toReversed()) splitter.add(step);
-  return splitter.removals;
+  const removals = new Splitter(options, new Set()).split(steps);
+  const adjoining = findAdjoiningCleanUps(steps, removals, options.root);
+  return adjoining.size === 0 ? removals : new Splitter(options, adjoining).split(steps);
+}
+
+/**
+ * Finds the bursts that look like a clean-up, but may be part of the removal next to them. A recursive delete that
+ * stops halfway leaves the parents, so its deletes below some of them look like the application's own.
+ */
+function findAdjoiningCleanUps(steps: readonly Step[], removals: readonly Removal[], root: string): Set<Burst> {
+  const unusual = removals.filter(({ last }) => !isCleanUp(last, root));
+  const adjoining = new Set<Burst>();
+  if (unusual.length === 0 || unusual.length === removals.length) return adjoining;
+  const firstDeletes = new Set(unusual.map(({ first }) => first));
+  const inForests = new Set(unusual.flatMap(({ deletes }) => (groupIntoTrees(deletes).length > 1 ? deletes : [])));
+  const byEnds = new Map<Delete, Burst>();
+  for (const { first, last } of removals.filter((removal) => isCleanUp(removal.last, root))) {
+    byEnds.set(first, last.burst);
+    byEnds.set(last, last.burst);
+  }
+  for (const [index, later] of steps.entries()) {
+    const earlier = steps[index - 1];
+    if (!earlier || !isDelete(earlier) || !isDelete(later)) continue;
+    if (later.transaction.timeMs - earlier.transaction.timeMs > SHORT_PAUSE_MS) continue;
+    const before = byEnds.get(earlier);
+    const after = byEnds.get(later);
+    // This only adds a possible start. Elsewhere, the user has no choice, so the burst has to stand out.
+    if (before && firstDeletes.has(later)) adjoining.add(before);
+    if (before?.isLargest && inForests.has(later)) adjoining.add(before);
+    if (after?.isLargest && inForests.has(earlier)) adjoining.add(after);
+  }
+  return adjoining;
 }
 
 export const isCleanUp = ({ path, burst }: Delete, root: string): boolean => path !== root && burst.isCleanUp;
 
 class Splitter {
-  readonly removals: Removal[] = [];
+  readonly #removals: Removal[] = [];
   readonly #activities: Activity[] = [];
   /** The removals by the roots of their trees. */
   readonly #byRoot = new Map<string, Removal>();
@@ -27,11 +56,17 @@ class Splitter {
   readonly #current: { cleanUp?: Removal; other?: Removal } = {};
   #previous: Removal | undefined;
 
-  constructor(private readonly options: SplitOptions) {}
+  constructor(
+    private readonly options: SplitOptions,
+    private readonly adjoining: ReadonlySet<Burst>,
+  ) {}
 
-  add(step: Step): void {
-    if (isDelete(step)) this.#previous = this.#addDelete(step);
-    else this.#activities.push(step);
+  split(steps: readonly Step[]): Removal[] {
+    for (const step of steps.toReversed()) {
+      if (isDelete(step)) this.#previous = this.#addDelete(step);
+      else this.#activities.push(step);
+    }
+    return this.#removals;
   }
 
   #addDelete(step: Delete): Removal {
@@ -43,7 +78,7 @@ class Splitter {
       return previous;
     }
     if (tree?.removal.addDescendant(step, tree.root)) return tree.removal;
-    const kind = isCleanUp(step, this.options.root) ? 'cleanUp' : 'other';
+    const kind = isCleanUp(step, this.options.root) && !this.adjoining.has(step.burst) ? 'cleanUp' : 'other';
     const current = this.#current[kind];
     const removal = current?.addTree(step) ? current : this.#start(step);
     this.#current[kind] = removal;
@@ -61,8 +96,8 @@ class Splitter {
   }
 
   #start(step: Delete): Removal {
-    const removal = new Removal(step, this.#activities, this.options.isStartKnown);
-    this.removals.push(removal);
+    const removal = new Removal(step, this.#activities, this.options);
+    this.#removals.push(removal);
     return removal;
   }
 }

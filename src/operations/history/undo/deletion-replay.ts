@@ -62,7 +62,7 @@ export class DeletionReplay implements DataVisitor {
       if (zxid > last.zxid) this.#add(parentCounterChange(change));
       else if (change.type === 'deleted' && isSelected) this.#recordDelete(transaction, change);
       else this.visit(change);
-      this.#recordRecreation(change);
+      this.#recordRecreation(session, change);
     }
   }
 
@@ -73,11 +73,11 @@ export class DeletionReplay implements DataVisitor {
     else this.nodes.add({ path, change: noChange(path), deleted: { zxid, timeMs } });
   }
 
-  #recordRecreation(change: LoggedChange): void {
+  #recordRecreation(session: bigint, change: LoggedChange): void {
     const { path } = change;
     if (change.type !== 'created' || change.owner !== null) return;
     if (isWithin(this.root, path))
-      this.nodes.add({ path, change: noChange(path), recreatedWith: copyData(change.data) });
+      this.nodes.add({ path, change: noChange(path), recreations: [{ session, data: copyData(change.data) }] });
   }
 
   #add(change: NodeChange | undefined): void {

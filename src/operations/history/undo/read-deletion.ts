@@ -25,6 +25,7 @@ import { MAX_PAUSE_MS } from '../deletions/removal.js';
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import { DeletionReplay, type DeletionStart } from './deletion-replay.js';
 import { DeletionSummary } from './deletion-summary.js';
+import { EarlierUndo } from './earlier-undo.js';
 import { selectDeletes, type OtherDeletes, type SelectedDeletes } from './select-deletes.js';
 
 export interface DeletionRequest {
@@ -111,6 +112,7 @@ async function keepDeleted(
   const parents = new Map<string, TreeRecord>();
   const selected = new Spool(scratch, TRACKING_RULES);
   const summary = new DeletionSummary(root);
+  const earlierUndo = new EarlierUndo();
   /** The znodes of the current branch that are not selected yet. */
   let branch: TrackedNode[] = [];
   let lostCount = 0;
@@ -130,16 +132,16 @@ async function keepDeleted(
     if (!deleted) continue;
     for (const needed of branch.splice(0)) selected.add(needed);
     summary.add(path, change.createdMs, deleted);
+    earlierUndo.add(node);
   }
   async function* readRecords(): AsyncGenerator<DeletedRecord, void, undefined> {
-    for await (const node of selected) yield toRecord(root, node);
+    for await (const node of selected) yield toRecord(root, node, earlierUndo.hasRestored(node));
   }
   return { parents, summary, lostCount, readRecords };
 }
 
-function toRecord(root: string, { path, change, deleted, recreatedWith }: TrackedNode): DeletedRecord {
+function toRecord(root: string, { path, change, deleted }: TrackedNode, wasRestored: boolean): DeletedRecord {
   const { record, version } = change;
-  const wasRestored = Boolean(deleted && record.data && recreatedWith?.equals(record.data));
   return {
     ...record,
     path: relativePath(root, path),

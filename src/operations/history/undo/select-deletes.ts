@@ -7,9 +7,8 @@ import {
   type TransactionHeader,
 } from '../../../zookeeper/files/index.js';
 import { findLogStart, readTransactionLogs, type DataSource, type TransactionStamp } from '../../data/index.js';
-import { LONG_PAUSE_MS } from '../deletions/clean-up.js';
 import { RemovalFinder } from '../deletions/removal-finder.js';
-import { MAX_PAUSE_MS, type Removal } from '../deletions/removal.js';
+import { IDLE_PAUSE_MS, MAX_PAUSE_MS, type Removal } from '../deletions/removal.js';
 
 /** Deletes of the same session during or right after the removal, which do not belong to it. */
 export interface OtherDeletes extends TransactionStamp {
@@ -85,7 +84,7 @@ class Selector {
       return { first, last: first, zxids, others: [] };
     for (const { transaction } of removal.deletes) zxids.add(transaction.zxid);
     const last = removal.last.transaction;
-    const others = later.filter((other) => startOf(other).timeMs - last.timeMs <= LONG_PAUSE_MS);
+    const others = later.filter((other) => startOf(other).timeMs - last.timeMs <= IDLE_PAUSE_MS);
     return { first, last, zxids, others: others.map(describeOther) };
   }
 }

@@ -105,6 +105,6 @@ describe('the undo point of a deleted tree', () => {
     const large = [create('/t'), create('/t/a'), create('/t/b'), remove('/t/a'), remove('/t/b'), remove('/t')];
     const source = sourceWith(filesOf([...large, create('/t'), create('/t/c'), remove('/t/c'), remove('/t')]));
     const deletions = [await findDeletionOf(source, '/t', 6n), await findDeletionOf(source, '/t', 10n)];
-    expect(deletions).toMatchObject([{ starts: [{ zxid: 4n }] }, { starts: [{ zxid: 9n }] }]);
+    expect(deletions).toMatchObject([{ starts: [{ zxid: 4n }] }, { first: { zxid: 9n } }]);
   });
 });
