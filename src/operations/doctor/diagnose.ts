@@ -3,6 +3,7 @@ import { checkClientLogs } from './checks/client-logs.js';
 import * as clients from './checks/clients.js';
 import { checkContainers } from './checks/containers.js';
 import { checkCopies } from './checks/copies.js';
+import { checkDisk } from './checks/disk.js';
 import { checkElections, checkSavedElections } from './checks/elections.js';
 import { checkExpiredSessions, checkSavedExpiries } from './checks/expired-sessions.js';
 import { checkSavedSettings, checkSettings } from './checks/settings.js';
@@ -17,7 +18,7 @@ import { checkPersistence } from './checks/persistence.js';
 import { checkPods } from './checks/pods.js';
 import * as tree from './checks/tree.js';
 import * as operations from './checks/operations.js';
-import type { SavedLogs } from './examine-saved-logs.js';
+import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
 import type { CheckFinding } from './conclusion/ranking.js';
@@ -36,7 +37,7 @@ const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
   'same-data': identity.checkSameData,
   elections: checkElections,
   'catch-up': ensemble.checkCatchUp,
-  disk: machine.checkDisk,
+  disk: checkDisk,
   persistence: checkPersistence,
   memory: machine.checkMemory,
   'file-descriptors': machine.checkFileDescriptors,

@@ -2,7 +2,7 @@
 import { EnsembleHistory, type MemberLog, type ProcessEvent } from '../../servers/server-log/elections/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { ServerRuntime } from '../../servers/access/index.js';
-import type { SavedLog } from './examine-saved-logs.js';
+import type { SavedLog } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { metricOf, numericSetting } from './finding.js';
 import type { ServerFacts } from './server-facts.js';

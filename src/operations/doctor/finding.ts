@@ -3,7 +3,8 @@ import type { Facts } from './facts.js';
 import type { MessageGroup } from './message-groups.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
 import type { Unavailable } from '../../servers/access/index.js';
-import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../../zookeeper/index.js';
+import { suggestWhitelist } from './suggest-change.js';
+import { WHITELIST_KEY } from '../../zookeeper/index.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 
 /** The statuses of a check, the worst first. An unknown result never counts as passed. */
@@ -156,73 +157,6 @@ export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit
   const count = numericSetting(server, limit);
   const tickMs = numericSetting(server, 'tickTime');
   return count && tickMs ? count * tickMs : undefined;
-}
-
-export const IN_POD_TEMPLATE = 'In the pod template, or in the values of its chart or operator';
-
-/** Variables of the official image that hold several settings. */
-const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
-
-/**
- * Returns whether the official image would apply the environment variables that `text` mentions. The image ignores
- * `ZOO_*` variables if the user provides a zoo.cfg.
- */
-export function appliesVariables({ runtime, settings }: ServerFacts, text: string): boolean {
-  if (!runtime?.env['ZOO_CONF_DIR'] || runtime.pod) return false;
-  return !settings.has('provided config') || !text.includes('ZOO_');
-}
-
-/**
- * Suggests a change in the form that fits the server: as flags of `cluster up`, as a variable of the official image, or
- * else as the `general` advice.
- */
-export function suggestChange(
-  server: ServerFacts,
-  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
-): Suggestion {
-  const { runtime } = server;
-  const cluster = runtime?.ensemble;
-  if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
-  if (variants.variable === undefined || !runtime) return variants.general;
-  const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
-  // The image of a pod is unknown, so a variable is suggested only if the pod already has it.
-  if (runtime.pod && name in runtime.env && !LIST_VARIABLES.includes(name))
-    return `${IN_POD_TEMPLATE}, set ${variants.variable}`;
-  if (!appliesVariables(server, variants.variable)) return variants.general;
-  // The current value is not shown, because it may contain a password.
-  if (LIST_VARIABLES.includes(name) && runtime.env[name])
-    return `Add ${value} to the container's ${name}, and recreate the container with the same volumes`;
-  return `Recreate the container with the same volumes and options, and with -e ${variants.variable}`;
-}
-
-/** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */
-export const suggestSetting = (
-  server: ServerFacts,
-  key: string,
-  value: string | number,
-  variable = `ZOO_CFG_EXTRA=${key}`,
-): Suggestion =>
-  suggestChange(server, {
-    flags: ['--set', `${key}=${value}`],
-    variable: `${variable}=${value}`,
-    general: `In zoo.cfg, set ${key}=${value}`,
-  });
-
-/** The four-letter words that the doctor uses, and `ruok` for health checks and Solr. */
-const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
-
-/** Suggests a whitelist that keeps the words that are allowed now. */
-export function suggestWhitelist(server: ServerFacts): Suggestion {
-  const { settings, isKeeper } = server;
-  // The current whitelist can be read only through a shell. If `disks` is set, zkd was able to use one.
-  if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
-  const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
-  return suggestSetting(
-    server,
-    WHITELIST_KEY,
-    extendWhitelist(currentWhitelist, REQUIRED_WORDS),
-    'ZOO_4LW_COMMANDS_WHITELIST',
-  );
 }
 
 /** Returns whether the server is known to allow a four-letter word. */

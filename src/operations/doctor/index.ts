@@ -1,8 +1,8 @@
 /** Finds out what is wrong with any ZooKeeper. Commands import only from here. */
 export type { Conclusion } from './conclusion/conclude.js';
 export { createReport, mapAdvice, type CheckResult, type Report } from './report.js';
-export { examine } from './examine.js';
-export { examineSavedLogs } from './examine-saved-logs.js';
+export { examine } from './examine/examine.js';
+export { examineSavedLogs } from './examine/examine-saved-logs.js';
 export type { Facts } from './facts.js';
 export type { MessageGroup } from './message-groups.js';
 export type { ServerFacts } from './server-facts.js';

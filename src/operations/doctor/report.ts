@@ -8,7 +8,7 @@ import { addLastOutage, describeLastOutage, suggestTrace } from './conclusion/pa
 import { isCause, rankFindings, type CheckFinding, type Problem } from './conclusion/ranking.js';
 import { describeSavedState } from './conclusion/saved-state.js';
 import { runChecksWithLogs } from './diagnose.js';
-import type { SavedLogs } from './examine-saved-logs.js';
+import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import type { Finding, Outcome } from './finding.js';
 import { labelOf } from './members.js';

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { examineSavedLogs, type SavedLogs } from '../../../src/operations/doctor/examine-saved-logs.js';
+import { examineSavedLogs, type SavedLogs } from '../../../src/operations/doctor/examine/examine-saved-logs.js';
 
 export const CLIENT_SAMPLES_FOLDER = join(import.meta.dirname, 'client-samples');
 

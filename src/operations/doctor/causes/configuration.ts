@@ -3,7 +3,7 @@ import { isLoopback } from '../../../runtime/loopback.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
-import { appliesVariables } from '../finding.js';
+import { appliesVariables } from '../suggest-change.js';
 import { findActualId, findExpectedId, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { suggestStart } from './container.js';

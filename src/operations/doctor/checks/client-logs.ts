@@ -12,7 +12,7 @@ import { formatCount } from '../../../runtime/text/plural.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { findWindowStart, groupMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
 import type { LogEntry } from '../../../servers/server-log/index.js';
-import type { SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, fail, pass, prefixServerNames, ranked, unknown, warn, type Finding } from '../finding.js';
 import { mergeGroups } from '../message-groups.js';

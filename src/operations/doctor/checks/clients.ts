@@ -11,10 +11,10 @@ import {
   NO_RESPONSE,
   pass,
   numericSetting,
-  suggestSetting,
   warn,
   type Check,
 } from '../finding.js';
+import { suggestSetting } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { bufferLimit, suggestLargerBuffer } from './tree.js';

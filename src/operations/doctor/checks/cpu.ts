@@ -2,7 +2,8 @@
 import { formatCount } from '../../../runtime/text/plural.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CpuFacts, CpuLimit } from '../../../servers/access/index.js';
-import { IN_POD_TEMPLATE, ranked, STALL_SYMPTOMS, warn, type Finding } from '../finding.js';
+import { ranked, STALL_SYMPTOMS, warn, type Finding } from '../finding.js';
+import { IN_POD_TEMPLATE } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 
 const MIN_THROTTLED_SHARE = 0.5;

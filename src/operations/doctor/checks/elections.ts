@@ -5,7 +5,7 @@ import type { Election, Reason } from '../../../servers/server-log/elections/ind
 import { RECENT_LOG_MS } from '../../../servers/server-log/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { joinLiveLogs, joinSavedLogs } from '../ensemble-logs.js';
-import type { SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import {
   checkEachServer,
@@ -14,13 +14,13 @@ import {
   metricOf,
   numericSetting,
   pass,
-  suggestSetting,
   unknown,
   unknownWithoutWord,
   warn,
   type Check,
   type Finding,
 } from '../finding.js';
+import { suggestSetting } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { NEEDS_LEADER_METRICS } from './ensemble.js';

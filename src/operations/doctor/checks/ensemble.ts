@@ -15,13 +15,13 @@ import {
   NO_RESPONSE,
   pass,
   numericSetting,
-  suggestSetting,
   tickLimitMs,
   unknown,
   warn,
   type Check,
   type Finding,
 } from '../finding.js';
+import { suggestSetting } from '../suggest-change.js';
 import { explainOutage, type Explanation } from './log.js';
 import { explainPodOutage } from './pods.js';
 

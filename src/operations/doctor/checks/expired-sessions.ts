@@ -5,7 +5,7 @@ import type { Reason } from '../../../servers/server-log/elections/index.js';
 import { findExpiries, RECENT_LOG_MS, type Expiry } from '../../../servers/server-log/index.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { joinLiveLogs, joinSavedLogs, type EnsembleLogs } from '../ensemble-logs.js';
-import type { SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { isLeader, metricOf, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
 import { asLogged, relativeTo, type TimeFormat } from './age.js';

@@ -9,7 +9,6 @@ import {
   ranked,
   fail,
   pass,
-  appliesVariables,
   combineFindings,
   unknown,
   unknownBecause,
@@ -17,6 +16,7 @@ import {
   type Check,
   type Finding,
 } from '../finding.js';
+import { appliesVariables } from '../suggest-change.js';
 import { findActualId, hasDistinctIds, readMemberLines } from '../members.js';
 import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';

@@ -2,8 +2,6 @@
 import { compareVersions } from '../../../runtime/text/versions.js';
 import { Advice } from '../../../runtime/text/suggestion.js';
 import {
-  suggestWhitelist,
-  suggestChange,
   checkEachServer,
   fail,
   NO_RESPONSE,
@@ -16,6 +14,7 @@ import {
   type Finding,
   type OptionalCheck,
 } from '../finding.js';
+import { suggestWhitelist, suggestChange } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 import type { Certificate } from '../facts.js';
 

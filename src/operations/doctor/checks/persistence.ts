@@ -5,7 +5,7 @@ import type { Facts } from '../facts.js';
 import { checkEachServer, fail, pass, unknown, unknownWithoutAccess, warn, type Finding } from '../finding.js';
 import { isAvailable } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { NO_DISKS } from './machine.js';
+import { NO_DISKS } from './disk.js';
 import { hasQuorumWithout } from './remaining-quorum.js';
 import { suggestResync } from './set-aside.js';
 

@@ -2,17 +2,8 @@
 import { formatCount } from '../../../runtime/text/plural.js';
 import { countToleratedFailures, findIndispensable, isQuorum, type Membership } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
-import {
-  combineFindings,
-  fail,
-  metricOf,
-  pass,
-  suggestChange,
-  unknown,
-  warn,
-  type Check,
-  type Finding,
-} from '../finding.js';
+import { combineFindings, fail, metricOf, pass, unknown, warn, type Check, type Finding } from '../finding.js';
+import { suggestChange } from '../suggest-change.js';
 import { describeCauses, explainFailure, LIST_ALL_MEMBERS, suggestRepairs } from './ensemble.js';
 import { explainOutage } from './log.js';
 import { explainPodOutage } from './pods.js';

@@ -1,7 +1,7 @@
 /** Checks the logs that the user has saved. Pure. */
 import { groupServerMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
 import { joinSavedLogs } from '../ensemble-logs.js';
-import type { SavedLog, SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLog, SavedLogs } from '../examine/examine-saved-logs.js';
 import { prefixServerNames, ranked, combineFindings, unknown, warn, type Finding } from '../finding.js';
 import { mergeGroups } from '../message-groups.js';
 import { asLogged, type TimeFormat } from './age.js';

@@ -2,7 +2,7 @@
 import { compare } from '../../../runtime/compare.js';
 import { readLoggedSettings } from '../../../servers/server-log/index.js';
 import { isWildcardHost, parseServerLine } from '../../../zookeeper/index.js';
-import type { SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';

@@ -3,7 +3,6 @@ import { formatSize } from '../../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
 import {
-  suggestChange,
   fail,
   metricOf,
   unknownWithoutTree,
@@ -14,6 +13,7 @@ import {
   warn,
   type Check,
 } from '../finding.js';
+import { suggestChange } from '../suggest-change.js';
 import { GIB } from '../../../runtime/bytes.js';
 
 /** Returns the lowest `jute.maxbuffer` of the servers. It assumes the default where the setting is unknown. */

@@ -3,7 +3,7 @@ import { formatLogClock } from '../../../runtime/text/log-time.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { EnsembleHistory } from '../../../servers/server-log/elections/index.js';
 import { weighLogFinding } from '../checks/log-significance.js';
-import type { SavedLog, SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLog, SavedLogs } from '../examine/examine-saved-logs.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, type Finding } from '../finding.js';
 import type { PastOutage } from '../read-saved-log.js';
 import { conclude, type Conclusion, type ServerLabel } from './conclude.js';

@@ -1,6 +1,6 @@
 /** Describes in one sentence the state that saved logs show. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
-import type { SavedLogs } from '../examine-saved-logs.js';
+import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { State } from './conclude.js';
 import type { CheckFinding, Problem } from './ranking.js';
 

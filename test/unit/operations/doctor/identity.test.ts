@@ -4,7 +4,7 @@ import {
   checkOneEnsemble,
   checkSameData,
 } from '../../../../src/operations/doctor/checks/identity.js';
-import { confirmOrphans } from '../../../../src/operations/doctor/examine-sessions.js';
+import { confirmOrphans } from '../../../../src/operations/doctor/examine/examine-sessions.js';
 import { NO_RESPONSE, pass } from '../../../../src/operations/doctor/finding.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
 import { diagnose, factsWith, HEALTHY } from '../../../support/doctor-facts.js';

@@ -1,9 +1,9 @@
 /** Reads the ephemeral znodes of all sessions. */
-import { pause } from '../../runtime/async/pause.js';
-import { parseDump, type Address, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { pause } from '../../../runtime/async/pause.js';
+import { parseDump, type Address, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { tryProbe, type ExaminationContext } from './examine-server.js';
-import type { Facts } from './facts.js';
-import { wireBytes } from './survey-tree.js';
+import type { Facts } from '../facts.js';
+import { wireBytes } from '../survey-tree.js';
 
 type Dump = ReturnType<typeof parseDump>;
 

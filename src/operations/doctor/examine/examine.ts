@@ -1,31 +1,31 @@
 /** Collects the facts for the checks. It changes no znode, and queries only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
-import type { ActionContext } from '../../action-context.js';
-import { checkStatus, isInRecord, listUsers, type StatusCheck } from '../../cluster/index.js';
-import { checkExternalServers, unprobedHealth, type Member } from '../../servers/health/index.js';
-import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
-import { hasReason, ZkdError } from '../../errors.js';
-import { findPemBlocks } from '../../runtime/text/pem.js';
-import { cmd } from '../../runtime/text/suggestion.js';
-import { Unavailable } from '../../servers/access/index.js';
+import type { ActionContext } from '../../../action-context.js';
+import { checkStatus, isInRecord, listUsers, type StatusCheck } from '../../../cluster/index.js';
+import { checkExternalServers, unprobedHealth, type Member } from '../../../servers/health/index.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../../../servers/connection/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { findPemBlocks } from '../../../runtime/text/pem.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { Unavailable } from '../../../servers/access/index.js';
 import {
   formatServer,
   parseConnectString,
   type Address,
   type ServerAddress,
   type ServerProbe,
-} from '../../zookeeper/index.js';
+} from '../../../zookeeper/index.js';
 import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
 import { examineFiles } from './examine-files.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
-import type { Certificate, Facts, IdentityFacts, TreeFacts } from './facts.js';
-import { isLeader } from './finding.js';
-import { ProbeSessions } from './probe-sessions.js';
-import type { ServerFacts } from './server-facts.js';
-import { surveyTree } from './survey-tree.js';
+import type { Certificate, Facts, IdentityFacts, TreeFacts } from '../facts.js';
+import { isLeader } from '../finding.js';
+import { ProbeSessions } from '../probe-sessions.js';
+import type { ServerFacts } from '../server-facts.js';
+import { surveyTree } from '../survey-tree.js';
 
 export interface DoctorRequest extends InspectorOptions {
   readonly connection: Connection;

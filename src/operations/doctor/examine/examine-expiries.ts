@@ -1,8 +1,8 @@
 /** Finds the containers or pods whose sessions have expired. */
-import { findClients, hostOf, identifyConnection, type ClientSearch } from '../../servers/sessions/index.js';
-import { selectRecentExpiries } from './checks/expired-sessions.js';
-import { joinLiveLogs } from './ensemble-logs.js';
-import type { ServerFacts } from './server-facts.js';
+import { findClients, hostOf, identifyConnection, type ClientSearch } from '../../../servers/sessions/index.js';
+import { selectRecentExpiries } from '../checks/expired-sessions.js';
+import { joinLiveLogs } from '../ensemble-logs.js';
+import type { ServerFacts } from '../server-facts.js';
 
 /** Returns a text such as `container shop` by session id. */
 export async function nameExpiredClients(

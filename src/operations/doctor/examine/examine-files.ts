@@ -1,20 +1,20 @@
 /** Verifies the files that each running server needs for a restart, and reads those that can show a loss. */
-import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { settleAll } from '../../runtime/async/settle-all.js';
-import { waitAtMost } from '../../runtime/async/wait-at-most.js';
-import { ifAvailable, limitOf, RAISE_TIMEOUT, Unavailable } from '../../servers/access/index.js';
+import { withCleanUp } from '../../../runtime/async/clean-up.js';
+import { settleAll } from '../../../runtime/async/settle-all.js';
+import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
+import { ifAvailable, limitOf, RAISE_TIMEOUT, Unavailable } from '../../../servers/access/index.js';
 import {
   findRestartLoss,
   readCopy,
   type NamedServer,
   type Purpose,
   type ServerCopy,
-} from '../../servers/copies/index.js';
-import { maxZxid } from '../../zookeeper/files/index.js';
-import { isTransaction, type Address } from '../../zookeeper/index.js';
+} from '../../../servers/copies/index.js';
+import { maxZxid } from '../../../zookeeper/files/index.js';
+import { isTransaction, type Address } from '../../../zookeeper/index.js';
 import type { ExaminationContext } from './examine-server.js';
-import { isAvailable, isResponding } from './members.js';
-import type { FileFacts, ServerFacts } from './server-facts.js';
+import { isAvailable, isResponding } from '../members.js';
+import type { FileFacts, ServerFacts } from '../server-facts.js';
 
 /** Someone is waiting for the report, so large files are left unverified. */
 const READ_TIMEOUT_MS = 10_000;

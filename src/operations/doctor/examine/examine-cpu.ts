@@ -1,14 +1,14 @@
 /** Measures the CPU of the servers if one is slow. Throttling without a symptom is no problem. */
-import { ifAvailable, measureCpu } from '../../servers/access/index.js';
-import { checkElections } from './checks/elections.js';
-import { checkWrites } from './checks/ensemble.js';
-import { checkExpiredSessions } from './checks/expired-sessions.js';
-import { checkLoad, checkSlowDisk } from './checks/performance.js';
-import type { Address } from '../../zookeeper/index.js';
+import { ifAvailable, measureCpu } from '../../../servers/access/index.js';
+import { checkElections } from '../checks/elections.js';
+import { checkWrites } from '../checks/ensemble.js';
+import { checkExpiredSessions } from '../checks/expired-sessions.js';
+import { checkLoad, checkSlowDisk } from '../checks/performance.js';
+import type { Address } from '../../../zookeeper/index.js';
 import type { ExaminationContext } from './examine-server.js';
-import type { Facts } from './facts.js';
-import { isAvailable } from './members.js';
-import type { ServerFacts } from './server-facts.js';
+import type { Facts } from '../facts.js';
+import { isAvailable } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
 
 const STALL_CHECKS = [checkWrites, checkLoad, checkSlowDisk, checkElections, checkExpiredSessions];
 const STALL_KINDS = ['slow-fsync', 'jvm-pause', 'sync-timeout', 'init-timeout'];

@@ -1,5 +1,5 @@
 /** Finds servers that follow the leader without being members. */
-import type { StatusCheck } from '../../cluster/index.js';
+import type { StatusCheck } from '../../../cluster/index.js';
 import {
   confirmUnlisted,
   STOP_NON_MEMBER_ADVICE,
@@ -8,11 +8,11 @@ import {
   listNeighbours,
   type LearnerCounts,
   type LearnerSearch,
-} from '../../servers/health/index.js';
-import { parseMonitor, type Address } from '../../zookeeper/index.js';
+} from '../../../servers/health/index.js';
+import { parseMonitor, type Address } from '../../../zookeeper/index.js';
 import { tryProbe, type ExaminationContext } from './examine-server.js';
-import type { NonMemberFacts } from './facts.js';
-import type { ServerFacts } from './server-facts.js';
+import type { NonMemberFacts } from '../facts.js';
+import type { ServerFacts } from '../server-facts.js';
 
 /**
  * Returns the non-members that follow the leader. Returns undefined if the leader's follower counts or its list of

@@ -1,10 +1,10 @@
 /** Reads the log of a server, and finds known problems in it. */
-import type { ServerView } from '../../servers/health/index.js';
-import { Unavailable, type ServerAccess, type ServerRuntime } from '../../servers/access/index.js';
-import { refineFindings } from '../../servers/server-log/catalog/index.js';
-import { analyzeLog, RECENT_LOG_MS, type LogAnalysis } from '../../servers/server-log/index.js';
-import { ignoreError } from '../../runtime/ignore-error.js';
-import { toLogTime } from '../../runtime/text/log-time.js';
+import type { ServerView } from '../../../servers/health/index.js';
+import { Unavailable, type ServerAccess, type ServerRuntime } from '../../../servers/access/index.js';
+import { refineFindings } from '../../../servers/server-log/catalog/index.js';
+import { analyzeLog, RECENT_LOG_MS, type LogAnalysis } from '../../../servers/server-log/index.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { toLogTime } from '../../../runtime/text/log-time.js';
 
 /** The number of lines to read. It is high, because stack traces and health checks fill most of a log. */
 const MAX_LOG_LINES = 5000;

@@ -1,21 +1,21 @@
 /** Collects the facts about one server from its client port, its AdminServer and its {@link ServerAccess}. */
-import { hasTimedOut, type ServerView, type Member } from '../../servers/health/index.js';
-import { type ServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
-import { hasCode } from '../../errors.js';
-import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../../servers/access/index.js';
+import { hasTimedOut, type ServerView, type Member } from '../../../servers/health/index.js';
+import { type ServerInspector, type Connection, type InspectorOptions } from '../../../servers/connection/index.js';
+import { hasCode } from '../../../errors.js';
+import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../../../servers/access/index.js';
 import {
   KEEPER_VERSION,
   parsePairs,
   type Address,
   type ServerProbe,
   type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+} from '../../../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
 import { examineLog } from './examine-log.js';
-import type { ProbeSessions } from './probe-sessions.js';
-import { MONITORING_WORDS, type Activity, type ServerFacts } from './server-facts.js';
-import { isLoopback } from '../../runtime/loopback.js';
-import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
+import type { ProbeSessions } from '../probe-sessions.js';
+import { MONITORING_WORDS, type Activity, type ServerFacts } from '../server-facts.js';
+import { isLoopback } from '../../../runtime/loopback.js';
+import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
 export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine' | 'warn'> {
   readonly connection: Connection;

@@ -2,14 +2,14 @@
  * Measures the current activity of a server: two samples a second apart, with a timed write in between. It uses one
  * connection at a time, so that it does not hit the server's connection limit.
  */
-import { pause } from '../../runtime/async/pause.js';
+import { pause } from '../../../runtime/async/pause.js';
 import {
   findClients,
   hostOf,
   identifyConnection,
   measureSessions,
   type ClientSearch,
-} from '../../servers/sessions/index.js';
+} from '../../../servers/sessions/index.js';
 import {
   measureInterval,
   Metrics,
@@ -17,8 +17,8 @@ import {
   parseConnections,
   type ServerStatus,
   type ClientConnection,
-} from '../../zookeeper/index.js';
-import type { Activity, BusyClient } from './server-facts.js';
+} from '../../../zookeeper/index.js';
+import type { Activity, BusyClient } from '../server-facts.js';
 
 const SAMPLE_INTERVAL_MS = 1000;
 const MIN_BUSY_REQUESTS_PER_SECOND = 10;

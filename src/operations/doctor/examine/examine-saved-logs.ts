@@ -5,18 +5,18 @@ import {
   isFromClientLibrary,
   withLibraryFrames,
   type ClientLog,
-} from '../../servers/client-log/index.js';
-import { ZkdError } from '../../errors.js';
-import type { InputChunks } from '../../runtime/streams/open-input.js';
-import { refineFindings } from '../../servers/server-log/catalog/index.js';
+} from '../../../servers/client-log/index.js';
+import { ZkdError } from '../../../errors.js';
+import type { InputChunks } from '../../../runtime/streams/open-input.js';
+import { refineFindings } from '../../../servers/server-log/catalog/index.js';
 import {
   analyzeLog,
   mentionsServer,
   type LogAnalysis,
   type LogFinding,
   type SavedSource,
-} from '../../servers/server-log/index.js';
-import { readSources, type PastOutage, type Since } from './read-saved-log.js';
+} from '../../../servers/server-log/index.js';
+import { readSources, type PastOutage, type Since } from '../read-saved-log.js';
 
 export interface SavedLog {
   /** The name of the file, or of the pod or container if the file has the logs of several. */
