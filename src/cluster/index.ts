@@ -14,6 +14,7 @@ export {
   TEMPORARY_LIFETIME_SECONDS,
   withoutRandomSuffix,
   withRandomSuffix,
+  withTemporaryContainer,
 } from './observe/temporary-containers.js';
 export { takeDown } from './actions/removal/down.js';
 export type { RemovalResult } from './actions/removal/removal-result.js';

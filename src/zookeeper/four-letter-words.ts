@@ -154,7 +154,7 @@ export interface ServerStatus {
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
 }
 
-const MODES: readonly string[] = ['leader', 'follower', 'observer', 'standalone'];
+export const SERVING_MODES: readonly string[] = ['leader', 'follower', 'observer', 'standalone'];
 
 function numberAfter(text: string, key: string): number | null {
   const match = new RegExp(`^${key}: (-?\\d+(?:\\.\\d+)?)`, 'm').exec(text);
@@ -168,7 +168,7 @@ export function parseServerStatus(text: string): ServerStatus {
   const zxid = /^Zxid: (0x[0-9a-f]+)/im.exec(text)?.[1];
   return {
     version: /^Zookeeper version: (\d+(?:\.\d+)*)/m.exec(text)?.[1] ?? null,
-    mode: MODES.includes(mode) ? (mode as ServerMode) : null,
+    mode: SERVING_MODES.includes(mode) ? (mode as ServerMode) : null,
     ...(mode === 'read-only' && { isReadOnly: true }),
     zxid: zxid === undefined ? null : BigInt(zxid),
     nodeCount: numberAfter(text, 'Node count'),

@@ -10,6 +10,7 @@ export {
   parsePairs,
   parseServerConfiguration,
   parseServerStatus,
+  SERVING_MODES,
   tlsProblemOf,
   downCauseOf,
   type Address,

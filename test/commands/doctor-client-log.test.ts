@@ -41,6 +41,18 @@ describe("a client's log alone", () => {
     expect(check?.message).toContain('harmless');
   });
 
+  it.each([
+    ['<Error> shop.orders: Code: 999. Coordination::Exception: Session expired. (KEEPER_EXCEPTION)', 'fail'],
+    ['<Error> executeQuery: Code: 242. DB::Exception: table metadata was not found in zookeeper', 'unknown'],
+    ['<Error> executeQuery: Code: 60. DB::Exception: Table shop.other does not exist', 'pass'],
+  ])('of ClickHouse that ends with %s gets the status %s', async (line, status) => {
+    const { check } = await examine(
+      '2026.03.02 10:00:01.100000 [ 700 ] {} <Information> ZooKeeperClient: Connected to ZooKeeper at 10.0.0.5:2181\n' +
+        `2026.03.02 10:04:09.100000 [ 702 ] {} ${line}\n`,
+    );
+    expect(check?.status).toBe(status);
+  });
+
   it('passes if the client only had to wait for its server at its start', async () => {
     const attempts = readClientSample('refused', 'kazoo').split('\n').slice(0, 4).join('\n');
     const { check } = await examine(`${attempts}\n${readClientSample('healthy', 'kazoo')}`);

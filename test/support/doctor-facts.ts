@@ -3,6 +3,7 @@ import type { Facts, TreeFacts } from '../../src/operations/doctor/facts.js';
 import { createReport } from '../../src/operations/doctor/index.js';
 import type { ServerFacts } from '../../src/operations/doctor/server-facts.js';
 import type { ServerRuntime } from '../../src/servers/access/index.js';
+import { parseProcessFacts } from '../../src/servers/access/process-facts.js';
 import { measureInterval, Metrics, type ServerStatus } from '../../src/zookeeper/index.js';
 
 export const MB = 1024 ** 2;
@@ -98,6 +99,8 @@ export const settings = (more: object = {}) => ({
     ...more,
   }),
 });
+/** Returns the facts for this output of the scripts that run next to a server. */
+export const inside = (pairs: object) => ({ processFacts: parseProcessFacts(mapOf({ dataDir: '/data', ...pairs })) });
 export const status = (more: Partial<ServerStatus> = {}) => ({
   status: { ...STATUS, ...more },
   samples: [1, 2, 3].map(() => ({ ...STATUS, ...more })),

@@ -4,7 +4,7 @@ import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { ServerRuntime } from '../../servers/access/index.js';
 import type { SavedLog } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
-import { metricOf, numericSetting } from './finding.js';
+import { metricOf } from './finding.js';
 import type { ServerFacts } from './server-facts.js';
 
 export interface EnsembleLogs {
@@ -44,7 +44,7 @@ function findLatestTime(logs: readonly LogAnalysis[]): number | undefined {
 /** Returns the start of the server's process, and when it joined its first quorum. Each election resets `uptime`. */
 function readStarts(server: ServerFacts, nowMs: number): ProcessEvent[] {
   const joinedAgoMs = metricOf(server, 'looking_count') === 1 ? metricOf(server, 'uptime') : undefined;
-  const ages = [numericSetting(server, 'process age'), joinedAgoMs];
+  const ages = [server.processFacts?.process?.ageMs, joinedAgoMs];
   return ages.flatMap((ageMs) => (ageMs === undefined ? [] : { timeMs: nowMs - ageMs }));
 }
 

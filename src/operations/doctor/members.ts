@@ -1,19 +1,17 @@
 /** Relates the servers to the server.N lines of their configurations, also while they are down. Pure. */
 import { isLoopback } from '../../runtime/loopback.js';
+import { ifAvailable, type ServerSetup } from '../../servers/access/index.js';
 import { parseLineFields } from '../../servers/server-log/index.js';
 import { hostOf } from '../../servers/sessions/index.js';
-import { parseServerLine } from '../../zookeeper/index.js';
+import { parseServerList, type ListedServer, type ServerList } from '../../zookeeper/index.js';
 import type { Facts } from './facts.js';
 import { numericSetting } from './finding.js';
 import type { ServerFacts } from './server-facts.js';
 
-export interface MemberLine {
+export interface MemberLine extends ListedServer {
   readonly id: number;
   readonly host: string;
-  readonly electionPort: number | undefined;
 }
-
-const MEMBER_KEY = /^(?:configured )?server\.(\d+)$/;
 
 /** Returns the name of a server's container or pod, or else its address. */
 export const labelOf = ({ runtime, name }: ServerFacts): string => runtime?.name ?? name;
@@ -24,30 +22,35 @@ export const isAvailable = ({ hasCommitted, isAtLimit }: ServerFacts): boolean =
 export const isResponding = (server: ServerFacts): boolean =>
   isAvailable(server) || server.isLooking || server.status !== undefined;
 
-/** Returns the lines of a server's configuration, or else those that the official image gets as a variable. */
-export function readMemberLines({ settings, runtime }: ServerFacts): MemberLine[] {
-  const configured = parseLines([...settings]);
-  if (configured.length > 0) return configured;
-  return parseLines((runtime?.env['ZOO_SERVERS'] ?? '').split(/\s+/).map((entry) => entry.split('=')));
+/** Returns what a server's files show, whether it is running, stopped or keeps crashing. */
+export const setupOf = ({ processFacts, files }: ServerFacts): ServerSetup | undefined =>
+  processFacts ?? ifAvailable(files?.copy);
+
+/** Returns the members that a server reports, and for the others those in its configuration file. */
+export function readConfiguredMembers(server: ServerFacts): MemberLine[] {
+  const reported = Array.from(server.settings, ([key, value]) => `${key}=${value}`);
+  const withHosts = [...toLines(setupOf(server)?.members ?? new Map()), ...parseLines(reported)];
+  return [...new Map(withHosts.map((line) => [line.id, line])).values()];
 }
 
-function parseLines(pairs: readonly (readonly string[])[]): MemberLine[] {
-  const lines = new Map<number, MemberLine>();
-  for (const [key = '', value = ''] of pairs) {
-    const id = Number(MEMBER_KEY.exec(key)?.[1]);
-    if (Number.isNaN(id)) continue;
-    const { host, electionPort } = parseServerLine(value);
-    if (host !== undefined) lines.set(id, { id, host, electionPort });
-  }
-  return [...lines.values()];
+/** Returns the lines of a server's configuration, or else those that the official image gets as a variable. */
+export function readMemberLines(server: ServerFacts): MemberLine[] {
+  const configured = readConfiguredMembers(server);
+  return configured.length > 0 ? configured : parseLines(server.runtime?.env['ZOO_SERVERS']?.split(/\s+/) ?? []);
 }
+
+const parseLines = (lines: readonly string[]): MemberLine[] => toLines(parseServerList(lines.join('\n')));
+
+/** The AdminServer reports no addresses. */
+const toLines = (members: ServerList): MemberLine[] =>
+  [...members].flatMap(([id, { host, ...line }]) => (host === undefined ? [] : { ...line, id, host }));
 
 /** Returns the id with which a server runs, or has last run. */
 export function findActualId(server: ServerFacts): number | undefined {
   const reported = numericSetting(server, 'serverId');
   if (reported !== undefined) return reported;
   const entry = server.log?.entries.findLast(({ text }) => parseLineFields(text)?.memberId !== undefined);
-  return entry ? parseLineFields(entry.text)?.memberId : numericSetting(server, 'myid');
+  return entry ? parseLineFields(entry.text)?.memberId : setupOf(server)?.myId;
 }
 
 /** Returns whether the host in a server.N line stands for this server. */

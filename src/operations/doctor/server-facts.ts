@@ -1,5 +1,13 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
-import type { CpuFacts, Disk, ServerAccess, ServerRuntime, Unavailable } from '../../servers/access/index.js';
+import type { ProbeFailure } from '../../reasons.js';
+import type {
+  CpuFacts,
+  Disk,
+  ProcessFacts,
+  ServerAccess,
+  ServerRuntime,
+  Unavailable,
+} from '../../servers/access/index.js';
 import type { ServerCopy } from '../../servers/copies/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
@@ -52,6 +60,14 @@ export interface FileFacts {
   readonly restartLoss?: string;
 }
 
+/** The transaction logs that an earlier container with the same snapshots may have left behind. */
+export interface OrphanedLogs {
+  /** The unused volumes with logs from that time, the newest first. */
+  readonly volumes: readonly string[];
+  /** When the container got a new volume for its logs, in Unix milliseconds. */
+  readonly replacedAtMs: number;
+}
+
 export interface ServerFacts extends Activity {
   /** `host:port` */
   readonly name: string;
@@ -65,6 +81,9 @@ export interface ServerFacts extends Activity {
   readonly isVoter: boolean;
   /** Whether the server is running, but is not part of a quorum. */
   readonly isLooking: boolean;
+  readonly probeFailure?: ProbeFailure;
+  /** Whether the client port responds on the server's own host. It is probed only if zkd gets no response. */
+  readonly respondsLocally?: boolean;
   readonly hasCommitted: boolean;
   /** Whether a probe got no response in time. */
   readonly hasTimedOut: boolean;
@@ -79,13 +98,14 @@ export interface ServerFacts extends Activity {
   readonly rejectedWords: readonly string[];
   /** The settings from `conf`, `envi` and the server's process. */
   readonly settings: ReadonlyMap<string, string>;
+  /** What a shell next to the server has found. `setupOf` also covers a server without one. */
+  readonly processFacts?: ProcessFacts;
   readonly runsIn?: ServerAccess['kind'];
   readonly runtime: ServerRuntime | undefined;
-  /** The IP address of each client connection, from the sockets of the server's host. */
-  readonly clientHosts?: readonly string[];
   /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
   readonly files?: FileFacts;
+  readonly orphanedLogs?: OrphanedLogs;
   readonly log: LogAnalysis | undefined;
   /** Only measured if a server is slow. */
   readonly cpu?: CpuFacts;

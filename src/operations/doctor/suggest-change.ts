@@ -1,5 +1,5 @@
 /** Suggests a change of a server's configuration, in the form that fits where it runs. Pure. */
-import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { cmd, inNewContainer, inNewContainers, type Suggestion } from '../../runtime/text/suggestion.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../../zookeeper/index.js';
 import type { ServerFacts } from './server-facts.js';
 
@@ -12,9 +12,9 @@ const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
  * Returns whether the official image would apply the environment variables that `text` mentions. The image ignores
  * `ZOO_*` variables if the user provides a zoo.cfg.
  */
-export function appliesVariables({ runtime, settings }: ServerFacts, text: string): boolean {
+export function appliesVariables({ runtime, processFacts }: ServerFacts, text: string): boolean {
   if (!runtime?.env['ZOO_CONF_DIR'] || runtime.pod) return false;
-  return !settings.has('provided config') || !text.includes('ZOO_');
+  return !processFacts?.isConfigProvided || !text.includes('ZOO_');
 }
 
 /**
@@ -23,7 +23,12 @@ export function appliesVariables({ runtime, settings }: ServerFacts, text: strin
  */
 export function suggestChange(
   server: ServerFacts,
-  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly general: string },
+  variants: {
+    readonly flags: readonly string[];
+    readonly variable?: string;
+    readonly general: Suggestion;
+    readonly isForAll?: boolean;
+  },
 ): Suggestion {
   const { runtime } = server;
   const cluster = runtime?.ensemble;
@@ -34,10 +39,11 @@ export function suggestChange(
   if (runtime.pod && name in runtime.env && !LIST_VARIABLES.includes(name))
     return `${IN_POD_TEMPLATE}, set ${variants.variable}`;
   if (!appliesVariables(server, variants.variable)) return variants.general;
+  const withEffect = variants.isForAll ? inNewContainers : inNewContainer;
   // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && runtime.env[name])
-    return `Add ${value} to the container's ${name}, and recreate the container with the same volumes`;
-  return `Recreate the container with the same volumes and options, and with -e ${variants.variable}`;
+    return withEffect(`Add ${value} to the container's ${name}, and recreate the container with the same volumes`);
+  return withEffect(`Recreate the container with the same volumes and options, and with -e ${variants.variable}`);
 }
 
 /** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */

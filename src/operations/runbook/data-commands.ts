@@ -32,7 +32,7 @@ const SELECT_HISTORY = [
 
 /** Only a running process shows all of its settings, because some are options of Java. */
 function findSettings({ stock }: Survey): Record<string, string> {
-  const settings = stock.copies.find((copy) => copy.settings.has('pid'))?.settings;
+  const settings = stock.copies.find((copy) => copy.process)?.settings;
   const pairs = Object.entries(DATA_SETTINGS).flatMap(([key, fallback]) => {
     const value = settings && (settings.get(key) ?? fallback);
     return value === undefined ? [] : [[key, value] as const];

@@ -1,5 +1,5 @@
 /** Reads the files of pods that are down through the helper pods that a runbook has started beside them. */
-import { ifAvailable, type ProcessFacts, type Scope } from '../../servers/access/index.js';
+import { ifAvailable, type ServerSetup, type Scope } from '../../servers/access/index.js';
 import { readCopy, type Comparison, type ServerCopy } from '../../servers/copies/index.js';
 import { HELPER_CONTAINER, loadKubePlatform, type Kubectl } from '../../servers/kubernetes/index.js';
 import { Stock } from '../../zookeeper/files/index.js';
@@ -24,7 +24,7 @@ export async function addHelperCopies(
   const isCertain = new Set(stock.copies.map(({ dataFolders }) => String(dataFolders))).size === 1;
   if (!model || !isCertain) return comparison;
   const settings = new Map([...model.settings].filter(([key]) => SHARED_SETTINGS.includes(key)));
-  const facts = { settings, dataFolders: model.dataFolders };
+  const facts = { settings, dataFolders: model.dataFolders, members: new Map() };
   const results = await Promise.all(
     stopped.filter(({ name }) => unread.has(name)).map((server) => readThroughHelper(server, facts, kubectl, scope)),
   );
@@ -36,7 +36,7 @@ export async function addHelperCopies(
 
 async function readThroughHelper(
   { name, address }: StoppedServer,
-  facts: Pick<ProcessFacts, 'settings' | 'dataFolders'>,
+  facts: ServerSetup,
   kubectl: Kubectl,
   scope: Scope,
 ): Promise<ServerCopy | undefined> {

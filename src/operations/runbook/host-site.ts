@@ -18,7 +18,7 @@ const COMMAND_VARIABLES = [
 export async function checkShellsSurvive({ servers }: Survey): Promise<void> {
   await Promise.all(
     servers.map(async ({ name, access, copy }) => {
-      const pid = copy?.settings.get('pid');
+      const pid = copy?.process?.pid;
       if (pid === undefined) return;
       const output = await runScript(access, ENDS_SHELL, [pid]);
       if (output instanceof Unavailable) throw manualRecoveryError(`${name} cannot be read: ${output.reason}`);
@@ -58,7 +58,7 @@ export function describeHosts({ servers }: Survey, execVia: string): Site {
       assign('HOSTS', hosts),
       column('PORTS', ({ address }) => String(address.port)),
       column('SHELLS', ({ address }) => expandExecVia(execVia, address)),
-      column('CONFIGS', ({ copy }) => copy?.settings.get('config') ?? ''),
+      column('CONFIGS', ({ copy }) => copy?.configFile ?? ''),
       column('LOCAL_PORTS', ({ address, copy }) => String(Number(copy?.settings.get('clientPort')) || address.port)),
     ],
     functions: FUNCTIONS,

@@ -30,7 +30,7 @@ export async function readMemoryClues(
   const log = ifAvailable(await access.readLog({ tail: LOG_LINES, signal }));
   const lines = log?.lines.map(({ line }) => line) ?? [];
   return {
-    votedZxid: findOwnVote(lines, Number(copy.settings.get('myid'))),
+    votedZxid: findOwnVote(lines, copy.myId ?? NaN),
     deletedLog: await findDeletedLog(access, copy),
   };
 }
@@ -44,7 +44,7 @@ export function findOwnVote(lines: readonly string[], id: number): bigint | unde
 }
 
 async function findDeletedLog(access: ServerAccess, copy: ServerCopy): Promise<DeletedLog | undefined> {
-  const pid = copy.settings.get('pid');
+  const pid = copy.process?.pid;
   if (pid === undefined) return undefined;
   const folder = versionFoldersOf(copy).datalog;
   const output = ifAvailable(await runScript(access, FIND_DELETED_LOG, [pid, folder]));

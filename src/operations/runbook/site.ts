@@ -1,5 +1,5 @@
 /** The part of a runbook that depends on what runs the servers. Pure. */
-import { parseDisk } from '../../servers/access/index.js';
+import { posix } from 'node:path';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { manualRecoveryError } from './no-runbook.js';
@@ -49,7 +49,7 @@ export function checkMounts(server: SurveyedServer, survey: Survey, mounts: read
   for (const folder of foldersOf(server, survey)) {
     const mount = innermostFirst.find(({ path }) => `${folder}/version-2/`.startsWith(path.replace(/\/*$/, '/')));
     if (mount?.obstacle) throw manualRecoveryError(`${folder} of ${server.name} is on ${mount.obstacle}`);
-    const { device } = parseDisk(folder, server.copy?.settings.get(`disk ${folder}`) ?? '');
+    const device = server.copy?.disks?.find((disk) => posix.resolve(disk.folder) === folder)?.device;
     if (device === 'tmpfs') throw manualRecoveryError(`${folder} of ${server.name} is in memory, so a stop erases it`);
     if (!mount) throw manualRecoveryError(`${folder} of ${server.name} is not on a volume`);
   }

@@ -1,13 +1,7 @@
 /** Reads the state, the configuration and the files of each server. */
 import { hasReason } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import {
-  ifAvailable,
-  toNetworkSettings,
-  type ServerAccess,
-  type ServerRuntime,
-  type Unavailable,
-} from '../../servers/access/index.js';
+import { ifAvailable, type ServerAccess, type ServerRuntime, type Unavailable } from '../../servers/access/index.js';
 import { loadServerInspector } from '../../servers/connection/index.js';
 import { compareServers, type ServerCopy } from '../../servers/copies/index.js';
 import type { Copy, Stock } from '../../zookeeper/files/index.js';
@@ -79,7 +73,7 @@ export async function surveyServers({ connection, route }: RunbookRequest, conte
     route.kind === 'kubernetes' ? await addHelperCopies(comparison, stopped, route.kubectl, context) : comparison;
   const servers = reached.map(async (server) => {
     const copy = stock.copies.find(({ name }) => name === server.name);
-    const runsWithoutZxid = server.status ? server.status.zxid === null : copy?.settings.has('pid');
+    const runsWithoutZxid = server.status ? server.status.zxid === null : copy?.process !== undefined;
     const clues = copy && runsWithoutZxid ? await readMemoryClues(server.access, copy, signal) : {};
     const runtime = server.status ? undefined : ifAvailable(await server.access.readRuntime());
     return { ...server, ...clues, runtime, copy, unread: unread.get(server.name), members: copy && listMembers(copy) };
@@ -87,10 +81,7 @@ export async function surveyServers({ connection, route }: RunbookRequest, conte
   return { servers: await Promise.all(servers), stock };
 }
 
-function listMembers(copy: ServerCopy): ServerList | undefined {
-  const { servers } = toNetworkSettings(copy);
-  return servers.size > 0 ? servers : undefined;
-}
+const listMembers = ({ members }: ServerCopy): ServerList | undefined => (members.size > 0 ? members : undefined);
 
 /** Returns a server's `dataDir` and `dataLogDir`. One that cannot be read has those on which all others agree. */
 export function foldersOf({ copy }: SurveyedServer, { stock }: Survey): readonly string[] {
@@ -102,8 +93,7 @@ export function foldersOf({ copy }: SurveyedServer, { stock }: Survey): readonly
 
 /** Returns a server's id from its `myid`, or else from the member that has its host or this other name. */
 export function idOf({ copy, address }: SurveyedServer, alias: string, { servers }: Survey): number | undefined {
-  const myid = copy?.settings.get('myid') ?? '';
-  if (/^\d+$/.test(myid)) return Number(myid);
+  if (copy?.myId !== undefined) return copy.myId;
   const names = [address.name ?? address.host, address.host, alias];
   const listed = servers.flatMap(({ members }) => [...(members ?? [])]);
   const matches = listed.filter(([, { host }]) => names.some((name) => `${host}.`.startsWith(`${name}.`)));

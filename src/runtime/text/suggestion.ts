@@ -10,11 +10,15 @@ export type CommandLine = readonly string[];
 /** What a suggestion is about. Code that knows a better one uses this to find it. */
 export type AdviceKind = 'credentials';
 
-/** Text that contains commands, or that has a kind. */
+/** What following a suggestion does besides the fix. It applies only if the servers run in containers. */
+export type AdviceEffect = 'replaces-container' | 'replaces-all-containers';
+
+/** Text that contains commands, or that has a kind or an effect. */
 export class Advice {
   constructor(
     readonly parts: readonly (string | CommandLine)[],
     readonly kind?: AdviceKind,
+    readonly effect?: AdviceEffect,
   ) {}
 
   get commands(): CommandLine[] {
@@ -24,7 +28,7 @@ export class Advice {
   /** Returns the same text with each command replaced. */
   mapCommands(replace: (command: CommandLine) => CommandLine): Advice {
     const parts = this.parts.map((part) => (typeof part === 'string' ? part : replace(part)));
-    return new Advice(parts, this.kind);
+    return new Advice(parts, this.kind, this.effect);
   }
 
   toString(): string {
@@ -77,8 +81,22 @@ export function advice(template: TemplateStringsArray, ...values: readonly (Sugg
     const value = values[index] ?? '';
     return value instanceof Advice ? [literal, ...value.parts] : [literal, String(value)];
   });
-  return new Advice(parts.filter((part) => part !== ''));
+  const effect = values.map(effectOf).find(Boolean);
+  return new Advice(
+    parts.filter((part) => part !== ''),
+    undefined,
+    effect,
+  );
 }
+
+export const effectOf = (suggestion: Suggestion | number): AdviceEffect | undefined =>
+  suggestion instanceof Advice ? suggestion.effect : undefined;
+
+/** Marks a change of variables or options, which a container gets only at its creation. */
+export const inNewContainer = (text: string): Advice => new Advice([text], undefined, 'replaces-container');
+
+/** Like {@link inNewContainer}, for a change that all servers need. */
+export const inNewContainers = (text: string): Advice => new Advice([text], undefined, 'replaces-all-containers');
 
 /** Marks a sentence about ZKD_AUTH or `--auth-file`, which do not apply to a remote or to the super user. */
 export const aboutCredentials = (text: string): Advice => new Advice([text], 'credentials');
@@ -89,7 +107,11 @@ export const isAboutCredentials = (suggestion: Suggestion): boolean =>
 /** Joins suggestions into one, like `Array.join`. */
 export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {
   const joined = suggestions.map((suggestion, index) => advice`${index === 0 ? '' : separator}${suggestion}`);
-  return new Advice(joined.flatMap(({ parts }) => parts));
+  return new Advice(
+    joined.flatMap(({ parts }) => parts),
+    undefined,
+    joined.map(effectOf).find(Boolean),
+  );
 }
 
 /** Removes duplicates, and keeps the order. */

@@ -19,7 +19,7 @@ import { openFilesThroughShell } from './shell-files.js';
 import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
-const ANONYMOUS_VOLUME_NAME = /^[0-9a-f]{64}$/;
+export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name);
 
 /** Returns the reason for a part that needs a container which this engine does not provide. */
 const withoutContainer = (cause?: unknown): Unavailable =>
@@ -93,7 +93,7 @@ export class ContainerAccess implements ServerAccess {
 
 function toRuntime(container: ContainerDetails): ServerRuntime {
   const { name, state, ports, volumes } = container;
-  const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => ANONYMOUS_VOLUME_NAME.test(volume));
+  const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => isAnonymousVolume(volume));
   return {
     name,
     state: state === 'running' || state === 'paused' ? state : 'stopped',
@@ -109,6 +109,8 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
     logCommand: cmd`docker logs --tail 50 ${name}`,
     container: {
       image: container.image,
+      volumes,
+      bindMounts: container.bindMounts,
       startedAtMs: parseTime(container.startedAt),
       finishedAtMs: parseTime(container.finishedAt),
       isRestarting: state === 'restarting',

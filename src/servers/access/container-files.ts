@@ -4,9 +4,11 @@ import { text } from 'node:stream/consumers';
 import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
+import { parseProperties } from '../../runtime/text/parse-properties.js';
 import { isAnyDataFile, VERSION_FOLDER } from '../../zookeeper/files/index.js';
 import { IMAGE_CONFIGS, NAME_CONFIG } from './find-server.js';
 import type { ServerFolders, DataLocation } from './server-access.js';
+import { parseSetup, type ServerSetup } from './server-setup.js';
 import type { Scope } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
@@ -48,24 +50,26 @@ export async function copyServerFolders(
   configFile: string | undefined,
   scope: Scope,
 ): Promise<ServerFolders | Unavailable> {
-  const settings = await findSettings(container, configFile).catch(cannotCopy);
-  if (settings instanceof Unavailable) return settings;
-  const dataFolders = [...new Set(['dataDir', 'dataLogDir'].flatMap((key) => settings.get(key) ?? []))];
+  const setup = await findSetup(container, configFile).catch(cannotCopy);
+  if (setup instanceof Unavailable) return setup;
   // With the slash, the engine follows a symbolic link.
-  const roots = dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER, '/'));
+  const roots = setup.dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER, '/'));
   const location = await copyDataFiles(container, roots, scope);
-  return location instanceof Unavailable ? location : { settings, dataFolders, location };
+  return location instanceof Unavailable ? location : { ...setup, location };
 }
 
-async function findSettings(
+async function findSetup(
   container: SourceContainer,
   configFile: string | undefined,
-): Promise<ReadonlyMap<string, string> | Unavailable> {
+): Promise<ServerSetup | Unavailable> {
   for (const path of configFile === undefined ? IMAGE_CONFIGS : [configFile]) {
-    const lines = (await readText(container, path)).matchAll(/^[ \t]*([\w.]+)[ \t]*[=:][ \t]*(.*\S)/gm);
-    const settings = new Map(Array.from(lines, ([, key = '', value = '']) => [key, value]));
-    const dataDir = settings.get('dataDir');
-    if (dataDir?.startsWith('/')) return settings.set('myid', (await readText(container, `${dataDir}/myid`)).trim());
+    const lines = (await readText(container, path)).split(/\r?\n/);
+    const assignments = parseProperties(lines, () => undefined).flat();
+    const pairs = new Map(assignments.map(({ name, value }) => [name, value.trim()]));
+    const dataDir = pairs.get('dataDir');
+    if (!dataDir?.startsWith('/')) continue;
+    const myId = await readText(container, `${dataDir}/myid`);
+    return { ...parseSetup(pairs, myId.trim()), configFile: path };
   }
   const place = configFile ?? 'the usual places';
   return new Unavailable(`its container has no configuration with an absolute dataDir in ${place}`, {

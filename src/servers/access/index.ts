@@ -3,7 +3,7 @@
  * from this file.
  */
 export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
-export { ContainerAccess } from './container-access.js';
+export { ContainerAccess, isAnonymousVolume } from './container-access.js';
 export { findContainerAccess, isOnThisMachine } from './find-container.js';
 export { RUN_AS_OWNER } from './find-server.js';
 export { measureCpu, type CpuFacts, type CpuLimit } from './cpu-facts.js';
@@ -15,7 +15,8 @@ export type { ClientPods, Platform, PodAtAddress } from './platform.js';
 export { describeCrashLoop, describeExit } from './pod-crash.js';
 export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } from './pod-state.js';
 export { openProgramShell } from './program-shell.js';
-export { parseDisk, readProcessFacts, type Disk, type ProcessFacts } from './process-facts.js';
+export { parseDisk, readProcessFacts, type ProcessFacts } from './process-facts.js';
+export type { Disk, ServerSetup } from './server-setup.js';
 export { RemoteFile } from './remote-file.js';
 export { runScript } from './run-script.js';
 export type {

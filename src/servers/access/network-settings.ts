@@ -1,6 +1,6 @@
 /** Finds a server's id, its client ports and the members in its configuration files. Pure. */
-import { parseServerConfiguration, type ServerList } from '../../zookeeper/index.js';
-import type { ProcessFacts } from './process-facts.js';
+import type { ServerList } from '../../zookeeper/index.js';
+import type { ServerSetup } from './server-setup.js';
 
 export interface NetworkSettings {
   readonly serverId: number | null;
@@ -9,11 +9,8 @@ export interface NetworkSettings {
   readonly tlsPort: number | undefined;
 }
 
-export function toNetworkSettings({ settings }: Pick<ProcessFacts, 'settings'>): NetworkSettings {
-  const lines = Array.from(settings, ([key, value]) => `${key.replace(/^configured /, '')}=${value}`);
-  const { servers } = parseServerConfiguration(lines.join('\n'));
-  const myId = settings.get('myid');
-  const serverId = myId ? Number(myId) : null;
+export function toNetworkSettings({ settings, members: servers, myId }: ServerSetup): NetworkSettings {
+  const serverId = myId ?? null;
   const ownLine = serverId === null ? undefined : servers.get(serverId);
   const portOf = (key: string): number | undefined => Number(settings.get(key)) || undefined;
   const plainPort = portOf('clientPort') ?? ownLine?.clientPort;

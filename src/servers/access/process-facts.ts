@@ -1,51 +1,58 @@
 /** Reads the settings, disks and sockets of a server through its shell, whether or not it is running. */
-import { posix } from 'node:path';
 import { KIB } from '../../runtime/bytes.js';
 import { explainMissingFolders, runNextToServer } from './find-server.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
 import { withScriptShell } from './run-script.js';
 import type { ServerAccess } from './server-access.js';
+import { parseSetup, type Disk, type ServerSetup } from './server-setup.js';
 import { Unavailable } from './unavailable.js';
 
-export interface ProcessFacts {
-  /** The settings from zoo.cfg and Java's options that `read-inside.sh` selects. */
-  readonly settings: ReadonlyMap<string, string>;
-  /** The absolute paths of `dataDir`, and of `dataLogDir` if that is another folder. */
-  readonly dataFolders: readonly string[];
-  /** The disks of the data folders, or undefined unless `df` has reported each of them. */
-  readonly disks: readonly Disk[] | undefined;
+/** The keys of the scripts that look like settings. */
+const OWN_KEYS = ['pid', 'config', 'myid'];
+
+export interface ProcessFacts extends ServerSetup {
+  /** Whether a mount or the image has provided zoo.cfg, so that the official image has not generated it. */
+  readonly isConfigProvided: boolean;
+  /** When `myid` was written, in Unix milliseconds. The official image does that only at the first start. */
+  readonly myIdWrittenAtMs: number | undefined;
+  readonly hostMemoryBytes: number | undefined;
   /** The ports that listen on the loopback address. */
   readonly loopbackPorts: readonly number[];
-  /** The IP address of each connection to the client port, or undefined if that port is unknown. */
+  /** The IP addresses on which the client port listens. */
+  readonly listeningHosts: readonly string[];
+  /** The IP address of each connection to the client port, or undefined if nothing listens on that port. */
   readonly clientHosts: readonly string[] | undefined;
-}
-
-export interface Disk {
-  readonly folder: string;
-  readonly device: string;
-  readonly mountPoint: string;
-  readonly usedBytes: number;
-  readonly freeBytes: number;
 }
 
 export async function readProcessFacts(server: ServerAccess): Promise<ProcessFacts | Unavailable> {
   const pairs = await withScriptShell(server, (shell) => runNextToServer(shell, server, READ_FACTS_SCRIPT));
   if (pairs instanceof Unavailable) return pairs;
-  if (!pairs.has('dataDir')) return explainMissingFolders(pairs, server);
-  const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
-  const hasAllDisks = disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0);
-  return {
-    settings: pairs,
-    dataFolders: findDataFolders(pairs),
-    disks: hasAllDisks ? disks : undefined,
-    loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
-    clientHosts: pairs.get('client addresses')?.split(' ').filter(Boolean).map(parseKernelAddress),
-  };
+  return pairs.has('dataDir') ? parseProcessFacts(pairs) : explainMissingFolders(pairs, server);
 }
 
-function findDataFolders(pairs: ReadonlyMap<string, string>): string[] {
-  const folders = ['dataDir', 'dataLogDir'].flatMap((key) => pairs.get(key) ?? []);
-  return [...new Set(folders.map((folder) => posix.resolve('/', folder)))];
+/** Parses the output of `find-server.sh` and `read-inside.sh`. Only their keys without a space can be settings. */
+export function parseProcessFacts(pairs: ReadonlyMap<string, string>): ProcessFacts {
+  const settings = [...pairs].filter(([key]) => !key.includes(' ') && !OWN_KEYS.includes(key));
+  const disks = selectPairs(pairs, 'disk ').map(([folder, line]) => parseDisk(folder, line));
+  const pid = pairs.get('pid');
+  const readNumber = (key: string, unit = 1): number | undefined => {
+    const text = pairs.get(key);
+    return text ? unit * Number.parseInt(text, 10) : undefined;
+  };
+  const readAddresses = (key: string): string[] | undefined =>
+    pairs.get(key)?.split(' ').filter(Boolean).map(parseKernelAddress);
+  return {
+    ...parseSetup([...settings, ...selectPairs(pairs, 'configured ')], pairs.get('myid')),
+    configFile: pairs.get('config'),
+    process: pid === undefined ? undefined : { pid, ageMs: readNumber('process age') },
+    disks: disks.filter(({ freeBytes }) => freeBytes >= 0),
+    isConfigProvided: pairs.has('provided config'),
+    myIdWrittenAtMs: readNumber('myid written', 1000),
+    hostMemoryBytes: readNumber('host memory', KIB),
+    loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
+    listeningHosts: readAddresses('listening addresses') ?? [],
+    clientHosts: readAddresses('client addresses'),
+  };
 }
 
 /** Returns the pairs whose key starts with `prefix`, without that prefix. */

@@ -5,6 +5,7 @@
 echo "dataDir=$data"
 echo "dataLogDir=$datalog"
 echo "myid=$(tr -cd 0-9 2>/dev/null <"$data/myid")"
+echo "myid written=$(stat -c %Y "$data/myid" 2>/dev/null)"
 for folder in "$data" "$datalog"; do
   # The subfolder may be a link to another disk.
   echo "disk $folder=$({ df -Pk "$folder/version-2/" 2>/dev/null || df -Pk "$folder"; } | tail -n 1)"
@@ -44,3 +45,4 @@ sed -nE 's/^MemTotal: *([0-9]+) kB/host memory=\1k/p' /proc/meminfo
 # Established connections have the state 01.
 sockets=$(sed -nE "s/^ *[0-9]+: \S+:$(printf %04X "$port") ([0-9A-F]+):\S+ (01|0A) .*/\2 \1/p" /proc/net/tcp{,6} 2>/dev/null)
 if [[ $sockets == *'0A '* ]]; then echo "client addresses=$(sed -n 's/^01 //p' <<<"$sockets" | tr '\n' ' ')"; fi
+echo "listening addresses=$(sed -nE "s/^ *[0-9]+: ([0-9A-F]+):$(printf %04X "$port") \S+ 0A .*/\1/p" /proc/net/tcp{,6} 2>/dev/null | tr '\n' ' ')"

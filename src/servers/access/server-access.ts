@@ -6,6 +6,7 @@ import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { AccessOptions } from './access-options.js';
 import type { PodState } from './pod-state.js';
 import type { RemoteFile } from './remote-file.js';
+import type { ServerSetup } from './server-setup.js';
 import type { Scope, Shell } from './shell.js';
 import type { Unavailable } from './unavailable.js';
 
@@ -33,11 +34,7 @@ export interface ServerAccess {
   copyFolders?(scope: Scope): Promise<ServerFolders | Unavailable>;
 }
 
-export interface ServerFolders {
-  /** The settings in the server's configuration file. They may have passwords. */
-  readonly settings: ReadonlyMap<string, string>;
-  /** `dataDir`, and `dataLogDir` if that is another folder. */
-  readonly dataFolders: readonly string[];
+export interface ServerFolders extends ServerSetup {
   readonly location: DataLocation;
 }
 
@@ -71,6 +68,10 @@ export interface ServerRuntime {
 /** What an engine knows about the runs of a server's container. Times are in Unix milliseconds. */
 export interface ContainerRun {
   readonly image: string;
+  /** The names of the mounted volumes, by their mount points. */
+  readonly volumes?: Readonly<Record<string, string>>;
+  /** The paths at which files or folders of the host are mounted. */
+  readonly bindMounts?: readonly string[];
   readonly startedAtMs: number | undefined;
   /** When the last completed run has ended. */
   readonly finishedAtMs: number | undefined;

@@ -1,7 +1,8 @@
 /** Finds the problems in the log of a client, and separates causes from their consequences. Pure. */
 import { REDACTED } from '../../runtime/text/redact.js';
 import { quoteLog, RECENT_LOG_MS, type LogEntry } from '../server-log/index.js';
-import { isClientEntry } from './classify.js';
+import { isClientEntry, matchRow } from './classify.js';
+import { mentionsFailure } from './system-errors.js';
 import { readClientHistory, type Connect, type Incident } from './incidents.js';
 import type { ClientRow } from './tables/row.js';
 
@@ -22,6 +23,8 @@ export interface ClientProblem {
 }
 
 export interface ClientAnalysis {
+  /** The last line since the last connection that reports a failure with ZooKeeper, which no table knows. */
+  readonly unknownFailure: string | undefined;
   /** The entries that are about ZooKeeper, without the data of requests. */
   readonly entries: readonly LogEntry[];
   /** The problems of the last ten minutes that had any. Causes come first. */
@@ -48,14 +51,28 @@ const MORE_PRECISE: Readonly<Record<string, readonly string[]>> = {
 /** An application may report a failed request shortly after its client has connected again. */
 const AFTERMATH_MS = 10_000;
 
+/** Clients without a table of their own, such as ClickHouse, word some errors as Java's client does. */
+const isKnownFailure = (entry: LogEntry): boolean => mentionsFailure(entry.text) && matchRow(entry) !== undefined;
+
 export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysis {
-  const entries = allEntries.filter(isClientEntry).map(withoutUserData);
+  const entries = allEntries.filter((entry) => isClientEntry(entry) || isKnownFailure(entry)).map(withoutUserData);
   const { incidents, connects } = readClientHistory(entries, allEntries);
   const problems = groupByFamily(selectRecent(incidents)).flatMap((series) => toProblem(series, connects) ?? []);
   const relevant = problems.filter((problem) => !isExplained(problem, problems));
   const rank = ({ row }: ClientProblem): number => ['cause', 'transient', 'symptom'].indexOf(row.nature);
   const endMs = allEntries.at(-1)?.timeMs ?? NaN;
-  return { entries, connects, endMs, problems: relevant.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_PROBLEMS) };
+  const connectedAt = connects.at(-1)?.entry.lineIndex ?? -1;
+  const failure = allEntries.findLast(
+    (entry) => entry.lineIndex > connectedAt && mentionsFailure(entry.text) && !matchRow(entry),
+  );
+  const unknownFailure = failure && quoteLog(withoutUserData(failure).message);
+  return {
+    entries,
+    connects,
+    endMs,
+    unknownFailure,
+    problems: relevant.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_PROBLEMS),
+  };
 }
 
 /**

@@ -155,7 +155,7 @@ function findIncidents(
 ): Observation[] {
   return findings
     .filter(({ kind, entry }) => kinds.includes(kind) && entry.timeMs >= startMs - TOLERANCE_MS)
-    .map(({ cause, fix }) => ({ text: `${name} logged that ${cause}`, fix: fix.general }));
+    .map(({ cause, fix }) => ({ text: `${name} logged that ${cause}`, fix: String(fix.general) }));
 }
 
 /** A server reports these only if they recur, because probes cause them too. Here, one that coincides is enough. */
@@ -173,7 +173,7 @@ function findOutage(name: string, { state, findings }: LogAnalysis): Observation
   if (state !== 'stopped' && state !== 'not-serving') return undefined;
   const outage = state === 'stopped' ? `${name} had exited` : `${name} was not serving requests`;
   const reason = findings.find(({ explainsOutage }) => explainsOutage);
-  return reason ? { text: `${outage}, because ${reason.cause}`, fix: reason.fix.general } : { text: outage };
+  return reason ? { text: `${outage}, because ${reason.cause}`, fix: String(reason.fix.general) } : { text: outage };
 }
 
 function findElection(servers: readonly ServerLog[], { startMs, endMs }: Period): Observation[] {

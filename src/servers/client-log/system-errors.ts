@@ -18,6 +18,11 @@ const ABOUT_PEERS = /zookeeper\.server|o\.a\.z\.s\.|myid|election address|:[23]8
 export const OTHER_CLIENT_CONNECTED =
   /session establishment complete on server|[Aa]uthenticated: id=\d+, timeout=|Connected to ZooKeeper at /;
 
+const FAILURE = /\b(?:error|fail(?:ed|ure)|expired|exception)\b/i;
+
+/** Returns whether a line reports some failure that concerns ZooKeeper, in the words of any client. */
+export const mentionsFailure = (text: string): boolean => ABOUT_ZOOKEEPER.test(text) && FAILURE.test(text);
+
 export function findSystemError(text: string): { readonly family: string; readonly wording: string } | undefined {
   if (!ABOUT_ZOOKEEPER.test(text) || ABOUT_PEERS.test(text)) return undefined;
   for (const [family, regex] of Object.entries(SYSTEM_ERRORS)) {

@@ -1,5 +1,12 @@
 /** Reads and compares the copies of the data that servers have on disk. Other modules import only from this file. */
-export { compareServers, readCopy, type Comparison, type NamedServer, type ServerCopy } from './read-copies.js';
+export {
+  compareServers,
+  mayBeStopped,
+  readCopy,
+  type Comparison,
+  type NamedServer,
+  type ServerCopy,
+} from './read-copies.js';
 export { findServerFolders, versionFoldersOf, type FoundServer } from './server-folders.js';
 export {
   compareWithQuorum,

@@ -4,12 +4,12 @@ import { settleAll } from '../../runtime/async/settle-all.js';
 import { Stock, type Source } from '../../zookeeper/files/index.js';
 import {
   ifAvailable,
-  toNetworkSettings,
   Unavailable,
-  type ProcessFacts,
   type Scope,
   type ServerAccess,
   type ServerFolders,
+  type ServerRuntime,
+  type ServerSetup,
 } from '../access/index.js';
 import { readRecentFiles, type Purpose } from './recent-files.js';
 import { findServerFolders } from './server-folders.js';
@@ -18,7 +18,7 @@ export interface NamedServer {
   readonly name: string;
   readonly access: ServerAccess;
   /** The facts of the server, if the caller has read them. */
-  readonly facts?: Pick<ProcessFacts, 'settings' | 'dataFolders'>;
+  readonly facts?: ServerSetup;
 }
 
 /** What one server has on disk. Its files can be read until the scope ends. */
@@ -59,12 +59,14 @@ async function openFolders({ access, facts }: NamedServer, scope: Scope): Promis
   const server = await findServerFolders(access, scope, facts);
   if (!(server instanceof Unavailable)) return server.list();
   if (!access.copyFolders) return server;
-  const state = ifAvailable(await access.readRuntime())?.state ?? 'running';
-  return state === 'running' ? server : access.copyFolders(scope);
+  const runtime = ifAvailable(await access.readRuntime());
+  return runtime && mayBeStopped(runtime) ? access.copyFolders(scope) : server;
 }
 
-function describeRole({ settings }: ServerFolders): Pick<Source, 'isObserver' | 'syncLimitMs'> {
-  const { serverId, servers } = toNetworkSettings({ settings });
+/** A container that keeps crashing may have stopped, and ended its shell, since its state was read. */
+export const mayBeStopped = ({ state, restarts }: ServerRuntime): boolean => state !== 'running' || restarts > 0;
+
+function describeRole({ settings, members, myId }: ServerFolders): Pick<Source, 'isObserver' | 'syncLimitMs'> {
   const syncLimitMs = Number(settings.get('syncLimit')) * Number(settings.get('tickTime'));
-  return { isObserver: servers.get(serverId ?? NaN)?.role === 'observer', syncLimitMs: syncLimitMs || undefined };
+  return { isObserver: members.get(myId ?? NaN)?.role === 'observer', syncLimitMs: syncLimitMs || undefined };
 }

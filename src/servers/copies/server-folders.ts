@@ -7,10 +7,10 @@ import {
   RUN_AS_OWNER,
   Unavailable,
   withOpenShell,
-  type ProcessFacts,
   type Scope,
   type ServerAccess,
   type ServerFolders,
+  type ServerSetup,
   type Shell,
 } from '../access/index.js';
 
@@ -29,7 +29,7 @@ export function versionFoldersOf({ dataFolders }: Pick<ServerFolders, 'dataFolde
 export async function findServerFolders(
   access: ServerAccess,
   scope: Scope,
-  known?: Pick<ProcessFacts, 'settings' | 'dataFolders'>,
+  known?: ServerSetup,
 ): Promise<FoundServer | Unavailable> {
   const shell = await access.openShell(scope);
   if (shell instanceof Unavailable) return shell;
@@ -41,10 +41,10 @@ export async function findServerFolders(
 
 async function listFolders(
   { server, shell }: { readonly server: ServerAccess; readonly shell: Shell },
-  { settings, dataFolders }: Pick<ProcessFacts, 'settings' | 'dataFolders'>,
+  setup: ServerSetup,
   scope: Scope,
 ): Promise<ServerFolders | Unavailable> {
-  const folders = [...new Set(Object.values(versionFoldersOf({ dataFolders })))];
+  const folders = [...new Set(Object.values(versionFoldersOf(setup)))];
   const fix = server.kind === 'host' ? RUN_AS_OWNER : undefined;
   const location = await server.openFiles(folders, scope);
   if (location instanceof Unavailable)
@@ -54,5 +54,5 @@ async function listFolders(
   const script = `set -- ${patterns.join(' ')}; for file; do [ -r "$file" ] || [ ! -e "$file" ] || echo "denied $file"; done`;
   const [, denied] = /^denied (.*)/.exec(await shell.readText(script)) ?? [];
   if (denied !== undefined) return new Unavailable(`its shell may not read ${denied}`, { fix });
-  return { settings, dataFolders, location };
+  return { ...setup, location };
 }

@@ -1,5 +1,5 @@
 /** Reads what any ZooKeeper server logs. Every pattern for the messages of a server is in this module. */
-export { analyzeLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './analyze.js';
+export { analyzeLog, LOG_PATTERNS, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './analyze.js';
 export type { LogEntry } from './entries.js';
 export { quoteLog } from './quote.js';
 export { readSavedLog, type SavedSource } from './saved/saved-log.js';

@@ -19,6 +19,7 @@ export function foldersOf({ inventory, logs }: Server): ServerFolders {
   const read = (path: string) => Readable.from([files.get(path.replace('/zk/version-2/', ''))]);
   return {
     settings: new Map(),
+    members: new Map(),
     dataFolders: ['/zk'],
     location: { folders: new Map([['/zk/version-2', sizes]]), read },
   };

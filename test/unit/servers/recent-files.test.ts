@@ -19,7 +19,7 @@ async function listRead(zxids: readonly bigint[], purpose: Purpose): Promise<str
       return Readable.from([files.get(read.at(-1) ?? '')]);
     },
   };
-  await readRecentFiles({ settings: new Map(), dataFolders: ['/zk'], location }, purpose);
+  await readRecentFiles({ settings: new Map(), members: new Map(), dataFolders: ['/zk'], location }, purpose);
   return read;
 }
 

@@ -26,7 +26,6 @@ export interface ExaminedMember extends RunningMember {
 
 const ENGINE_TIMEOUT_MS = 10_000;
 const CHECKSUM_TIMEOUT_MS = 120_000;
-const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
 
 /** Returns undefined if `work` fails or times out, so that no command fails or hangs because of the progress record. */
 export function attempt<T>(work: Promise<T>, timeoutMs = ENGINE_TIMEOUT_MS): Promise<T | undefined> {
@@ -35,7 +34,7 @@ export function attempt<T>(work: Promise<T>, timeoutMs = ENGINE_TIMEOUT_MS): Pro
 }
 
 export const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
-  SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
+  status?.mode ? (status?.zxid ?? undefined) : undefined;
 
 export async function listMemberFiles(engine: Engine, view: MemberView): Promise<RunningMember[]> {
   const container = view.observed?.container;

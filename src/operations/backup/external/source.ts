@@ -74,7 +74,7 @@ export function unconfirmedSource({ copy, unconfirmed }: BestCopy, options: Sour
   const { name, state } = copy;
   const open = async (): Promise<OpenedSource> => {
     const verifier = await options.verifier;
-    const isStandalone = ![...copy.settings.keys()].some((key) => /server\.\d+$|^dynamicConfigFile$/.test(key));
+    const isStandalone = copy.members.size === 0 && !copy.settings.has('dynamicConfigFile');
     const settings = toEnsembleSettings(copy.settings, isStandalone);
     const check = new FileCheck(undefined, { readsAllChanges: true });
     const status = { version: null, nodeCount: null };

@@ -26,9 +26,7 @@ export async function findBestCopy(
 ): Promise<BestCopy> {
   const comparison = await step(context, 'compare the data of the servers', () => compareServers(servers, context));
   const { stock } = comparison;
-  const candidates = stock.copies.filter(
-    ({ settings }) => member === undefined || settings.get('myid') === String(member),
-  );
+  const candidates = stock.copies.filter(({ myId }) => member === undefined || myId === member);
   const [copy] = chooseCopy(stock, { candidates });
   if (!copy) throw noCopyError(comparison, member);
   const unread = [...listUnread(comparison), ...listOmittedMembers(copy, comparison)];
@@ -54,18 +52,18 @@ const listFixes = ({ unread }: Comparison): Set<string> =>
   new Set([...unread.values()].flatMap(({ fix }) => fix ?? []));
 
 /** Lists the members in a server's configuration that were not read, if zkd was given fewer servers than those. */
-function listOmittedMembers({ settings }: ServerCopy, { stock, unread }: Comparison): Unconfirmed['unread'] {
-  const ids = [...settings.keys()].flatMap((key) => /^(?:configured )?server\.(\d+)$/.exec(key)?.[1] ?? []);
+function listOmittedMembers({ members }: ServerCopy, { stock, unread }: Comparison): Unconfirmed['unread'] {
+  const ids = [...members.keys()];
   if (ids.length <= stock.copies.length + unread.size) return [];
   return ids
-    .filter((id) => !stock.copies.some((copy) => copy.settings.get('myid') === id))
+    .filter((id) => !stock.copies.some((copy) => copy.myId === id))
     .map((id) => ({ server: `member ${id}`, reason: 'it is not among the servers that were read' }));
 }
 
 function describeServers(comparison: Comparison): string[] {
   const describe = (copy: Copy<ServerCopy>): string => {
-    const id = copy.settings.get('myid');
-    return `  ${copy.name}${id ? ` (member ${id})` : ''}: ${describeCopy(copy)}`;
+    const member = copy.myId === undefined ? '' : ` (member ${copy.myId})`;
+    return `  ${copy.name}${member}: ${describeCopy(copy)}`;
   };
   const unread = listUnread(comparison).map(({ server, reason }) => `  ${server}: not read: ${reason}`);
   return [...comparison.stock.copies.map(describe), ...unread];

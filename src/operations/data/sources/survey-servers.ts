@@ -7,6 +7,7 @@ import {
   formatServer,
   parseServerConfiguration,
   parseServerStatus,
+  SERVING_MODES,
   type ServerList,
 } from '../../../zookeeper/index.js';
 
@@ -48,12 +49,11 @@ export interface Marker {
 const TIMEOUT_MS = 5000;
 /** How often a balancer is queried in order to reach the leader. */
 const BALANCER_ATTEMPTS = 20;
-const SERVING_STATES = ['leader', 'follower', 'observer', 'standalone'];
 
 /** Needs only `srvr`. Rejects if no server serves, or if the servers are not one ensemble. */
 export async function surveyServers(connection: Connection, signal: AbortSignal): Promise<Survey> {
   const servers = await connection.findServers(signal);
-  const witness = servers.find(({ states }) => states.some((state) => SERVING_STATES.includes(state)));
+  const witness = servers.find(({ states }) => states.some((state) => SERVING_MODES.includes(state)));
   // Opening a session is a write, so the server has afterwards applied all earlier writes.
   const { members, marker } = (witness && (await queryWitness(witness, connection, signal))) ?? {};
   const results = await Promise.all(servers.map((server) => queryServer(server, connection, signal)));

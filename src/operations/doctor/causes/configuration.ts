@@ -1,6 +1,6 @@
 /** Finds the mistakes in ids and addresses that keep members from reaching each other. Pure. */
 import { isLoopback } from '../../../runtime/loopback.js';
-import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, inNewContainer } from '../../../runtime/text/suggestion.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { appliesVariables } from '../suggest-change.js';
@@ -35,7 +35,7 @@ function explainLoopback(server: ServerFacts, { servers }: Facts): Explanation |
   const id = findActualId(server);
   const lines = readMemberLines(server);
   const own = lines.find((line) => line.id === id);
-  if (!own || !server.settings.has(`loopback ${own.electionPort}`)) return undefined;
+  if (!own || !server.processFacts?.loopbackPorts.includes(own.electionPort ?? NaN)) return undefined;
   // Members on one host may reach each other on loopback under any name.
   const hasRemotePeer = lines.some(
     ({ host, electionPort }) => !isLoopback(host) && electionPort === own.electionPort && host !== own.host,
@@ -43,7 +43,9 @@ function explainLoopback(server: ServerFacts, { servers }: Facts): Explanation |
   if (!hasRemotePeer) return undefined;
   const host = isLoopback(own.host) ? own.host : 'a name that resolves to loopback';
   const fix = appliesVariables(server, 'ZOO_SERVERS')
-    ? 'Use 0.0.0.0 as the host in its own entry of ZOO_SERVERS, and recreate the container with the same volumes'
+    ? inNewContainer(
+        'Use 0.0.0.0 as the host in its own entry of ZOO_SERVERS, and recreate the container with the same volumes',
+      )
     : 'Use 0.0.0.0 as the host in its own server.N line, and restart it';
   return { cause: `its own server.N line has ${host}, so the other members cannot reach it`, fixes: [fix] };
 }

@@ -1,6 +1,6 @@
 /** Explains an outage with what the engine knows about a server's container. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
-import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
 import { findDataFolders } from '../checks/set-aside.js';
@@ -23,7 +23,7 @@ export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
 
 /** Like {@link suggestStart}, unless a fix creates a new container, which a restart of the old one would not do. */
 export const suggestStartAfter = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
-  fixes.some((fix) => /\brecreat(e|ing) the container\b/i.test(String(fix))) ? [] : suggestStart(server);
+  server.runtime?.container && fixes.some(effectOf) ? [] : suggestStart(server);
 
 /** Suggests giving the data to the user of a container. Returns undefined if its data folders are unknown. */
 export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
@@ -71,9 +71,9 @@ function describeExitTimes(servers: readonly ServerFacts[], facts: Facts): strin
   return Math.max(...agesMs) - lastMs > 60_000 ? `, the last one ${formatAgo(lastMs)}` : ` ${formatAgo(lastMs)}`;
 }
 
-export function explainSuspension({ cpu, settings, runtime, name }: ServerFacts): Explanation | undefined {
+export function explainSuspension({ cpu, processFacts, runtime, name }: ServerFacts): Explanation | undefined {
   if (!cpu?.isSuspended) return undefined;
-  const resume = `kill -CONT ${Number(settings.get('pid'))}`;
+  const resume = `kill -CONT ${Number(processFacts?.process?.pid)}`;
   const fix = runtime?.container ? cmd`docker exec ${runtime.name} sh -c ${resume}` : `Run "${resume}" on ${name}`;
   return { cause: 'its process is suspended, as after SIGSTOP', fixes: [fix] };
 }
@@ -127,11 +127,4 @@ export function explainDisconnection(server: ServerFacts, { servers }: Facts): E
     // The server may still listen on the address that it had before.
     fixes: [cmd`docker network connect ${identity} ${network} ${name}`, ...suggestStart(server)],
   };
-}
-
-/** Explains the outage of a server whose configuration was found on its host, but not its process. */
-export function explainMissingProcess(server: ServerFacts): Explanation | undefined {
-  const { runsIn, settings, name } = server;
-  if (runsIn !== 'host' || isResponding(server) || !settings.has('config') || settings.has('pid')) return undefined;
-  return { cause: 'its process is not running', fixes: [`Start the server ${name}, with systemctl or zkServer.sh`] };
 }

@@ -14,11 +14,12 @@ import { explainConfiguration } from './configuration.js';
 import {
   explainDisconnection,
   explainIntervention,
-  explainMissingProcess,
   explainSuspension,
   suggestOwnership,
   suggestStartAfter,
 } from './container.js';
+import { explainMissingProcess, explainUnreachablePort } from './network.js';
+import { explainWrongFolder } from './storage.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
 const LOGGED: Significance = { rank: 'log', explains: [...OUTAGE_SYMPTOMS, 'memory', 'disk'] };
@@ -46,6 +47,8 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
     report(withStart(explainMemoryKill(server, facts), server), FACT) ??
+    report(explainWrongFolder(server), FACT) ??
+    report(explainUnreachablePort(server), FACT) ??
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
@@ -117,6 +120,7 @@ function describeFailure(server: ServerFacts): string {
 
 function suggestInspection(server: ServerFacts): Suggestion[] {
   if (server.runtime) return [server.runtime.logCommand];
-  const steps = isResponding(server) ? [] : ['Check the address, and start the server if it was stopped or removed'];
+  const isRunning = isResponding(server) || server.processFacts?.process !== undefined;
+  const steps = isRunning ? [] : ['Check the address, and start the server if it was stopped or removed'];
   return server.log ? steps : [...steps, SAVE_LOGS];
 }

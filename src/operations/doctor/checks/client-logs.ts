@@ -19,6 +19,7 @@ import { mergeGroups } from '../message-groups.js';
 import { evaluateGroups } from './log-groups.js';
 
 const MAX_NAMED_SERVERS = 3;
+const COMPARE_WITH_SERVERS = "Save the servers' logs, and pass them with --log too";
 /** A client that keeps failing logs an attempt at least this often. */
 const MAX_RETRY_PAUSE_MS = 120_000;
 
@@ -45,11 +46,13 @@ function groupClientMessages({ analysis: { entries, problems } }: ClientLog): Lo
 }
 
 function checkClient(client: ClientLog, groups: readonly LogGroup[], servers: readonly ServerLog[]): Finding {
-  const { problems, connects } = client.analysis;
+  const { problems, connects, unknownFailure } = client.analysis;
   const faults = problems.filter(({ isStartupDelay }) => !isStartupDelay);
   if (faults.length > 0) return evaluateProblems(faults, client, servers);
   const [unexplained] = evaluateGroups(groups.filter(({ nature }) => nature === 'unknown'));
   if (unexplained) return unexplained;
+  if (unknownFailure !== undefined)
+    return unknown(`the log has a failure that zkd does not know: "${unknownFailure}"`, COMPARE_WITH_SERVERS);
   const connect = connects.at(-1);
   if (!connect) return unknownWithoutSession(client);
   const attempts = problems.reduce((sum, { count }) => sum + count, 0);
@@ -92,7 +95,7 @@ function suggestFixes(problems: readonly ClientProblem[], serverSide: ServerSide
   if (serverSide?.showsEvent) return [];
   const fixes = problems.flatMap(({ row }) => row.fix ?? []);
   const needsServers = !serverSide && problems.some(({ row }) => row.fix === undefined || row.family === 'expired');
-  return needsServers ? [...fixes, "Save the servers' logs, and pass them with --log too"] : fixes;
+  return needsServers ? [...fixes, COMPARE_WITH_SERVERS] : fixes;
 }
 
 const describeProblem = (problem: ClientProblem, client: ClientLog): string =>

@@ -30,9 +30,10 @@ const MAX_CHARACTER_BYTES = 3;
 export const checkConnections = checkEachServer((server) => {
   if (server.isKeeper) return pass('Keeper has no connection limit per address');
   if (!server.status && !server.isAtLimit) return NO_RESPONSE;
-  const hosts = server.connections?.map(({ address }) => hostOf(address)) ?? server.clientHosts;
+  const clientHosts = server.processFacts?.clientHosts;
+  const hosts = server.connections?.map(({ address }) => hostOf(address)) ?? clientHosts;
   // The sockets are read together with zoo.cfg, so a limit that is still unknown is the default.
-  const limit = numericSetting(server, 'maxClientCnxns') ?? (server.clientHosts && DEFAULT_CONNECTION_LIMIT);
+  const limit = numericSetting(server, 'maxClientCnxns') ?? (clientHosts && DEFAULT_CONNECTION_LIMIT);
   if (!hosts || limit === undefined) return unknownWithoutWord(server, hosts ? 'conf' : 'cons');
   const counts = new Map<string, number>();
   for (const host of hosts) counts.set(host, (counts.get(host) ?? 0) + 1);

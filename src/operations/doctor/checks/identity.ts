@@ -1,6 +1,6 @@
 /** Checks that the servers are one ensemble with the same data. Pure. */
 import { PASS_EACH_SERVER } from '../../../servers/connection/index.js';
-import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { cmd, inNewContainers, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
 import {
   fail,
@@ -18,8 +18,9 @@ import {
 import { describeCauses } from './ensemble.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 
-const USE_SAME_SERVER_LINES =
-  'Use the same server.N lines (ZOO_SERVERS) on all members, or pass only the servers of one ensemble';
+const USE_SAME_SERVER_LINES = inNewContainers(
+  'Use the same server.N lines (ZOO_SERVERS) on all members, or pass only the servers of one ensemble',
+);
 
 export const checkOneEnsemble: Check = ({ servers, identity }) => {
   const { ensembles, balancers } = identity ?? { ensembles: [], balancers: [] };

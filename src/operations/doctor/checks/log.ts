@@ -181,7 +181,7 @@ function suggestFixes(
 ): readonly Suggestion[] {
   const cluster = server.runtime?.ensemble;
   if (cluster === undefined)
-    return [fix.image !== undefined && appliesVariables(server, fix.image) ? fix.image : fix.general];
+    return [fix.image !== undefined && appliesVariables(server, String(fix.image)) ? fix.image : fix.general];
   // The fixes of `cluster status` take the other members into account.
   if (explainsOutage && statusFixes.length > 0) return statusFixes;
   // With one or two voters, a change causes a short outage, which the user must confirm.

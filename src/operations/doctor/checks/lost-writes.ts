@@ -41,8 +41,7 @@ export function reportLoss(
 
 /** Returns the flag with which a rescue keeps dropped writes, if the id of their server is known. */
 function formatChoice({ copy, writes }: UnservedWrites<ExaminedCopy>): string[] {
-  const id = copy.settings.get('myid');
-  return id ? ['--from-member', formatBranchName(id, writes.last)] : [];
+  return copy.myId === undefined ? [] : ['--from-member', formatBranchName(String(copy.myId), writes.last)];
 }
 
 export const describeDropped = ({ dropped }: Comparison): string[] =>

@@ -1,7 +1,7 @@
 /** Checks memory and file descriptors. Pure. */
 import { findConfiguredHeap, findHeapOptionVariable, NON_HEAP_MEMORY_BYTES } from '../../../runtime/java-memory.js';
 import { formatSize } from '../../../runtime/text/quantities.js';
-import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, inNewContainer, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { LogFinding } from '../../../servers/server-log/index.js';
 import type { Facts } from '../facts.js';
 import type { ServerFacts } from '../server-facts.js';
@@ -42,7 +42,7 @@ const DEFAULT_HEAP_BYTES = 1000 * MIB;
 
 /** A full heap does not show how much the data needs, and each attempt that is too small prolongs the outage. */
 function chooseHeapMib(server: ServerFacts, heapBytes: number): number {
-  const hostMemory = server.runsIn === 'host' ? parseBytes(server.settings.get('host memory')) : undefined;
+  const hostMemory = server.runsIn === 'host' ? server.processFacts?.hostMemoryBytes : undefined;
   const memoryBytes = server.runtime?.memoryLimitBytes ?? hostMemory ?? Infinity;
   const generousBytes = reportsFullHeap(server) ? Math.min(DEFAULT_HEAP_BYTES, memoryBytes / 2) : 0;
   return Math.max(Math.ceil(Math.max(2 * heapBytes, generousBytes) / MIB), MIN_SUGGESTED_HEAP_MIB);
@@ -51,11 +51,12 @@ function chooseHeapMib(server: ServerFacts, heapBytes: number): number {
 function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggestion {
   const mib = chooseHeapMib(server, heapBytes);
   const optionVariable = findHeapOptionVariable(server.runtime?.env ?? {});
-  const recreation = server.runtime?.container ? ', which requires recreating the container' : '';
+  const general = `Start Java with -Xmx${mib}m${optionVariable ? ` in ${optionVariable}` : ''}`;
+  const needsNewContainer = optionVariable !== undefined && server.runtime?.container !== undefined;
   return suggestChange(server, {
     flags: ['--heap', `${mib}m`],
     variable: optionVariable ? undefined : `ZK_SERVER_HEAP=${mib}`,
-    general: `Start Java with -Xmx${mib}m${optionVariable ? ` in ${optionVariable}${recreation}` : ''}`,
+    general: needsNewContainer ? inNewContainer(`${general}, which requires recreating the container`) : general,
   });
 }
 
@@ -67,7 +68,7 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
     return cmd`docker update --memory ${mib}m --memory-swap ${mib}m ${runtime.name}`;
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
-    general: `Create the container with --memory ${mib}m, or with a smaller heap`,
+    general: inNewContainer(`Create the container with --memory ${mib}m, or with a smaller heap`),
   });
 }
 
@@ -103,7 +104,7 @@ export function explainMemoryKill(server: ServerFacts, facts: Facts): Explanatio
 }
 
 export const checkMemory = checkEachServer((server, facts) => {
-  const { runtime, settings } = server;
+  const { runtime } = server;
   const maxHeap = reportedHeapBytes(server, 'max');
   const heap = findHeapBytes(server);
   const allocatedHeap = reportedHeapBytes(server, 'total') ?? 0;
@@ -123,7 +124,7 @@ export const checkMemory = checkEachServer((server, facts) => {
   }
   if (maxHeap && usedHeap > 0.8 * maxHeap)
     return warn(`${formatSize(usedHeap)} of a heap of ${formatSize(maxHeap)} are in use`, largerHeap);
-  const hostMemory = server.runsIn === 'host' ? parseBytes(settings.get('host memory')) : undefined;
+  const hostMemory = server.runsIn === 'host' ? server.processFacts?.hostMemoryBytes : undefined;
   if (heap !== undefined && hostMemory !== undefined) return checkHostMemory(heap, hostMemory);
   if (!runtime || heap === undefined) return unknownWithoutAccess(server, 'the size of its heap is unknown');
   const limitText = limit === 0 ? 'no memory limit' : `a memory limit of ${formatSize(limit)}`;
@@ -165,12 +166,12 @@ export const checkFileDescriptors = checkEachServer((server) => {
   return report(
     `${open} of ${limit} file descriptors are in use; at the limit the server can neither accept clients nor write snapshots`,
     cmd`zkd session ls`,
-    `Unless a client leaks connections, ${adviseFileLimit(server, higherLimit)}`,
+    advice`Unless a client leaks connections, ${adviseFileLimit(server, higherLimit)}`,
   );
 });
 
-function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): string {
+function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): Suggestion {
   if (runsIn === 'pod') return `raise the limit of the nodes' container runtime: LimitNOFILE=${limit} for systemd`;
-  if (runtime) return `raise the limit of the container or its engine: --ulimit nofile=${limit}`;
+  if (runtime) return inNewContainer(`raise the limit of the container or its engine: --ulimit nofile=${limit}`);
   return `raise the limit: ulimit -n ${limit}, or LimitNOFILE=${limit} for systemd`;
 }

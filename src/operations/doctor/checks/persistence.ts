@@ -1,8 +1,9 @@
 /** Checks that the data outlives a restart of each server, and its container or pod. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable, type Disk, type PodMount, type PodState } from '../../../servers/access/index.js';
+import { explainReplacedLogs } from '../causes/storage.js';
 import type { Facts } from '../facts.js';
-import { checkEachServer, fail, pass, unknown, unknownWithoutAccess, warn, type Finding } from '../finding.js';
+import { checkEachServer, fail, pass, ranked, unknown, unknownWithoutAccess, warn, type Finding } from '../finding.js';
 import { isAvailable } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { NO_DISKS } from './disk.js';
@@ -20,6 +21,8 @@ export const checkPersistence = checkEachServer((server, facts) => {
   if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...facts.statusFixes);
   if (files?.restartLoss !== undefined)
     return fail(`its data would not survive a restart: ${files.restartLoss}`, ...suggestSaving(server, facts));
+  const replaced = explainReplacedLogs(server, facts);
+  if (replaced) return ranked(fail(replaced.cause, ...replaced.fixes), { explains: ['copies'] });
   const storage = checkStorage(server);
   if (storage.status !== 'pass' || !(files?.copy instanceof Unavailable)) return storage;
   const { reason, fix } = files.copy;
@@ -29,8 +32,8 @@ export const checkPersistence = checkEachServer((server, facts) => {
 /** Suggests how to keep data that a server has only in memory. */
 function suggestSaving(server: ServerFacts, facts: Facts): Suggestion[] {
   const cluster = server.runtime?.ensemble;
-  const id = server.settings.get('myid');
-  if (cluster !== undefined && id) return [cmd`zkd cluster up ${cluster} --rebuild ${id}`];
+  const id = server.processFacts?.myId;
+  if (cluster !== undefined && id !== undefined) return [cmd`zkd cluster up ${cluster} --rebuild ${id}`];
   const unsafe = facts.servers.filter((other) => !isAvailable(other) || other.files?.restartLoss !== undefined);
   const knowsAllVoters = facts.servers.filter(({ isVoter }) => isVoter).length >= facts.voters;
   if (knowsAllVoters && hasQuorumWithout(unsafe, facts)) return suggestResync(server, facts);

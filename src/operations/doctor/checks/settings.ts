@@ -1,10 +1,11 @@
 /** Compares the settings of the servers with each other. Pure. */
 import { compare } from '../../../runtime/compare.js';
 import { readLoggedSettings } from '../../../servers/server-log/index.js';
-import { isWildcardHost, parseServerLine } from '../../../zookeeper/index.js';
+import { isWildcardHost } from '../../../zookeeper/index.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
+import { readConfiguredMembers } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 
 /** The values that are known of one server. */
@@ -28,7 +29,6 @@ const FIXES: Readonly<Record<string, string>> = {
   version: 'Unless an upgrade is in progress, run the same version on all members',
 };
 const KEYS = Object.keys(FIXES);
-const MEMBER_KEY = /^(?:configured )?server\.(\d+)$/;
 
 export const checkSettings: Check = ({ servers }) => {
   if (!servers.some(({ status, settings }) => status !== undefined || settings.size > 0)) return NO_RESPONSE;
@@ -72,8 +72,9 @@ function listDefaults(tickTime: number): [string, string][] {
   return Object.entries(defaults).flatMap(([key, value]) => (Number.isNaN(value) ? [] : [[key, String(value)]]));
 }
 
-function readSettings({ name, settings, status, log }: ServerFacts): ServerSettings {
-  const defaults = settings.has('pid') && settings.has('config') ? listDefaults(Number(settings.get('tickTime'))) : [];
+function readSettings({ name, settings, status, log, processFacts }: ServerFacts): ServerSettings {
+  const defaults =
+    processFacts?.process && processFacts.configFile ? listDefaults(Number(settings.get('tickTime'))) : [];
   const values = new Map([...defaults, ...settings]);
   // A log has the values in use, whereas zoo.cfg may have changed since the startup.
   for (const [key, value] of readLoggedSettings(log?.entries ?? [])) values.set(key, value);
@@ -102,23 +103,20 @@ function findAddressDifferences(servers: readonly ServerFacts[]): Finding[] {
       const address = addresses.get(id);
       const ownId = server.settings.get('serverId');
       // A server's own line is the address on which it listens, so it may differ from what the others use.
-      const isOwn = ownId === undefined ? isWildcardHost(address?.host) : ownId === id;
+      const isOwn = ownId === undefined ? isWildcardHost(address?.host) : Number(ownId) === id;
       return address === undefined || isOwn ? [] : { name: server.name, value: address.text };
     });
     return reportDifference(`the address of member ${id}`, values, `Use the same line server.${id} on all members`);
   });
 }
 
-/** Returns the addresses by member id, from `conf` or else from zoo.cfg. The AdminServer reports no addresses. */
-function readMemberAddresses({ settings }: ServerFacts): Map<string, { readonly host: string; readonly text: string }> {
-  const addresses = new Map<string, { readonly host: string; readonly text: string }>();
-  for (const [key, line] of settings) {
-    const id = MEMBER_KEY.exec(key)?.[1];
-    if (id === undefined) continue;
-    const { host, quorumPort, electionPort } = parseServerLine(line.toLowerCase());
-    if (host !== undefined) addresses.set(id, { host, text: `${host}:${quorumPort}:${electionPort}` });
-  }
-  return addresses;
+function readMemberAddresses(server: ServerFacts): Map<number, { readonly host: string; readonly text: string }> {
+  return new Map(
+    readConfiguredMembers(server).map(({ id, host, quorumPort, electionPort }) => [
+      id,
+      { host, text: `${host.toLowerCase()}:${quorumPort}:${electionPort}` },
+    ]),
+  );
 }
 
 function reportDifference(

@@ -27,6 +27,7 @@ export function suggestLargerBuffer({ servers }: Facts, bytes: number): Suggesti
       flags: ['--set', option],
       variable: `JVMFLAGS=-D${option}`,
       general: `Start all servers with -D${option}`,
+      isForAll: true,
     }),
   );
 }

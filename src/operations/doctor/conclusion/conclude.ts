@@ -1,6 +1,7 @@
 /** Chooses the causes and the next steps with which the report starts. Pure. */
 import { advice, cmd, uniqueSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ServerFacts } from '../server-facts.js';
+import { nameServersOf } from './all-servers.js';
 import { suggestKeepingData } from './keep-data.js';
 import { causesOutage, isCause, type Problem } from './ranking.js';
 
@@ -81,7 +82,12 @@ function limitSteps(problems: readonly Problem[], servers: readonly ServerFacts[
 
 const listSteps = (problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] => [
   ...suggestKeepingData(problems, servers),
-  ...listFixes(problems),
+  ...listFixes(
+    problems.map((problem) => ({
+      ...problem,
+      fixes: problem.fixes.map((fix) => nameServersOf(fix, problems, servers)),
+    })),
+  ),
 ];
 
 function listFixes(problems: readonly Problem[]): Suggestion[] {

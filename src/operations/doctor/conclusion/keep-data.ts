@@ -1,14 +1,12 @@
 /** Suggests a precaution for a fix that needs a new container, if that container would start without data. Pure. */
-import { advice, cmd, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, effectOf, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findDataStorage } from '../storage.js';
 import type { Problem } from './ranking.js';
 
-/** The variables of a container cannot be changed, so a fix that names one implies a new container. */
-const NEEDS_NEW_CONTAINER = /create (?:the container|it)|\bZOO_|JVMFLAGS|ZK_SERVER_HEAP/i;
-
 const needsNewContainer = ({ rank, isExplained, fixes }: Problem): boolean =>
-  rank !== 'hygiene' && !isExplained && fixes.some((fix) => typeof fix === 'string' && NEEDS_NEW_CONTAINER.test(fix));
+  rank !== 'hygiene' && !isExplained && fixes.some(effectOf);
 
 /** Returns the precautions for the fixes of these problems. */
 export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
@@ -25,15 +23,18 @@ export function suggestKeepingData(problems: readonly Problem[], servers: readon
 }
 
 const concerns = ({ server, fixes }: Problem, { name }: ServerFacts): boolean =>
-  server === undefined || server === name || fixes.some((fix) => /all servers|the containers/.test(String(fix)));
+  server === undefined || server === name || fixes.some((fix) => effectOf(fix) === 'replaces-all-containers');
 
 const hasDataInContainer = ({ disks = [] }: ServerFacts): boolean =>
   disks.some(({ device, mountPoint }) => device === 'tmpfs' || mountPoint === '/');
 
-function hasDataOnAnonymousVolume({ disks, runtime }: ServerFacts): boolean {
+function hasDataOnAnonymousVolume(server: ServerFacts): boolean {
+  const { disks, runtime } = server;
   const anonymous = runtime?.anonymousVolumes ?? [];
   if (disks) return disks.some(({ mountPoint }) => anonymous.includes(mountPoint));
-  // The data folders of a stopped container are unknown.
+  const storage = findDataStorage(server);
+  if (storage) return storage.data.isAnonymous || storage.logs.isAnonymous;
+  // Without its configuration, any volume may have the data.
   return anonymous.some((mountPoint) => mountPoint !== runtime?.env['ZOO_LOG_DIR']);
 }
 

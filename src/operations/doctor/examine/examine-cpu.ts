@@ -22,7 +22,7 @@ export async function addCpuFacts(
     facts.servers.some(seemsSlow) || STALL_CHECKS.some((check) => ['warn', 'fail'].includes(check(facts).status));
   if (!hasSymptom) return facts;
   const measurements = facts.servers.map(async (server) => {
-    const pid = server.settings.get('pid');
+    const pid = server.processFacts?.process?.pid;
     if (pid === undefined && server.runtime?.state !== 'running') return server;
     const access = await inspector.accessTo(addressOf(server.name));
     return { ...server, cpu: ifAvailable(await measureCpu(access, pid, signal)) };

@@ -5,6 +5,7 @@ import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import { ifAvailable, limitOf, RAISE_TIMEOUT, Unavailable } from '../../../servers/access/index.js';
 import {
   findRestartLoss,
+  mayBeStopped,
   readCopy,
   type NamedServer,
   type Purpose,
@@ -47,7 +48,7 @@ async function examineCopy(
   { inspector, signal }: ExaminationContext,
 ): Promise<FileFacts> {
   const [access, facts] = await Promise.all([inspector.accessTo(address), inspector.readProcessFacts(address)]);
-  const canBeCopied = server.runtime?.container !== undefined && server.runtime.state !== 'running';
+  const canBeCopied = server.runtime?.container !== undefined && mayBeStopped(server.runtime);
   if (facts instanceof Unavailable && !canBeCopied) return { copy: facts };
   const read = async (): Promise<FileFacts> => {
     const copy = await readInTime({ name: server.name, access, facts: ifAvailable(facts) }, purpose, signal);

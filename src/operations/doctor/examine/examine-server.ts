@@ -2,7 +2,14 @@
 import { hasTimedOut, type ServerView, type Member } from '../../../servers/health/index.js';
 import { type ServerInspector, type Connection, type InspectorOptions } from '../../../servers/connection/index.js';
 import { hasCode } from '../../../errors.js';
-import { ifAvailable, Unavailable, type ServerAccess, type ServerRuntime } from '../../../servers/access/index.js';
+import {
+  ifAvailable,
+  Unavailable,
+  type Disk,
+  type ProcessFacts,
+  type ServerAccess,
+  type ServerRuntime,
+} from '../../../servers/access/index.js';
 import {
   KEEPER_VERSION,
   parsePairs,
@@ -71,6 +78,7 @@ export async function examineServer(
     cause: member.error ?? undefined,
     isVoter: member.role === 'participant',
     isLooking: probeFailure === 'not-serving',
+    probeFailure: probeFailure ?? undefined,
     hasCommitted,
     hasTimedOut: hasTimedOut(view),
     isAtLimit: !hasCommitted && (view.hasRejectedConnection === true || rejectsConnections),
@@ -80,13 +88,18 @@ export async function examineServer(
     settings: new Map([...(processFacts?.settings ?? []), ...settings]),
     runsIn: access.kind,
     runtime,
-    clientHosts: processFacts?.clientHosts,
-    disks: processFacts?.disks,
+    processFacts,
+    disks: findAllDisks(processFacts),
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
     listensOnLoopback: listensOnLoopback && !reachesLoopback,
     isExposed: isPod ? !listensOnLoopback : isExposed,
   };
+}
+
+function findAllDisks(facts: ProcessFacts | undefined): readonly Disk[] | undefined {
+  const disks = facts?.disks ?? [];
+  return disks.length > 0 && disks.length >= (facts?.dataFolders.length ?? 0) ? disks : undefined;
 }
 
 const reasonOf = (part: unknown): Unavailable | undefined => (part instanceof Unavailable ? part : undefined);

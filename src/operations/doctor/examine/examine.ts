@@ -19,10 +19,13 @@ import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
 import { examineFiles } from './examine-files.js';
 import { examineNonMembers } from './examine-non-members.js';
+import { examinePort } from './examine-port.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
+import { examineVolumes } from './examine-volumes.js';
 import type { Certificate, Facts, IdentityFacts, TreeFacts } from '../facts.js';
 import { isLeader } from '../finding.js';
+import { overruleLog } from '../overrule-log.js';
 import { ProbeSessions } from '../probe-sessions.js';
 import type { ServerFacts } from '../server-facts.js';
 import { surveyTree } from '../survey-tree.js';
@@ -97,7 +100,12 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   const hasOnlyBalancers = direct.length === 0 && balancers.length > 0;
   if (hasOnlyBalancers) for (const { address } of balancers) inspector.ignoreContainer(addressOf(address));
   const examined = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
-  const servers = await examineFiles(examined, addressOf, context);
+  const withFiles = (await examineFiles(examined, addressOf, context)).map(overruleLog);
+  const servers = await Promise.all(
+    withFiles.map(async (server) =>
+      examinePort(await examineVolumes(server, context), addressOf(server.name), context),
+    ),
+  );
 
   // The leader is sorted last. The sessions are read from the last server, because only the leader knows all of them.
   // The tree is read from the first, because a follower is less busy.

@@ -1,4 +1,5 @@
 /** Looks up a message and its exceptions in the catalog. Pure. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { LogEntry } from '../entries.js';
 import { NO_EXCEPTION, type ExceptionRow, type MessageRow, type Nature, type Template } from './row.js';
 import { EXCEPTION_ROWS, MESSAGE_ROWS } from './tables.js';
@@ -14,7 +15,7 @@ export interface Classification {
   /** The text that completes "member 1: ...". */
   readonly explanation: string;
   /** What to do. Every cause has a fix, and nothing else has one. */
-  readonly fix?: string;
+  readonly fix?: Suggestion;
 }
 
 /** A row that applies, with the template of the exception that it matched, if any. */

@@ -1,4 +1,5 @@
 /** Groups the warnings and errors of a log by message, and says what each group means. Pure. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import { RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../analyze.js';
 import { classify as classifyServerEntry, type Classification } from './classify.js';
 import type { LogEntry } from '../entries.js';
@@ -11,7 +12,7 @@ export interface LogGroup {
   readonly nature: 'cause' | 'symptom' | 'unknown' | 'harmless';
   readonly explanation: string | undefined;
   /** What to do about a cause. */
-  readonly fix: string | undefined;
+  readonly fix: Suggestion | undefined;
   /** Whether a finding of the analysis reports these entries already. */
   readonly hasFinding: boolean;
   /** The level, the message and the root exception of the last entry, with secrets redacted. */

@@ -1,4 +1,5 @@
 /** Defines the rows of the catalog, and the values that several tables share. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 
 /**
  * What a message means for the server.
@@ -24,7 +25,7 @@ export type Meaning = {
   readonly explanation: string;
 } & (
   | { readonly nature: Exclude<Nature, 'cause'>; readonly fix?: never }
-  | { readonly nature: 'cause'; readonly fix: string }
+  | { readonly nature: 'cause'; readonly fix: Suggestion }
 );
 
 export type MessageRow = Meaning & {

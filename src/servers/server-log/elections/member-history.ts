@@ -96,7 +96,7 @@ function readFault(pattern: LogPattern, { text, timeMs }: LogEntry): Fault[] {
   if (pattern.accepts?.(captures) === false) return [];
   const cause = quoteLog(pattern.cause(captures));
   const durationMs = Number(captures['ms'] ?? 0);
-  return [{ kind: pattern.kind, cause, fix: pattern.fix(captures).general, timeMs, durationMs }];
+  return [{ kind: pattern.kind, cause, fix: String(pattern.fix(captures).general), timeMs, durationMs }];
 }
 
 /** A member that has not served since its startup or its last departure has no quorum to leave. */

@@ -1,11 +1,13 @@
 /** The log patterns of a server that does not listen where its clients and peers expect it. */
+import { inNewContainer, inNewContainers } from '../../../runtime/text/suggestion.js';
 import { formatDetail, simplifyAddress, type LogFix, type PatternRow } from './pattern.js';
 
 const CHECK_SERVER_LINE: LogFix = {
   general:
     'Check that myid is the number of its own server.N line. Behind NAT or a proxy, set quorumListenOnAllIPs=true',
-  image:
+  image: inNewContainer(
     'Check that ZOO_MY_ID and /data/myid match its own entry in ZOO_SERVERS. Behind NAT or a Service, add quorumListenOnAllIPs=true to ZOO_CFG_EXTRA',
+  ),
 };
 /** Matches a failure to listen on a port for peers. Before 3.6, the message does not contain the address. */
 const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]+)?.*\n`;
@@ -17,7 +19,9 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
     cause: ({ port }) => `${port ? `port ${port}` : 'the port'} of its AdminServer is already in use`,
     fix: () => ({
       general: 'In zoo.cfg, set admin.serverPort to a free port, or admin.enableServer=false',
-      image: 'Add admin.serverPort with a free port to ZOO_CFG_EXTRA, or set ZOO_ADMINSERVER_ENABLED=false',
+      image: inNewContainer(
+        'Add admin.serverPort with a free port to ZOO_CFG_EXTRA, or set ZOO_ADMINSERVER_ENABLED=false',
+      ),
     }),
     templates: [
       {
@@ -103,7 +107,9 @@ export const UNREACHABLE_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Make the name in its own server.N line resolve to its address on the network (see /etc/hosts), or set quorumListenOnAllIPs=true',
-      image: 'Use 0.0.0.0 in its own entry of ZOO_SERVERS, or add quorumListenOnAllIPs=true to ZOO_CFG_EXTRA',
+      image: inNewContainer(
+        'Use 0.0.0.0 in its own entry of ZOO_SERVERS, or add quorumListenOnAllIPs=true to ZOO_CFG_EXTRA',
+      ),
     }),
   },
   {
@@ -114,8 +120,9 @@ export const UNREACHABLE_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Set clientPort=2181 in zoo.cfg, or end each server.N line with ";2181" and check that myid matches one of them',
-      image:
+      image: inNewContainers(
         'End each entry of ZOO_SERVERS with ";2181", check that ZOO_MY_ID matches one of them (1 without ZOO_SERVERS), and recreate the containers',
+      ),
     }),
     persistsInQuorum: true,
     templates: [

@@ -1,6 +1,7 @@
 /**
  * The log patterns of faults that keep a server from serving requests. The first pattern that matches gives the cause.
  */
+import { inNewContainer, inNewContainers } from '../../../runtime/text/suggestion.js';
 import { ADDRESS_ROWS, UNREACHABLE_ROWS } from './address-patterns.js';
 import { DATA_ROWS } from './data-patterns.js';
 import { formatDetail, systemErrors, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
@@ -12,7 +13,9 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     cause: ({ id }) => `it is not in the peer list: its configuration does not list ${id ? `member ${id}` : 'its id'}`,
     fix: ({ id = 'N' }) => ({
       general: `Correct the myid file in dataDir, or add a server.${id} line to zoo.cfg on all servers`,
-      image: `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers`,
+      image: inNewContainers(
+        `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers`,
+      ),
     }),
     templates: [
       { exceptions: ['My id {} not in the peer list', 'No QuorumServer correspoding to myid {}'] },
@@ -26,7 +29,7 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Check that dataDir is the right folder, and write the number of its server.N line to the myid file there',
-      image: 'Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR',
+      image: inNewContainer('Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR'),
     }),
     templates: [{ exceptions: ['myid file is missing', '{}myid file is missing'] }],
   },
@@ -36,7 +39,7 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     cause: ({ id = 'null' }) => `its myid file contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
     fix: () => ({
       general: 'Write the number of its server.N line to the myid file in dataDir',
-      image: 'Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid',
+      image: inNewContainer('Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid'),
     }),
     templates: [{ exceptions: ['serverid {} is not a number'] }],
   },
@@ -105,7 +108,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: () => 'it is out of memory: the Java heap is too small (OutOfMemoryError)',
     fix: () => ({
       general: `Start Java with a larger -Xmx. ${CHECK_HEAP_USAGE}`,
-      image: `Raise ZK_SERVER_HEAP, or -Xmx if JVMFLAGS has it. ${CHECK_HEAP_USAGE}`,
+      image: inNewContainer(`Raise ZK_SERVER_HEAP, or -Xmx if JVMFLAGS has it. ${CHECK_HEAP_USAGE}`),
     }),
     remedy: () => ({ action: 'heap' }),
     whileServing: 'any-run',
@@ -127,7 +130,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: () => 'there is no space left on its data volume',
     fix: () => ({
       general: 'Free up space on the data disk, and set autopurge.purgeInterval=1 in zoo.cfg',
-      image: 'Free up space on the data disk, and set ZOO_AUTOPURGE_PURGEINTERVAL=1',
+      image: inNewContainer('Free up space on the data disk, and set ZOO_AUTOPURGE_PURGEINTERVAL=1'),
     }),
     remedy: () => ({ action: 'free-space' }),
     whileServing: 'any-run',
@@ -192,7 +195,9 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: () => 'it has reached its limit of open files (Too many open files)',
     fix: () => ({
       general: 'Raise the limit (ulimit -n, or LimitNOFILE for systemd), and look for a client that leaks connections',
-      image: 'Create the container with --ulimit nofile=65536, and look for a client that leaks connections',
+      image: inNewContainer(
+        'Create the container with --ulimit nofile=65536, and look for a client that leaks connections',
+      ),
     }),
     whileServing: 'this-run',
     templates: [
@@ -219,11 +224,11 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
 
 const FIX_CONFIGURATION: LogFix = {
   general: 'Correct zoo.cfg',
-  image: 'Correct the ZOO_ variables and recreate the container, or correct the mounted zoo.cfg',
+  image: inNewContainer('Correct the ZOO_ variables and recreate the container, or correct the mounted zoo.cfg'),
 };
 
 const FIX_JAVA_OPTIONS: LogFix = {
-  general: 'Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS or conf/java.env',
+  general: inNewContainer('Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS or conf/java.env'),
 };
 
 /** Java 8 writes class files of version 52, and each later release adds one. */

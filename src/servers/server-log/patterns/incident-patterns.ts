@@ -1,4 +1,5 @@
 /** The log patterns of incidents that a server survives: it rejects a client, or it is slow. */
+import { inNewContainer } from '../../../runtime/text/suggestion.js';
 import {
   CLIENT_ADDRESS,
   formatDetail,
@@ -29,8 +30,9 @@ const doubleLimit = (max: string | undefined): string => (max ? String(2 * Numbe
 const RAISE_LIMITS: LogFix = {
   general:
     'Look for a slow disk, long JVM pauses or network problems. Raise syncLimit, or initLimit if it happens while a member is syncing',
-  image:
+  image: inNewContainer(
     'Look for a slow disk, long JVM pauses or network problems. Raise ZOO_SYNC_LIMIT, or ZOO_INIT_LIMIT if it happens while a member is syncing',
+  ),
 };
 
 const SERVER_ROWS: readonly PatternRow[] = [
@@ -112,7 +114,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     cause: () => 'SASL authentication failed, because FIPS mode does not allow DIGEST-MD5',
     fix: () => ({
       general: 'Use Kerberos or TLS certificates, or set fips-mode=false in zoo.cfg',
-      image: 'Use Kerberos or TLS certificates, or add fips-mode=false to ZOO_CFG_EXTRA',
+      image: inNewContainer('Use Kerberos or TLS certificates, or add fips-mode=false to ZOO_CFG_EXTRA'),
       flags: ['--set', 'fips-mode=false'],
     }),
     templates: [
@@ -193,7 +195,7 @@ const CLIENT_ROWS: readonly PatternRow[] = [
       `it rejected connections from ${client}, which had reached the limit of ${max} (maxClientCnxns)`,
     fix: ({ max }) => ({
       general: `Unless that client leaks connections, set maxClientCnxns=${doubleLimit(max)} in zoo.cfg`,
-      image: `Unless that client leaks connections, set ZOO_MAX_CLIENT_CNXNS=${doubleLimit(max)}`,
+      image: inNewContainer(`Unless that client leaks connections, set ZOO_MAX_CLIENT_CNXNS=${doubleLimit(max)}`),
       flags: ['--set', `maxClientCnxns=${doubleLimit(max)}`],
     }),
     templates: [

@@ -1,4 +1,5 @@
 /** Defines the structure of a log pattern, and the helpers that the pattern tables share. */
+import { inNewContainers, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 export type LogKind =
@@ -60,9 +61,9 @@ export type LogScope = 'fatal' | 'peer' | 'incident';
 
 export interface LogFix {
   /** The fix for any server, in terms of zoo.cfg. */
-  readonly general: string;
+  readonly general: Suggestion;
   /** The fix for a container of the official image. */
-  readonly image?: string;
+  readonly image?: Suggestion;
   /** The fix for an ensemble that zkd manages, as flags of `cluster up`. */
   readonly flags?: readonly string[];
 }
@@ -134,7 +135,9 @@ export function suggestLargerBuffer({ bytes }: Captures): LogFix {
   const setting = `jute.maxbuffer=${bufferSizeFor(Number(bytes))}`;
   return {
     general: `Start all servers and clients with the Java option -D${setting}, or a higher value`,
-    image: `Add -D${setting} or a higher value to JVMFLAGS of all servers, and give the clients the same limit`,
+    image: inNewContainers(
+      `Add -D${setting} or a higher value to JVMFLAGS of all servers, and give the clients the same limit`,
+    ),
     flags: ['--set', setting],
   };
 }

@@ -1,4 +1,5 @@
 /** The log patterns of faults between members. For each peer, the first pattern that matches gives the cause. */
+import { inNewContainer } from '../../../runtime/text/suggestion.js';
 import { formatDetail, simplifyAddress, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
 
 const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) at election address (?<address>\S+).*\n`;
@@ -7,7 +8,9 @@ const REASON = String.raw`[\w.$]+: (?<reason>.*)`;
 const FIX_NAMES: LogFix = {
   general:
     'Correct the server.N lines or the DNS records. In Kubernetes, set publishNotReadyAddresses: true on the headless Service',
-  image: 'Check that those containers are running on the same network, and that ZOO_SERVERS lists their names',
+  image: inNewContainer(
+    'Check that those containers are running on the same network, and that ZOO_SERVERS lists their names',
+  ),
 };
 
 const ROWS: readonly PatternRow[] = [
@@ -17,7 +20,7 @@ const ROWS: readonly PatternRow[] = [
     cause: () => 'another server uses the same id',
     fix: () => ({
       general: 'Give each server the number of its own server.N line in its myid file',
-      image: 'Give each server its own ZOO_MY_ID, and correct /data/myid, which overrides it',
+      image: inNewContainer('Give each server its own ZOO_MY_ID, and correct /data/myid, which overrides it'),
     }),
     whileServing: 'this-run',
     templates: [{ messages: ['We got a connection request from a server with our own ID...'] }],
@@ -55,7 +58,9 @@ const ROWS: readonly PatternRow[] = [
       `it looks for member ${peer} at 0.0.0.0, which is its own host: if server.${peer} is its own line, its myid is wrong`,
     fix: ({ peer }) => ({
       general: `Write ${peer} to its myid file if that line is its own. Otherwise put the host of member ${peer} into server.${peer}`,
-      image: `Set ZOO_MY_ID=${peer} and delete /data/myid if that entry is its own. Otherwise put the host of member ${peer} into ZOO_SERVERS`,
+      image: inNewContainer(
+        `Set ZOO_MY_ID=${peer} and delete /data/myid if that entry is its own. Otherwise put the host of member ${peer} into ZOO_SERVERS`,
+      ),
     }),
   },
   {
@@ -108,8 +113,9 @@ const ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Check that the followers can reach the first port of its server.N line. For a large data set, raise initLimit',
-      image:
+      image: inNewContainer(
         'Check that the followers can reach the first port of its entry in ZOO_SERVERS. For a large data set, raise ZOO_INIT_LIMIT',
+      ),
     }),
   },
   {

@@ -5,16 +5,17 @@ import type { ServerFacts } from '../../../../src/operations/doctor/server-facts
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { advice, cmd } from '../../../../src/runtime/text/suggestion.js';
 import {
-  diagnose,
-  peakOf,
   clients,
-  RUNTIME,
+  diagnose,
   DISK,
   DOWN,
   factsWith,
+  inside,
   MB,
   metricsWith,
   NO_METRICS,
+  peakOf,
+  RUNTIME,
   settings,
   status,
   TREE,
@@ -206,12 +207,12 @@ it.each<[string, Partial<ServerFacts>]>([
     settings({ '4lw.commands.whitelist': 'ruok, stat, mntr' }),
   ],
   ['ZOO_4LW_COMMANDS_WHITELIST=srvr,mntr,conf,cons,dump,ruok', {}],
-  ['In zoo.cfg, set 4lw.commands.whitelist=srvr,mntr', settings({ 'provided config': '/conf/zoo.cfg' })],
+  ['In zoo.cfg, set 4lw.commands.whitelist=srvr,mntr', inside({ 'provided config': '/conf/zoo.cfg' })],
   ['Add mntr,conf,cons,dump,ruok to 4lw.commands.whitelist', { runtime: undefined, disks: undefined }],
   ['Add mntr,conf,cons,dump,ruok to four_letter_word_allow_list', { isKeeper: true, disks: undefined }],
 ])('a suggested whitelist keeps the current words: %s', (fix, server) => {
   const checks = diagnose(factsWith({ rejectedWords: ['mntr'], ...server }));
-  expect(checks.find(({ id }) => id === 'monitoring')?.cures).toEqual([expect.stringContaining(fix)]);
+  expect(checks.find(({ id }) => id === 'monitoring')?.cures.map(String)).toEqual([expect.stringContaining(fix)]);
 });
 
 it('a suggested setting extends a variable that has others, without repeating them', () => {

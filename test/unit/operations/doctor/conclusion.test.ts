@@ -11,11 +11,14 @@ import {
   DOWN,
   factsWith,
   HEALTHY,
+  inside,
   MB,
   metricsWith,
+  peakOf,
   RUNTIME,
   settings,
   status,
+  TREE,
 } from '../../../support/doctor-facts.js';
 import { readSample } from '../../../support/logs/samples.js';
 
@@ -130,7 +133,10 @@ describe('the conclusion', () => {
     [
       'an own address on loopback',
       [
-        looking([], undefined, { serverId: 1, 'server.1': '127.0.0.1:2888:3888', 'loopback 3888': 'yes' }),
+        {
+          ...looking([], undefined, { serverId: 1, 'server.1': '127.0.0.1:2888:3888' }),
+          ...inside({ 'loopback 3888': 'yes' }),
+        },
         looking([1]),
         looking([1]),
       ],
@@ -209,7 +215,7 @@ describe('the conclusion', () => {
   it('says that a new ensemble needs no restore', async () => {
     const inventory = await readInventory(Readable.from([]));
     const location = { folders: new Map(), read: () => Readable.from([]) };
-    const copy = { name: 'zoo', inventory, settings: new Map(), dataFolders: ['/data'], location };
+    const copy = { name: 'zoo', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
     const empty = { files: { copy }, ...status({ nodeCount: 5 }) };
     expect(concludeFrom([empty, empty, empty])).toMatch(/^Healthy.*no znodes.\nNext: Nothing, if .*cluster restore/);
   });
@@ -318,7 +324,7 @@ describe('a fix that needs a new container', () => {
     const server = crashedOn('heap-full', '/data');
     expect(stepsFor(server, server, {})).toEqual([
       expect.stringMatching(/docker create --name zoo1-volumes --volumes-from zoo1 zookeeper && .* zoo2 zookeeper$/),
-      'Start Java with -Xmx1000m in JVMFLAGS, which requires recreating the container',
+      'Start Java with -Xmx1000m in JVMFLAGS, which requires recreating the container. Do this for zoo1 and zoo2',
     ]);
   });
 
@@ -366,5 +372,49 @@ describe('slow fsyncs and writes', () => {
     expect(concludeFrom([{ ...slowWrite, cpu: { ...cpu, hostLoad: 40, runnableTasks: 38 } }, {}, {}])).toContain(
       'load of 40 on 4 cores',
     );
+  });
+});
+
+describe('a fix that needs a new container', () => {
+  const anonymous = { ...RUNTIME, anonymousVolumes: ['/data'] };
+
+  it('follows the warning about anonymous volumes, and no start of the old container follows it', () => {
+    const server = crashed('myid-missing');
+    const steps = reportOn([{ ...server, runtime: { ...anonymous, state: 'stopped' } }, {}, {}]).conclusion.nextSteps;
+    expect(steps).toEqual([expect.stringContaining('--volumes-from'), expect.stringContaining('ZOO_MY_ID')]);
+  });
+
+  it('includes a higher limit of file descriptors', () => {
+    const server = { runtime: anonymous, ...metricsWith({ open_file_descriptor_count: 990 }) };
+    expect(reportOn([server, {}, {}]).conclusion.nextSteps[0]).toContain('--volumes-from');
+  });
+
+  it('is not the new znode for an exhausted counter', () => {
+    const tree = { ...TREE, highestCounter: peakOf(2 ** 31 - 1), exhaustedParents: ['/a'] };
+    expect(concludeFrom([{ runtime: anonymous }, {}, {}], { tree })).toMatch(
+      /^(?![^]*--volumes-from)[^]*create it again/,
+    );
+  });
+
+  it('names all servers with the fault, and replaces those that serve one at a time', () => {
+    expect(concludeFrom([clients(60), clients(60), clients(60)])).toContain('zoo1, zoo2 and zoo3, one at a time');
+  });
+});
+
+describe('a server on a host that zkd cannot reach', () => {
+  const concludeFor = (listening: string, respondsLocally: boolean): string => {
+    const facts = inside({ pid: 7, config: '/etc/zoo.cfg', 'listening addresses': listening });
+    const server = { ...DOWN, ...facts, name: '10.0.0.5:2181', runsIn: 'host', probeFailure: 'silent' } as const;
+    const report = createReport(factsWith({}, { voters: 1, servers: [{ ...server, respondsLocally }] }));
+    return renderConclusion(mapAdvice(report, (fixes) => fixes.map(String)).conclusion, plain).join('\n');
+  };
+
+  it.each([
+    ['00000000', true, /a firewall or the network.*\nNext: Allow TCP port 2181 .* needs no restart/],
+    ['0600000A', true, /listens only on 10.0.0.6, and not on 10.0.0.5.*\nNext: In \/etc\/zoo.cfg/],
+    ['00000000', false, /Cause: unknown/],
+  ])('with the listening address %s, which responds there: %s', (listening, respondsLocally, expected) => {
+    expect(concludeFor(listening, respondsLocally)).toMatch(expected);
+    expect(concludeFor(listening, respondsLocally)).not.toContain('start the server');
   });
 });

@@ -10,6 +10,7 @@ import {
   DOWN,
   factsWith,
   HEALTHY,
+  inside,
   metricsWith,
   RUNTIME,
   settings,
@@ -98,7 +99,7 @@ describe('an election', () => {
 
   it.each<[RegExp, Partial<ServerFacts>]>([
     [/^pass: .*a:2181 was stopped or started/, inContainer({}, { startedAtMs: NOW_MS - 58_000 })],
-    [/^pass: .*a:2181 was stopped or started/, settings({ 'process age': 58_000 })],
+    [/^pass: .*a:2181 was stopped or started/, inside({ pid: 1, 'process age': 58_000 })],
     [/^pass: .*a:2181 was stopped or started/, metricsWith({ uptime: 55_000 })],
     [/^warn: .*exited unexpectedly/, inContainer({ restarts: 1 }, { finishedAtMs: NOW_MS - 61_000 })],
     [/^warn: .*too much memory/, inContainer({ isOutOfMemory: true }, { finishedAtMs: NOW_MS - 61_000 })],

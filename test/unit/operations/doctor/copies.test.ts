@@ -32,7 +32,14 @@ async function toFacts([state, files]: Server, index: number): Promise<ServerFac
   const name = `zk${index + 1}:2181`;
   if (!files) return { ...STATES[state], name, files: { copy: new Unavailable('no shell') } };
   const location = { folders: new Map(), read: () => Readable.from([]) };
-  const copy = { name, inventory: await inventoryOf(files), settings: new Map(), dataFolders: ['/zk'], location };
+  const copy = {
+    name,
+    inventory: await inventoryOf(files),
+    settings: new Map(),
+    members: new Map(),
+    dataFolders: ['/zk'],
+    location,
+  };
   const restartLoss = state === 'serving' ? findRestartLoss(copy.inventory, FIRST) : undefined;
   return { ...STATES[state], name, files: { copy, restartLoss } };
 }

@@ -44,7 +44,7 @@ describe('the check "log"', () => {
     const facts = factsWith(server);
     const { status, message, cures } = checkLog(facts);
     expect([status, message]).toEqual(['fail', expect.stringContaining('member 101')]);
-    expect(cures).toEqual([expect.stringContaining('ZOO_MY_ID')]);
+    expect(cures.map(String)).toEqual([expect.stringContaining('ZOO_MY_ID')]);
     expect(explainOutage(server, facts)?.cause).toContain('member 101');
   });
 

@@ -12,7 +12,17 @@ import { toPodRuntime, type PodReport } from '../../../../src/servers/kubernetes
 import { findHeap, findMemoryLimit } from '../../../../src/servers/kubernetes/pod-spec.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { diagnose, DISK, DOWN, factsWith, HEALTHY, MB, metricsWith, settings } from '../../../support/doctor-facts.js';
+import {
+  diagnose,
+  DISK,
+  DOWN,
+  factsWith,
+  HEALTHY,
+  inside,
+  MB,
+  metricsWith,
+  settings,
+} from '../../../support/doctor-facts.js';
 import { readCapturedPod } from '../../../support/pods/captured.js';
 
 const SERVER = { name: 'zk-zookeeper-0', container: 'zookeeper', port: 2181, dnsName: undefined };
@@ -166,7 +176,7 @@ describe('a pod that runs its server', () => {
   });
 
   it('checks connections and ephemeral znodes without "cons" and "dump"', () => {
-    const server = { ...SERVING, connections: undefined, clientHosts: Array<string>(60).fill('10.0.0.9') };
+    const server = { ...SERVING, connections: undefined, ...inside({ 'client addresses': '0900000A '.repeat(60) }) };
     expect(check('healthy', server)['connections']).toMatch(/^fail: 10\.0\.0\.9 has 60 of 60/);
     const statusWith = (metrics: object): string | undefined => {
       const facts = factsWith(metricsWith(metrics), { ephemeralBytes: undefined, tree: undefined });

@@ -47,7 +47,14 @@ async function surveyOf(all: readonly Server[], folder = '/data/zk'): Promise<Su
     const entries = Object.entries(files).map(([name, bytes]) => ({ name, content: Readable.from([bytes]) }));
     const location = { folders: new Map(), read: () => Readable.from([]) };
     const inventory = await readInventory(Readable.from(entries));
-    copies.push({ name: `zk-${index}`, inventory, location, settings: new Map(), dataFolders: [folder] });
+    copies.push({
+      name: `zk-${index}`,
+      inventory,
+      location,
+      settings: new Map(),
+      members: new Map(),
+      dataFolders: [folder],
+    });
   }
   const stock = new Stock(copies);
   const servers = all.map(({ status, votedZxid, ids = [] }, index) => {

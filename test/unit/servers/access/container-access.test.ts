@@ -72,9 +72,9 @@ describe("the facts of a server's process", () => {
     });
   });
 
-  it('have no disks if df has failed for one folder', async () => {
+  it('leave out a disk for which df has failed', async () => {
     expect(await readFacts('dataDir=/data', 'disk /a=/dev/vda 30 10 20 34% /', 'disk /b=')).toMatchObject({
-      disks: undefined,
+      disks: [{ folder: '/a' }],
     });
   });
 

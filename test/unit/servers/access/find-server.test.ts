@@ -25,7 +25,7 @@ function configure(lines: readonly string[]): string {
 /** Returns the id of the server that zkd finds for an address, or why it finds none. */
 async function findId(host: string, port: number, configFile?: string): Promise<string | undefined> {
   const facts = await readProcessFacts(new HostAccess('env', { host, port }, process.env, { configFile }));
-  return facts instanceof Unavailable ? facts.reason : facts.settings.get('myid');
+  return facts instanceof Unavailable ? facts.reason : String(facts.myId);
 }
 
 it.each([

@@ -3,16 +3,19 @@ import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../../src/errors.js';
 import type { ProbeFailure } from '../../../../src/reasons.js';
 import { NO_CONTAINER, toNetworkSettings, type ServerRuntime } from '../../../../src/servers/access/index.js';
+import { parseProcessFacts } from '../../../../src/servers/access/process-facts.js';
 import { Connection, type ServerInspector } from '../../../../src/servers/connection/index.js';
 import { checkExternalServers } from '../../../../src/servers/health/index.js';
 import { RUNTIME } from '../../../support/doctor-facts.js';
 
-const SETTINGS = new Map([
-  ['myid', '2'],
-  ['secureClientPort', '2181'],
-  ['configured server.1', 'zk-0.nodes:2888:3888;127.0.0.1:12180'],
-  ['configured server.2', '0.0.0.0:2888:3888;127.0.0.1:12181'],
-]);
+const FACTS = parseProcessFacts(
+  new Map([
+    ['myid', '2'],
+    ['secureClientPort', '2181'],
+    ['configured server.1', 'zk-0.nodes:2888:3888;127.0.0.1:12180'],
+    ['configured server.2', '0.0.0.0:2888:3888;127.0.0.1:12181'],
+  ]),
+);
 
 const fail = (): never => {
   throw new Error('Only four-letter words are expected');
@@ -28,7 +31,7 @@ function checkPod(failure: ProbeFailure, state: ServerRuntime['state']) {
   const tunnel = { setupMs: 0, connect: fail, leadsToPods: true, isPod: () => true, portGuess };
   const platform = { accessTo: () => ({ ...NO_CONTAINER, readRuntime: async () => ({ ...RUNTIME, state }) }) };
   const access = { servers: [{ host: 'zk-1', port: 2181 }], tunnel, platform };
-  const inspector = { readProcessFacts: async () => ({ settings: SETTINGS }) } as unknown as ServerInspector;
+  const inspector = { readProcessFacts: async () => FACTS } as unknown as ServerInspector;
   const probe = Object.assign(queryServer, { roundTrip: fail });
   return checkExternalServers(new Connection(access, { queryServer, openSession: fail }), { probe, inspector });
 }
@@ -51,6 +54,6 @@ describe('the configuration file', () => {
   });
 
   it("has the plain port in the server's own line", () => {
-    expect(toNetworkSettings({ settings: SETTINGS })).toMatchObject({ plainPort: 12_181, tlsPort: 2181 });
+    expect(toNetworkSettings(FACTS)).toMatchObject({ plainPort: 12_181, tlsPort: 2181 });
   });
 });

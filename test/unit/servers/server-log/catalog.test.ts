@@ -124,7 +124,10 @@ describe('a message', () => {
 
 describe('the catalog', () => {
   it('has complete texts for the patterns, although it captures no values', () => {
-    const texts = [...MESSAGE_ROWS, ...EXCEPTION_ROWS].flatMap(({ explanation, fix = '' }) => [explanation, fix]);
+    const texts = [...MESSAGE_ROWS, ...EXCEPTION_ROWS].flatMap(({ explanation, fix = '' }) => [
+      explanation,
+      String(fix),
+    ]);
     expect(texts.filter((text) => /undefined|NaN/.test(text))).toEqual([]);
   });
 

@@ -73,7 +73,7 @@ describe('the log that a real server wrote', () => {
   ])('yields the evidence and a fix: %s', (name, cause, fix) => {
     const [finding] = analyzeLog(readSample(name)).findings;
     expect(finding?.cause).toMatch(cause);
-    expect(finding?.fix.general).toMatch(fix);
+    expect(String(finding?.fix.general)).toMatch(fix);
   });
 
   it.each([

@@ -1,4 +1,5 @@
 /** The messages of what starts a server: the JVM, shell scripts, the scripts of images and charts, and systemd. */
+import { inNewContainer } from '../../../../runtime/text/suggestion.js';
 import type { MessageRow } from '../row.js';
 
 /** Returns the templates for the ways in which shells and their tools report a failure with a file. */
@@ -75,7 +76,7 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     nature: 'cause',
     messages: ['library initialization failed - unable to allocate file descriptor table...'],
     explanation: 'Java cannot allocate its table of file descriptors, because the limit of open files is too high',
-    fix: 'Create the container with --ulimit nofile=65536',
+    fix: inNewContainer('Create the container with --ulimit nofile=65536'),
   },
   {
     family: 'java-crash',
@@ -214,7 +215,9 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     nature: 'cause',
     messages: ['The ZOO_ENABLE_AUTH environment variable does not configure authentication...'],
     explanation: "Bitnami's image does not start until authentication is either configured or turned off",
-    fix: 'Set ZOO_ENABLE_AUTH=yes with users and passwords, or ALLOW_ANONYMOUS_LOGIN=yes for development',
+    fix: inNewContainer(
+      'Set ZOO_ENABLE_AUTH=yes with users and passwords, or ALLOW_ANONYMOUS_LOGIN=yes for development',
+    ),
   },
   {
     family: 'image-variables',
@@ -242,7 +245,7 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
       'The ZOO_PEER_TYPE environment {} should be one of...',
     ],
     explanation: "a variable of Bitnami's image is missing or invalid",
-    fix: 'Correct the variable that the message names, and recreate the container',
+    fix: inNewContainer('Correct the variable that the message names, and recreate the container'),
   },
   {
     family: 'image-variables',
@@ -260,7 +263,7 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     nature: 'cause',
     messages: ['ZOOKEEPER_{} is required.', 'one of (ZOOKEEPER_{}) is required.'],
     explanation: "a variable that Confluent's image requires is not set",
-    fix: 'Set the variable that the message names, and recreate the container',
+    fix: inNewContainer('Set the variable that the message names, and recreate the container'),
   },
   {
     family: 'permissions',

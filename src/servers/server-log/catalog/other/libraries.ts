@@ -1,4 +1,5 @@
 /** The messages of the libraries that a server uses: Netty, Jetty, Prometheus, Jute and the loggers. */
+import { inNewContainer } from '../../../../runtime/text/suggestion.js';
 import type { ExceptionRow, MessageRow } from '../row.js';
 
 /** The exceptions of code that uses the server while there is none. Before Java 14, they have no text. */
@@ -76,7 +77,7 @@ export const LIBRARY_ROWS: readonly MessageRow[] = [
     nature: 'cause',
     messages: ['log4j:ERROR setFile({}) call failed.'],
     explanation: 'it cannot write its log file',
-    fix: 'Set ZOO_LOG_DIR to a folder that the user of the server may write',
+    fix: inNewContainer('Set ZOO_LOG_DIR to a folder that the user of the server may write'),
   },
   {
     family: 'logging',

@@ -1,0 +1,66 @@
+/** Follows the storage of a container: its configured folders, their mounts, and the age of its volumes. Pure. */
+import { advice, cmd, inNewContainer, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { quorumOf } from '../../../zookeeper/index.js';
+import type { Explanation } from '../checks/log.js';
+import type { Facts } from '../facts.js';
+import { labelOf, setupOf } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findDataStorage, findStorage } from '../storage.js';
+import { suggestStart } from './container.js';
+
+/** Containers that are recreated within this time cannot have passed their data on to each other. */
+const SIMULTANEOUS_MS = 10_000;
+const MAX_NAMED_VOLUMES = 3;
+
+/** Explains the outage of a container whose zoo.cfg does not use the folders that the image prepares. */
+export function explainWrongFolder(server: ServerFacts): Explanation | undefined {
+  const setup = setupOf(server);
+  const { data } = findDataStorage(server) ?? {};
+  const { ZOO_DATA_DIR: prepared, ZOO_DATA_LOG_DIR: preparedLogs } = server.runtime?.env ?? {};
+  // With a `myid`, the server has been using that folder, and its data must not be left behind.
+  if (!setup || !data || data.mountPoint !== undefined || setup.myId !== undefined) return undefined;
+  if (prepared === undefined || findStorage(server, prepared).mountPoint === undefined) return undefined;
+  const settings = [`dataDir=${prepared}`, ...(preparedLogs === undefined ? [] : [`dataLogDir=${preparedLogs}`])];
+  return {
+    cause: `its zoo.cfg has dataDir=${data.folder}, which is on no volume, but the image writes myid to the volume ${prepared}`,
+    fixes: [
+      `In the file that is mounted at ${setup.configFile} of ${labelOf(server)}, set ${settings.join(' and ')}`,
+      ...suggestStart(server),
+    ],
+  };
+}
+
+/**
+ * Explains that a server has started without its transaction logs. One member at a time gets the data from the others,
+ * so writes are lost only if a quorum has started like this together.
+ */
+export function explainReplacedLogs(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const { orphanedLogs } = server;
+  const storage = findDataStorage(server);
+  if (!orphanedLogs || !storage) return undefined;
+  const isSimultaneous = (other: ServerFacts): boolean =>
+    Math.abs((other.orphanedLogs?.replacedAtMs ?? NaN) - orphanedLogs.replacedAtMs) <= SIMULTANEOUS_MS;
+  if (facts.servers.filter(isSimultaneous).length < quorumOf(facts.voters)) return undefined;
+  const volumes = orphanedLogs.volumes.slice(0, MAX_NAMED_VOLUMES);
+  const { mountPoint } = storage.logs;
+  const location = volumes.length === 1 ? 'the unused volume' : 'one of the unused volumes';
+  return {
+    cause:
+      `${mountPoint} was replaced by a new anonymous volume, so the writes since the last snapshot are missing. ` +
+      `The old transaction logs are on ${location} ${volumes.map((name) => name.slice(0, 12)).join(', ')}`,
+    fixes: [
+      ...suggestRecovery(facts.servers.find(isSimultaneous) ?? server),
+      inNewContainer(
+        `Copy ${mountPoint} to a named volume while the container is stopped, and recreate the container with --volume NAME:${mountPoint}`,
+      ),
+    ],
+  };
+}
+
+/** The commands are the same for all members, because the files of one have the whole tree. */
+function suggestRecovery(server: ServerFacts): Suggestion[] {
+  const [newest] = server.orphanedLogs?.volumes ?? [];
+  const dataVolume = findDataStorage(server)?.data.volume;
+  const sources = [dataVolume, newest].flatMap((volume) => (volume === undefined ? [] : ['--from-volume', volume]));
+  return [advice`Do not prune volumes. To bring the znodes back: ${cmd`zkd znode restore / ${sources}`}`];
+}
