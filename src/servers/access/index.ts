@@ -22,6 +22,7 @@ export { runScript } from './run-script.js';
 export type {
   ContainerRun,
   DataLocation,
+  HelperPod,
   Listing,
   LogCursor,
   LogOptions,

@@ -32,6 +32,20 @@ export interface ServerAccess {
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable>;
   /** Copies the two folders of a server that has no shell, such as a stopped container. */
   copyFolders?(scope: Scope): Promise<ServerFolders | Unavailable>;
+  /** Returns the command with which the user runs code for `sh` in the server's pod. */
+  suggestScript?(script: string): Suggestion;
+  /** Describes the pod that reaches the files of a server whose own pod has no shell. */
+  describeHelper?(): Promise<HelperPod | Unavailable>;
+}
+
+/** A pod that mounts the volumes of a server. Only the user starts it, so it may not exist. */
+export interface HelperPod {
+  readonly access: ServerAccess;
+  readonly mountPaths: readonly string[];
+  /** The commands that start the helper, and wait for it. */
+  readonly start: readonly Suggestion[];
+  /** The command that removes the helper, and restarts the server. */
+  readonly finish: Suggestion;
 }
 
 export interface ServerFolders extends ServerSetup {

@@ -1,5 +1,6 @@
 /** Reaches a server that runs in a pod, through kubectl. It changes no object, and writes no file in the pod. */
 import type { ChildExit } from '../../runtime/process/child-socket.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
   collectLog,
   createLogCursor,
@@ -9,6 +10,7 @@ import {
   Unavailable,
   type AccessOptions,
   type DataLocation,
+  type HelperPod,
   type LogCursor,
   type LogOptions,
   type LogStream,
@@ -19,11 +21,14 @@ import {
   type ServerRuntime,
   type Shell,
 } from '../access/index.js';
+import { HELPER_CONTAINER } from './helper-pod.js';
 import type { Kubectl } from './kubectl.js';
 import { streamPodLog } from './pod-log.js';
 import type { PodReader } from './pod-reader.js';
-import { toPodRuntime } from './pod-runtime.js';
+import { findContainerStatus, toPodRuntime } from './pod-runtime.js';
 import SHELL_SCRIPT from './pod-shell.sh';
+import { describeWaitingHelper } from './repair-pod.js';
+import { suggestKubectl } from './scope.js';
 import { isReady } from './stateful-set.js';
 import { toUnavailable } from './unavailable.js';
 import type { ServerPod } from './workload.js';
@@ -82,5 +87,22 @@ export class PodAccess implements ServerAccess {
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {
     return openFilesThroughShell(this, roots, scope);
+  }
+
+  suggestScript(script: string): Suggestion {
+    const { name, container } = this.pod;
+    return suggestKubectl(this.reader.workload, ['exec', name, `--container=${container}`, '--', 'sh', '-c', script]);
+  }
+
+  async describeHelper(): Promise<HelperPod | Unavailable> {
+    const { kubectl, reader, options, pod: server } = this;
+    const [pod, replicas] = await Promise.all([reader.find(server.name), reader.findReplicas(server.name)]);
+    if (pod instanceof Unavailable) return pod;
+    const isRunning = pod !== undefined && findContainerStatus(pod, server)?.state?.running !== undefined;
+    const name = `${server.name}-files`;
+    const helper = describeWaitingHelper({ server, pod, replicas, isRunning }, name, reader.workload);
+    if (helper instanceof Unavailable) return helper;
+    const access = new PodAccess(kubectl, { ...server, name, container: HELPER_CONTAINER }, reader, options);
+    return { ...helper, access };
   }
 }

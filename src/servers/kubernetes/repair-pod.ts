@@ -1,5 +1,6 @@
 /** Suggests the commands that change the files of a pod that cannot run its server, and then restart it. Pure. */
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import { Unavailable, type HelperPod, type PodMount } from '../access/index.js';
 import { deriveFileHelper, findContainer, HELPER_LABELS, smallResourcesOf } from './helper-pod.js';
 import type { Pod, Volume } from './objects.js';
 import { findMounts } from './pod-spec.js';
@@ -15,32 +16,64 @@ interface RepairedPod {
   readonly isRunning: boolean;
 }
 
+interface HelperRequest {
+  readonly name: string;
+  readonly pod: Pod;
+  readonly server: ServerPod;
+  readonly command: readonly string[];
+}
+
+/** A helper that was forgotten must not hold the server's volumes forever. */
+const HELPER_LIFETIME_SECONDS = 24 * 60 * 60;
+
 export function suggestRepair(repaired: RepairedPod, script: string, scope: KubeScope): Suggestion[] {
   const { server, pod } = repaired;
   if (!pod) return [`When the pod ${server.name} exists again, run the same command again`];
-  const volumes = findVolumes(pod, server);
-  if (volumes.length === 0)
+  if (findVolumes(pod, server).length === 0)
     return ['It has no persistent volume, so its next pod starts without files', suggestRestart(repaired, [], scope)];
   const helper = `${server.name}-repair`;
-  const command = ['sh', '-ec', script];
-  const container = findContainer(pod.spec, server.container);
-  const resources = smallResourcesOf(container);
-  const spec = deriveFileHelper(pod.spec, { container: container.name, volumes, command, resources });
-  // "kubectl debug" would be shorter, but each of its profiles changes the security context.
-  const overrides = { metadata: { labels: HELPER_LABELS }, spec: { ...spec, nodeName: pod.spec.nodeName } };
-  const { image = '' } = container;
   return [
-    suggestKubectl(scope, ['run', helper, `--image=${image}`, `--overrides=${JSON.stringify(overrides)}`]),
+    suggestHelperPod({ name: helper, pod, server, command: ['sh', '-ec', script] }, scope),
     suggestKubectl(scope, ['wait', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=2m', `pod/${helper}`]),
     suggestRestart(repaired, [helper], scope),
   ];
 }
 
+/** Describes a helper that stays until the user removes it, so that zkd can read the server's files through it. */
+export function describeWaitingHelper(
+  repaired: RepairedPod,
+  name: string,
+  scope: KubeScope,
+): Omit<HelperPod, 'access'> | Unavailable {
+  const { server, pod } = repaired;
+  if (!pod) return new Unavailable('its pod does not exist');
+  const mountPaths = findPersistentMounts(pod, server).map(({ path }) => path);
+  if (mountPaths.length === 0) return new Unavailable('its pod does not respond, and has no persistent volume');
+  const start = [
+    suggestHelperPod({ name, pod, server, command: ['sleep', String(HELPER_LIFETIME_SECONDS)] }, scope),
+    suggestKubectl(scope, ['wait', '--for=condition=Ready', '--timeout=2m', `pod/${name}`]),
+  ];
+  return { mountPaths, start, finish: suggestRestart(repaired, [name], scope) };
+}
+
+function suggestHelperPod({ name, pod, server, command }: HelperRequest, scope: KubeScope): Suggestion {
+  const container = findContainer(pod.spec, server.container);
+  const volumes = findVolumes(pod, server);
+  const resources = smallResourcesOf(container);
+  const spec = deriveFileHelper(pod.spec, { container: container.name, volumes, command, resources });
+  // "kubectl debug" would be shorter, but each of its profiles changes the security context.
+  const overrides = { metadata: { labels: HELPER_LABELS }, spec: { ...spec, nodeName: pod.spec.nodeName } };
+  const { image = '' } = container;
+  return suggestKubectl(scope, ['run', name, `--image=${image}`, `--overrides=${JSON.stringify(overrides)}`]);
+}
+
+const findPersistentMounts = ({ spec }: Pod, server: ServerPod): PodMount[] =>
+  findMounts(findContainer(spec, server.container), spec).filter(({ storage }) => storage === 'persistent');
+
 /** Returns the volumes of the server's container that outlive the pod. */
-function findVolumes({ spec }: Pod, server: ServerPod): Volume[] {
-  const mounts = findMounts(findContainer(spec, server.container), spec);
-  const names = mounts.filter(({ storage }) => storage === 'persistent').map(({ volume }) => volume);
-  return (spec.volumes ?? []).filter(({ name }) => names.includes(name));
+function findVolumes(pod: Pod, server: ServerPod): Volume[] {
+  const names = findPersistentMounts(pod, server).map(({ volume }) => volume);
+  return (pod.spec.volumes ?? []).filter(({ name }) => names.includes(name));
 }
 
 function suggestRestart(repaired: RepairedPod, helpers: readonly string[], scope: KubeScope): Suggestion {
