@@ -1,5 +1,11 @@
 /** Formats the results of `cluster df` and `cluster purge`. */
-import type { FileTotal, MemberUsage, PurgeResult } from '../../operations/disk/index.js';
+import type {
+  FileTotal,
+  MemberUsage,
+  PurgeResult,
+  ServerPurge,
+  ServerPurgeResult,
+} from '../../operations/disk/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { ListView } from './list.js';
@@ -38,4 +44,17 @@ export function renderPurge({ cluster, changed, dryRun, members, reclaimedBytes 
   if (!changed) return `${cluster}: nothing to purge`;
   const files = formatCount(members.flatMap(({ removed }) => removed).length, 'file');
   return `${cluster}: ${dryRun ? 'would remove' : 'removed'} ${files} (${formatSize(reclaimedBytes)})`;
+}
+
+/** Returns the commands for each server, each on a line of its own, so that it can be pasted. */
+export function renderServerPurge({ changed, servers }: ServerPurgeResult<string>): string[] {
+  const isComplete = servers.every(({ error }) => error === null);
+  const sections = servers.filter(({ commands }) => commands.length > 0).flatMap(renderCommands);
+  return isComplete && !changed ? ['Nothing to purge', ...sections] : sections;
+}
+
+function renderCommands({ address, commands, runsOnHost, error }: ServerPurge<string>): string[] {
+  const subject = runsOnHost ? `On the host of ${address}, as ZooKeeper's user` : `For ${address}`;
+  const heading = error === null ? `${subject}, run:` : `To let zkd read the files of ${address}, run:`;
+  return ['', heading, ...commands.map((command) => `  ${command}`)];
 }

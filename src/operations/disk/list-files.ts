@@ -2,8 +2,10 @@
 import { posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
+import { isAllZeros } from '../../runtime/streams/zeros.js';
+import type { Bytes } from '../../runtime/streams/tar.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
-import type { Shell } from '../../servers/access/index.js';
+import type { DataLocation, Shell } from '../../servers/access/index.js';
 import { isDataFile, zxidIn, type Folder } from '../../zookeeper/files/index.js';
 
 export interface DataFile {
@@ -14,9 +16,10 @@ export interface DataFile {
   readonly sizeBytes: number;
   /** The space on the disk. On most file systems, the preallocated part of a log occupies none. */
   readonly usedBytes: number;
-  readonly modifiedAtMs: number;
-  /** Changes if the file is replaced or written again. `remove-files.sh` uses the same format. */
-  readonly identity: string;
+  /** Unknown for a file that was copied. */
+  readonly modifiedAtMs?: number;
+  /** Changes if the file is replaced or written again. `remove-files.sh` uses the same format. Unknown for a copy. */
+  readonly identity?: string;
 }
 
 /** Both lists start with the oldest file. */
@@ -56,4 +59,32 @@ function parseLine(line: string): DataFile[] {
   const usedBytes = Number(blocks) * Number(blockBytes);
   const modifiedAtMs = 1000 * Number(seconds);
   return [{ name, path, zxid: zxidIn(name), sizeBytes: Number(size), usedBytes, modifiedAtMs, identity }];
+}
+
+/** Lists the files that were copied from a server without a shell. The space that they occupy is an estimate. */
+export async function listCopiedFiles(location: DataLocation, folders: DataFolders): Promise<DataFiles> {
+  const snapshots = await listCopiedFolder(location, 'data', folders.data);
+  return { snapshots, logs: await listCopiedFolder(location, 'datalog', folders.datalog) };
+}
+
+async function listCopiedFolder(location: DataLocation, kind: Folder, folder: string): Promise<DataFile[]> {
+  const files: DataFile[] = [];
+  for (const [name, sizeBytes] of location.folders.get(folder) ?? []) {
+    if (!isDataFile(kind, name)) continue;
+    const path = posix.join(folder, name);
+    const usedBytes = kind === 'data' ? sizeBytes : await countWrittenBytes(location.read(path, sizeBytes));
+    files.push({ name, path, zxid: zxidIn(name), sizeBytes, usedBytes });
+  }
+  return files.sort((a, b) => compare(a.zxid, b.zxid));
+}
+
+/** Returns the length of a log without its preallocated part. */
+async function countWrittenBytes(log: Bytes): Promise<number> {
+  let offset = 0;
+  let writtenBytes = 0;
+  for await (const chunk of log) {
+    if (!isAllZeros(chunk)) writtenBytes = offset + chunk.findLastIndex((byte) => byte !== 0) + 1;
+    offset += chunk.length;
+  }
+  return writtenBytes;
 }

@@ -14,9 +14,10 @@ import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { describeDamage, describePlan, type FilePlan } from './file-plan.js';
 import { sumUsedBytes, type DataFile } from './list-files.js';
 import { describeLostHistory, findLostHistory, type LostHistory } from './lost-history.js';
-import { planMember, removeObsolete, type MemberPlan } from './member-purge.js';
+import { planMember, removeObsolete } from './member-purge.js';
 import { catchMemberError } from './member-shell.js';
 import { inRemovalOrder, parseRetainCount, RETAIN_COUNT_KEY } from './retention.js';
 
@@ -26,7 +27,7 @@ export interface PurgeRequest {
   readonly keep: number | undefined;
 }
 
-interface MemberPurge {
+export interface MemberPurge {
   readonly id: number;
   /** The names of the files that were removed, or that a dry run would remove. */
   readonly removed: readonly string[];
@@ -50,7 +51,7 @@ export interface PurgeResult {
 /** A member is purged only if it has a plan and no error. */
 interface Candidate {
   readonly member: MemberVolumes;
-  readonly plan?: MemberPlan;
+  readonly plan?: FilePlan;
   readonly error?: ZkdError;
 }
 
@@ -142,18 +143,13 @@ function rejectIfAllFailed(name: string, candidates: readonly Candidate[]): void
 
 function warnAboutDamage(candidates: readonly Candidate[], { observer }: ActionContext): void {
   for (const { member, plan } of candidates)
-    for (const { name } of plan?.damaged ?? [])
-      observer.warn(`member ${member.id}: ${name} is damaged or unfinished, so it does not count as a kept snapshot`);
+    for (const snapshot of plan?.damaged ?? []) observer.warn(`member ${member.id}: ${describeDamage(snapshot)}`);
 }
 
 function describeRemoval(candidate: Candidate): string[] {
   const { member, plan } = candidate;
-  const files = listRemovals(candidate);
-  if (!plan || files.length === 0) return [];
-  const { snapshots, logs } = plan.obsolete;
-  const counts = `${formatCount(snapshots.length, 'snapshot')} and ${formatCount(logs.length, 'transaction log')}`;
-  const kept = formatCount(plan.kept.length, 'snapshot');
-  return [`member ${member.id}: remove ${counts} (${formatSize(sumUsedBytes(files))}), and keep ${kept}`];
+  if (!plan || listRemovals(candidate).length === 0) return [];
+  return [`member ${member.id}: ${describePlan(plan)}`];
 }
 
 function summarize(candidates: readonly Candidate[]): Omit<PurgeResult, 'cluster' | 'dryRun' | 'keep'> {

@@ -42,13 +42,17 @@ export async function selectObsolete(
   }
   const [oldest] = kept;
   if (!oldest || kept.length < keep) return { kept, damaged, obsolete: { snapshots: [], logs: [] } };
+  return { kept, damaged, obsolete: selectFilesBefore({ snapshots, logs }, oldest.zxid) };
+}
+
+/** Returns the files that are not needed to load the snapshot with this zxid, or any later state. */
+export function selectFilesBefore({ snapshots, logs }: DataFiles, snapshotZxid: bigint): DataFiles {
   const logNames = logs.map(({ name }) => name);
-  const neededLogs = new Set(logsSince(logNames, oldest.zxid));
-  const obsolete = {
-    snapshots: snapshots.filter(({ zxid }) => zxid < oldest.zxid),
+  const neededLogs = new Set(logsSince(logNames, snapshotZxid));
+  return {
+    snapshots: snapshots.filter(({ zxid }) => zxid < snapshotZxid),
     logs: logs.filter(({ name }) => !neededLogs.has(name)),
   };
-  return { kept, damaged, obsolete };
 }
 
 /**

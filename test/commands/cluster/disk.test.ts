@@ -104,6 +104,24 @@ describe('cluster df', () => {
 });
 
 describe('cluster purge', () => {
+  it('ignores ZKD_CONNECT, with and without a name', async () => {
+    const options = { env: { ZKD_CONNECT: 'other:2181' } };
+    const withoutName = await runCommand('cluster:purge', ['--dry-run'], world, options);
+    expect(withoutName.stdout).toContain('zk: would remove');
+    expect(await run('purge', ['--yes'], options)).toMatchObject({ exitCode: 0 });
+    expect(listFiles(1)).toEqual(KEPT);
+  });
+
+  it('prints no commands for the address of a member, and suggests the name of its ensemble', async () => {
+    const { stdout, stderr, exitCode } = await runCommand(
+      'cluster:purge',
+      ['--connect', '127.0.0.1:2181', '--dry-run'],
+      world,
+    );
+    expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 2 });
+    expect(stderr).toMatch(/zkd cluster purge zk --dry-run$/m);
+  });
+
   it('purges running and stopped members, reports the lost history, and is safe to repeat', async () => {
     await run('stop', ['--member', '2']);
     expect(await runJson<PurgeResult>('purge', '--yes')).toMatchObject({

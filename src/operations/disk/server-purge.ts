@@ -1,0 +1,232 @@
+/** `purge --dry-run` for servers that zkd does not manage: lists the removable files, and changes nothing. */
+import { hasReason, ZkdError } from '../../errors.js';
+import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { settleAll } from '../../runtime/async/settle-all.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { ifAvailable, Unavailable, type Scope } from '../../servers/access/index.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../../servers/connection/index.js';
+import type { ServerCopy } from '../../servers/copies/index.js';
+import { describeWrites, Stock, type Copy, type Writes } from '../../zookeeper/files/index.js';
+import { parseServerStatus, type Address, type ServerStatus } from '../../zookeeper/index.js';
+import { addHistory, describeDamage, describePlan, isIntact, type FilePlan, type ReadFile } from './file-plan.js';
+import { sumUsedBytes, type DataFile } from './list-files.js';
+import { describeLostHistory, findLostHistory } from './lost-history.js';
+import { catchMemberError } from './member-shell.js';
+import type { MemberPurge, PurgeResult } from './purge.js';
+import { findRecoveryNeed, isServing, findOldestBranchStart } from './recovery-needs.js';
+import { formatRemovalScript, limitRemoval, MAX_REMOVED_FILES } from './removal-script.js';
+import { inRemovalOrder, parseRetainCount, RETAIN_COUNT_KEY, selectFilesBefore, selectObsolete } from './retention.js';
+import { NeedsHelper, openServerFiles, type ReachedServer, type ServerFiles } from './server-files.js';
+
+export interface ServerPurgeRequest {
+  /** The name of the target. */
+  readonly name: string;
+  readonly connection: Connection;
+  readonly inspectorOptions: InspectorOptions;
+  /** The number of intact snapshots that each server keeps. The default is the highest `autopurge.snapRetainCount`. */
+  readonly keep: number | undefined;
+  readonly signal: AbortSignal;
+}
+
+export interface ServerPurge<Text> extends Omit<MemberPurge, 'id'> {
+  /** The server's id, or null if it is unknown. */
+  readonly id: number | null;
+  readonly address: string;
+  /** The commands that remove the files. With an error, they let zkd read the files. */
+  readonly commands: readonly Text[];
+  /** Whether the commands have to run on the server's host. */
+  readonly runsOnHost: boolean;
+}
+
+/** `cluster` is the name of the target, and `members` is empty. */
+export interface ServerPurgeResult<Text = Suggestion> extends PurgeResult {
+  readonly servers: readonly ServerPurge<Text>[];
+}
+
+export interface ServerPurgePlan {
+  /** What the commands remove, and what history is lost. */
+  readonly steps: readonly string[];
+  readonly warnings: readonly string[];
+  readonly result: ServerPurgeResult;
+}
+
+type OpenServer = ReachedServer & ServerCopy & Omit<ServerFiles, 'copy'>;
+
+interface ServerPlan extends FilePlan {
+  /** Whether more files are kept than requested, because a recovery could load another branch from them. */
+  readonly keepsBranch: boolean;
+  /** The proposals in the obsolete logs that failovers have dropped. */
+  readonly dropped: readonly Writes[];
+}
+
+/** A server has either a plan or an error. */
+interface Outcome {
+  readonly server: ReachedServer;
+  readonly id?: number;
+  readonly plan?: ServerPlan;
+  readonly commands?: readonly Suggestion[];
+  readonly error?: string;
+}
+
+const PROBE_TIMEOUT_MS = 2000;
+const NO_QUORUM = parseServerStatus('');
+const COPY_FIRST = 'If the other servers were reset or restored at that time, copy its files first';
+
+/** Plans the purge of each server. One whose files cannot be read, or may be needed for a recovery, gets an error. */
+export function planServerPurge(request: ServerPurgeRequest): Promise<ServerPurgePlan> {
+  return withCleanUp(async (defer) => {
+    const { signal } = request;
+    const servers = await reachServers(request);
+    const { stock, unread } = await takeStock(servers, { signal, defer });
+    const retainCounts = stock.copies.map(({ settings }) => parseRetainCount(settings.get(RETAIN_COUNT_KEY)));
+    const keep = request.keep ?? Math.max(parseRetainCount(undefined), ...retainCounts);
+    const planned = await settleAll(stock.copies.map((copy) => planServer(copy, stock, keep, signal)));
+    const all = [...planned, ...unread];
+    const outcomes = servers.flatMap(({ name }) => all.filter(({ server }) => server.name === name));
+    return summarize(request.name, outcomes, keep);
+  });
+}
+
+async function reachServers(request: ServerPurgeRequest): Promise<ReachedServer[]> {
+  const { connection, inspectorOptions, signal } = request;
+  const found = await connection.findServers(signal);
+  const balancer = found.find(({ isBalanced }) => isBalanced);
+  if (balancer) throw new ZkdError('usage', `${balancer.name} is a load balancer: pass the address of each server`);
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, inspectorOptions);
+  const reaching = found
+    .filter(({ mayBeUnused }) => !mayBeUnused)
+    .map(async ({ name, address }): Promise<ReachedServer> => {
+      const access = await inspector.accessTo(address);
+      const runtime = ifAvailable(await access.readRuntime());
+      rejectManagedMember(name, runtime?.ensemble);
+      return { name, access, runtime, status: await readStatus(address, request) };
+    });
+  return settleAll(reaching);
+}
+
+/** Only zkd's own purge knows the record of such an ensemble, and does not look like a loss of files afterwards. */
+function rejectManagedMember(name: string, ensemble: string | undefined): void {
+  if (ensemble === undefined) return;
+  throw new ZkdError('usage', `${name} is a member of ensemble "${ensemble}", which zkd manages`, {
+    suggestions: [cmd`zkd cluster purge ${ensemble} --dry-run`],
+  });
+}
+
+async function readStatus(
+  address: Address,
+  { connection, signal }: ServerPurgeRequest,
+): Promise<ServerStatus | undefined> {
+  try {
+    return parseServerStatus(await connection.probe(address, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal }));
+  } catch (error) {
+    signal.throwIfAborted();
+    if (hasReason(error, 'not-serving')) return NO_QUORUM;
+    logIgnoredError('A server that does not respond may still have files', error);
+    return undefined;
+  }
+}
+
+async function takeStock(
+  servers: readonly ReachedServer[],
+  scope: Scope,
+): Promise<{ readonly stock: Stock<OpenServer>; readonly unread: readonly Outcome[] }> {
+  const opened: OpenServer[] = [];
+  const unread: Outcome[] = [];
+  const open = async (server: ReachedServer): Promise<void> => {
+    const result = await openServerFiles(server, scope).catch(
+      (error: unknown) => new Unavailable(catchMemberError(error, scope.signal).message),
+    );
+    if (result instanceof Unavailable) unread.push(toUnreadOutcome(server, result));
+    else opened.push({ ...server, ...result, ...result.copy, isServed: isServing(server) });
+  };
+  // In the other order, a server that is catching up could seem to be ahead of the quorum.
+  await settleAll(servers.filter((server) => !isServing(server)).map(open));
+  await settleAll(servers.filter(isServing).map(open));
+  return { stock: new Stock(opened), unread };
+}
+
+function toUnreadOutcome(server: ReachedServer, cause: Unavailable): Outcome {
+  const error = cause.fix === undefined ? cause.reason : `${cause.reason}. ${cause.fix}`;
+  return { server, error, commands: cause instanceof NeedsHelper ? cause.commands : [] };
+}
+
+async function planServer(
+  server: Copy<OpenServer>,
+  stock: Stock<OpenServer>,
+  keep: number,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const id = server.myId;
+  const need = findRecoveryNeed(server, stock);
+  if (need !== undefined) return { server, id, error: `a recovery may need its old files: ${need}. Run "zkd doctor"` };
+  try {
+    const plan = await planFiles(server, stock, keep);
+    return { server, id, plan, commands: server.suggestCommands(formatRemovalScript(plan)) };
+  } catch (error) {
+    return { server, id, error: catchMemberError(error, signal).message };
+  }
+}
+
+async function planFiles(server: Copy<OpenServer>, stock: Stock<OpenServer>, keep: number): Promise<ServerPlan> {
+  const { files, location, inventory } = server;
+  const read: ReadFile = ({ path, sizeBytes }) => location.read(path, sizeBytes);
+  const verify = async (snapshot: DataFile): Promise<boolean> =>
+    inventory.snapshots.find(({ name }) => name === snapshot.name)?.isIntact ?? isIntact(snapshot, read);
+  const retention = await selectObsolete(files, keep, verify);
+  const branchStart = findOldestBranchStart(server);
+  const [oldestKept] = retention.kept;
+  const keepsBranch = retention.kept.length === keep && oldestKept !== undefined && branchStart < oldestKept.zxid;
+  const obsolete = keepsBranch ? selectFilesBefore(files, branchStart) : retention.obsolete;
+  const plan = await addHistory({ ...retention, obsolete: limitRemoval(obsolete) }, files, read);
+  const remainingFrom = files.logs[plan.obsolete.logs.length]?.zxid ?? 0n;
+  const dropped = stock.findDroppedWrites(server.latest, server).filter(({ last }) => last < remainingFrom);
+  return { ...plan, keepsBranch, dropped };
+}
+
+const listRemovals = ({ plan }: Outcome): DataFile[] => (plan ? inRemovalOrder(plan.obsolete) : []);
+
+function summarize(cluster: string, outcomes: readonly Outcome[], keep: number): ServerPurgePlan {
+  const removals = outcomes.flatMap(listRemovals);
+  const changed = removals.length > 0;
+  const lostHistory = findLostHistory(outcomes.flatMap(({ plan }) => plan?.history ?? []));
+  const reclaimedBytes = sumUsedBytes(removals);
+  const servers = outcomes.map(describeServer);
+  return {
+    steps: changed ? [...outcomes.flatMap(describeRemoval), ...describeLostHistory(lostHistory)] : [],
+    warnings: outcomes.flatMap(listWarnings),
+    result: { cluster, changed, dryRun: true, keep, reclaimedBytes, lostHistory, members: [], servers },
+  };
+}
+
+function describeRemoval(outcome: Outcome): string[] {
+  const { server, plan } = outcome;
+  return plan && listRemovals(outcome).length > 0 ? [`${server.name}: ${describePlan(plan)}`] : [];
+}
+
+function listWarnings(outcome: Outcome): string[] {
+  const warnings: string[] = outcome.plan?.damaged.map(describeDamage) ?? [];
+  if (outcome.plan?.keepsBranch) warnings.push('it keeps older files, because they have a branch of its history');
+  // A short loss leaves the same files as a failover.
+  for (const writes of outcome.plan?.dropped ?? [])
+    warnings.push(`the listed logs have ${describeWrites(writes)}, which a failover has dropped. ${COPY_FIRST}`);
+  if (listRemovals(outcome).length === MAX_REMOVED_FILES)
+    warnings.push(`one command removes at most ${MAX_REMOVED_FILES} files, so repeat the dry run afterwards`);
+  return warnings.map((warning) => `${outcome.server.name}: ${warning}`);
+}
+
+function describeServer(outcome: Outcome): ServerPurge<Suggestion> {
+  const { server, id = null, plan, commands = [], error = null } = outcome;
+  const files = listRemovals(outcome);
+  return {
+    id,
+    address: server.name,
+    removed: files.map(({ name }) => name),
+    reclaimedBytes: sumUsedBytes(files),
+    keptSnapshots: plan?.kept.map(({ name }) => name) ?? [],
+    commands,
+    runsOnHost: server.access.kind === 'host',
+    error,
+  };
+}
