@@ -1,34 +1,38 @@
 /** Checks the free space and the purging of the data folders. Pure. */
 import { MIB } from '../../../runtime/bytes.js';
-import { asShellWord } from '../../../runtime/text/encode-text.js';
 import { formatSize } from '../../../runtime/text/quantities.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { ifAvailable } from '../../../servers/access/index.js';
 import { checkEachServer, combineFindings, fail, pass, ranked, unknownWithoutAccess, warn } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
 import { suggestSetting } from '../suggest-change.js';
 import { reportsFullDisk } from './log.js';
-import { findDataFolders } from './set-aside.js';
 
 export const NO_DISKS = 'the disks of its data folders are unknown';
 
 export function suggestFreeingSpace(server: ServerFacts): Suggestion {
-  const { runsIn, runtime } = server;
-  if (runsIn === 'pod') return 'Free up space on the volume that holds the data, or expand its PersistentVolumeClaim';
-  const general = 'Free up space on the disk that holds the data';
-  const manual = `${general}, or enlarge it. Do not prune volumes, or delete files in version-2`;
-  if (runtime?.container && runtime.ensemble === undefined) {
-    const paths = (findDataFolders(server) ?? ['/data', '/datalog']).map(asShellWord).join(' ');
-    const script = `df -h ${paths}; du -ah ${paths} | sort -h | tail`;
-    const options = ['--volumes-from', `${runtime.name}:ro`, '--entrypoint', 'sh', runtime.container.image];
-    return advice`${manual}. To see what fills it: ${cmd`docker run --rm --user 0 ${options} -c ${script}`}`;
-  }
-  if (runtime?.ensemble === undefined) return manual;
-  return advice`${general}. To remove old snapshots and logs: ${cmd`zkd cluster purge ${runtime.ensemble}`}`;
+  const ensemble = server.runtime?.ensemble;
+  const enlarge = server.runsIn === 'pod' ? 'expand its PersistentVolumeClaim' : 'enlarge it, but do not prune volumes';
+  const general = `Free up space on the disk that holds the data, or ${enlarge}.${adviseAutopurge(server)}`;
+  if (ensemble !== undefined)
+    return advice`${general} To remove old snapshots and logs: ${cmd`zkd cluster purge ${ensemble}`}`;
+  const listRemovals = cmd`zkd cluster purge --dry-run`;
+  return advice`${general} To remove old snapshots and logs safely, run the commands that this prints: ${listRemovals}`;
 }
 
-/** Since ZooKeeper 3.10, the interval can have a unit, as in `30m`. */
-const isPurging = ({ settings }: ServerFacts): boolean =>
-  Number.parseInt(settings.get('autopurge.purgeInterval') ?? '', 10) > 0;
+function adviseAutopurge(server: ServerFacts): string {
+  const purges = isPurging(server);
+  if (purges) return '';
+  return ` Once the server works, turn on autopurge${purges === undefined ? ' if it is off' : ''}.`;
+}
+
+/** Returns undefined if the server's configuration is unknown. */
+function isPurging({ settings, disks, files }: ServerFacts): boolean | undefined {
+  // The configuration of a stopped container is copied with its files.
+  const known = disks ? settings : ifAvailable(files?.copy)?.settings;
+  // Since ZooKeeper 3.10, the interval can have a unit, as in `30m`.
+  return known && Number.parseInt(known.get('autopurge.purgeInterval') ?? '', 10) > 0;
+}
 
 export const checkDisk = checkEachServer((server) => {
   const freeSpaceFix = suggestFreeingSpace(server);

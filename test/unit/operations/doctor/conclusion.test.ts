@@ -308,8 +308,10 @@ describe('a name that did not resolve for a member that is serving', () => {
   });
 });
 
-it('a full disk of a stopped container gets a command that shows what fills it', () => {
-  expect(concludeFrom([crashed('disk-full'), {}, {}])).toMatch(/Do not prune volumes.*--volumes-from zoo1:ro .*du -ah/);
+it('a full disk of a stopped container leads to the dry run of a purge', () => {
+  expect(concludeFrom([crashed('disk-full'), {}, {}])).toMatch(
+    /do not prune volumes.*zkd cluster purge --dry-run\nNext: docker start/,
+  );
 });
 
 describe('a fix that needs a new container', () => {
