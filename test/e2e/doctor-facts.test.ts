@@ -8,7 +8,7 @@ import type { Conclusion } from '../../src/operations/doctor/index.js';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { freePort } from '../support/free-port.js';
 import { docker, IMAGE, run, succeed, useEnsembles } from '../support/scenario.js';
-import { runPlainServers } from '../support/scenarios/plain-servers.js';
+import { readDoctorFindings, runPlainServers } from '../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
 const POLL = { timeout: 60_000, interval: 300 };
@@ -37,7 +37,10 @@ it('names the volume on which a recreated container has left its logs, and bring
     await docker('volume', 'rm', ...volumes);
   });
   await succeed(['znode', 'create', '/app', 'kept', '--connect', connect]);
-  expect(await conclude(connect)).toMatchObject({ state: 'healthy' });
+  expect(await conclude(connect)).toMatchObject({
+    state: 'healthy',
+    summary: expect.stringContaining('not stored safely'),
+  });
   await docker('rm', '--force', name);
   await start();
 
@@ -46,6 +49,41 @@ it('names the volume on which a recreated container has left its logs, and bring
   const restore = /zkd (znode restore .*)/.exec(nextSteps.join('\n'))?.[1] ?? '';
   await succeed([...restore.split(' '), '--yes']);
   expect(await succeed(['znode', 'get', '/app', '--connect', connect])).toMatchObject({ data: 'kept' });
+});
+
+it('raises no alarm if the members are recreated one at a time', async () => {
+  const network = ensembles.name();
+  const names = [1, 2, 3].map((id) => `${network}-${id}`);
+  const addresses = await Promise.all(names.map(async () => `127.0.0.1:${await freePort()}`));
+  const lines = names.map((name, index) => `server.${index + 1}=${name}:2888:3888;2181`);
+  const volumes: string[] = [];
+  await docker('network', 'create', network);
+  ensembles.defer(async () => {
+    await docker('rm', '--force', ...names);
+    await docker('volume', 'rm', ...new Set(volumes));
+    await docker('network', 'rm', network);
+  });
+  const start = async (index: number): Promise<void> => {
+    const name = names[index] ?? '';
+    const variables = [`ZOO_MY_ID=${index + 1}`, `ZOO_SERVERS=${lines.join(' ')}`, 'ZOO_CFG_EXTRA=preAllocSize=64'];
+    const options = ['--network', network, '--publish', `${addresses[index]}:2181`, '--volume', `${name}:/data`];
+    await docker('run', '--detach', '--name', name, ...options, ...variables.flatMap((one) => ['--env', one]), IMAGE);
+    volumes.push(
+      ...(await docker('inspect', '--format', '{{range .Mounts}}{{.Name}} {{end}}', name)).trim().split(' '),
+    );
+  };
+  const connect = addresses.join();
+  await Promise.all([0, 1, 2].map(start));
+  await waitForServer(connect);
+  await succeed(['znode', 'create', '/app', 'kept', '--connect', connect]);
+  for (const [index, name] of names.entries()) {
+    await docker('rm', '--force', name);
+    await start(index);
+    await waitForServer(connect);
+    if (index === 1) continue;
+    const { persistence } = await readDoctorFindings(['--connect', connect]);
+    expect(persistence).toMatch(/^warn: .*anonymous volume/);
+  }
 });
 
 it('names the dataDir of a mounted zoo.cfg that is on no volume', async () => {

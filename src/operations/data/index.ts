@@ -59,7 +59,7 @@ export {
   type HistoryOrigin,
   type OpenedData,
 } from './sources/open-data.js';
-export { findOrphanedLogs, readVolumeTimes } from './sources/orphaned-logs.js';
+export { findOrphanedLogs, type OrphanedVolume } from './sources/orphaned-logs.js';
 export { readBackup } from './sources/read-backup.js';
 export { DIVERGED_HEADING, filesOf, readServers, withEmptySnapshot } from './sources/take-stock.js';
 export { chooseTemporaryImage } from './sources/temporary-image.js';

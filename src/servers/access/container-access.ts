@@ -113,6 +113,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
       bindMounts: container.bindMounts,
       startedAtMs: parseTime(container.startedAt),
       finishedAtMs: parseTime(container.finishedAt),
+      createdAtMs: Date.parse(container.createdAt),
       isRestarting: state === 'restarting',
       hostNames: [
         container.hostname,

@@ -1,4 +1,5 @@
 /** Reads the settings, disks and sockets of a server through its shell, whether or not it is running. */
+import { posix } from 'node:path';
 import { KIB } from '../../runtime/bytes.js';
 import { explainMissingFolders, runNextToServer } from './find-server.js';
 import READ_FACTS_SCRIPT from './read-inside.sh';
@@ -13,8 +14,8 @@ const OWN_KEYS = ['pid', 'config', 'myid'];
 export interface ProcessFacts extends ServerSetup {
   /** Whether a mount or the image has provided zoo.cfg, so that the official image has not generated it. */
   readonly isConfigProvided: boolean;
-  /** When `myid` was written, in Unix milliseconds. The official image does that only at the first start. */
-  readonly myIdWrittenAtMs: number | undefined;
+  /** When each data folder last changed, in Unix milliseconds. The first start does that by adding version-2. */
+  readonly folderTimes: ReadonlyMap<string, number>;
   readonly hostMemoryBytes: number | undefined;
   /** The ports that listen on the loopback address. */
   readonly loopbackPorts: readonly number[];
@@ -47,7 +48,12 @@ export function parseProcessFacts(pairs: ReadonlyMap<string, string>): ProcessFa
     process: pid === undefined ? undefined : { pid, ageMs: readNumber('process age') },
     disks: disks.filter(({ freeBytes }) => freeBytes >= 0),
     isConfigProvided: pairs.has('provided config'),
-    myIdWrittenAtMs: readNumber('myid written', 1000),
+    folderTimes: new Map(
+      selectPairs(pairs, 'changed ').map(([folder, seconds]) => [
+        posix.resolve(folder),
+        1000 * Number.parseInt(seconds, 10),
+      ]),
+    ),
     hostMemoryBytes: readNumber('host memory', KIB),
     loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
     listeningHosts: readAddresses('listening addresses') ?? [],

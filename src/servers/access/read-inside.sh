@@ -5,8 +5,8 @@
 echo "dataDir=$data"
 echo "dataLogDir=$datalog"
 echo "myid=$(tr -cd 0-9 2>/dev/null <"$data/myid")"
-echo "myid written=$(stat -c %Y "$data/myid" 2>/dev/null)"
 for folder in "$data" "$datalog"; do
+  echo "changed $folder=$(stat -c %Y "$folder" 2>/dev/null)"
   # The subfolder may be a link to another disk.
   echo "disk $folder=$({ df -Pk "$folder/version-2/" 2>/dev/null || df -Pk "$folder"; } | tail -n 1)"
 done

@@ -87,6 +87,7 @@ export interface ContainerRun {
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
   readonly startedAtMs: number | undefined;
+  readonly createdAtMs?: number;
   /** When the last completed run has ended. */
   readonly finishedAtMs: number | undefined;
   /** Whether the engine is about to restart the container. */

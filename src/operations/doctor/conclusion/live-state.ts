@@ -64,10 +64,13 @@ function describeServing(facts: Facts, checks: readonly CheckFinding[], problems
     return report('degraded', `, but the leader has only ${followers} of ${facts.voters - 1} followers`);
   if (urgent.length > 0) return report('serving', ', but there are signs of a recent problem');
   const skipped = checks.filter(({ status }) => status === 'unknown').length;
-  const notes = [
-    problems.length > 0 ? '. No warning below is urgent' : '',
-    skipped > 0 ? `. ${formatCount(skipped, 'check')} could not be made` : '',
-  ];
+  const notes = [describeWarnings(problems), skipped > 0 ? `. ${formatCount(skipped, 'check')} could not be made` : ''];
   const isVerified = facts.servers.filter(({ hasCommitted }) => hasCommitted).length >= facts.voters;
   return report(isVerified ? 'healthy' : 'serving', notes.join(''));
+}
+
+function describeWarnings(problems: readonly Problem[]): string {
+  if (problems.some(({ check }) => check === 'persistence'))
+    return '. The data is not stored safely: see "persistence"';
+  return problems.length > 0 ? '. No warning below is urgent' : '';
 }

@@ -1,31 +1,34 @@
-/** Finds the transaction logs that a recreated container has left behind on an anonymous volume. */
+/** Finds the transaction logs that recreated containers have left behind on anonymous volumes. */
 import { ignoreError } from '../../../runtime/ignore-error.js';
-import { findOrphanedLogs, readVolumeTimes } from '../../data/index.js';
+import { findOrphanedLogs } from '../../data/index.js';
+import { findReplacement, hasReceived, isSimultaneous, selectPredecessors } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findDataStorage } from '../storage.js';
 import type { ExaminationContext } from './examine-server.js';
 
-/** The times of volumes and files have whole seconds. */
-const ROUNDING_MS = 1000;
-/** A container gets its volumes at most this long before its first start writes `myid`. */
-const MAX_START_DELAY_MS = 60_000;
-
-export async function examineVolumes(server: ServerFacts, { queryEngine }: ExaminationContext): Promise<ServerFacts> {
-  const { data, logs } = findDataStorage(server) ?? {};
-  const container = server.runtime?.container;
-  if (!container || !data?.mountPoint || data.isAnonymous || !logs?.isAnonymous) return server;
-  const orphanedLogs = await queryEngine(async (engine) => {
-    const times = await readVolumeTimes(engine, [data.volume, logs.volume]);
-    const [dataVolumeMs, logsSinceMs] = times;
-    const dataSinceMs = server.processFacts?.myIdWrittenAtMs ?? dataVolumeMs;
-    if (dataSinceMs === undefined || logsSinceMs === undefined || dataSinceMs >= logsSinceMs) return undefined;
-    const search = {
-      image: container.image,
-      fromMs: dataSinceMs - MAX_START_DELAY_MS,
-      untilMs: logsSinceMs - ROUNDING_MS,
+/** A member that has kept its logs passes them on, so the search needs all servers to have lost them. */
+export async function examineVolumes(
+  servers: readonly ServerFacts[],
+  { queryEngine }: ExaminationContext,
+): Promise<readonly ServerFacts[]> {
+  const voters = servers.filter(({ isVoter }) => isVoter);
+  const replacements = voters.flatMap((server) => findReplacement(server) ?? []);
+  const image = replacements[0]?.server.runtime?.container?.image;
+  if (image === undefined || replacements.length < voters.length || !isSimultaneous(replacements)) return servers;
+  const orphans = await queryEngine((engine) =>
+    findOrphanedLogs(engine, image).catch(ignoreError('No volume is named')),
+  );
+  const found = replacements.map((replacement) => ({
+    replacement,
+    volumes: selectPredecessors(orphans ?? [], replacement),
+  }));
+  const hasSynced = found.some(({ replacement, volumes: [newest] }) => newest && hasReceived(replacement, newest));
+  if (hasSynced) return servers;
+  return servers.map((server) => {
+    const { replacement, volumes = [] } = found.find((each) => each.replacement.server === server) ?? {};
+    if (!replacement || volumes.length === 0) return server;
+    return {
+      ...server,
+      orphanedLogs: { volumes: volumes.map(({ name }) => name), replacedAtMs: replacement.createdAtMs },
     };
-    const volumes = await findOrphanedLogs(engine, search).catch(ignoreError('No old volume is named'));
-    return volumes?.length ? { volumes, replacedAtMs: logsSinceMs } : undefined;
   });
-  return { ...server, orphanedLogs };
 }

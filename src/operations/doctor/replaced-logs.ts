@@ -1,0 +1,51 @@
+/** Decides whether the servers have started without their transaction logs, and which old volumes have those. Pure. */
+import { ifAvailable } from '../../servers/access/index.js';
+import { logsIn, zxidIn } from '../../zookeeper/files/index.js';
+import { epochOf } from '../../zookeeper/index.js';
+import type { OrphanedVolume } from '../data/index.js';
+import type { ServerFacts } from './server-facts.js';
+import { findDataStorage } from './storage.js';
+
+/** The times of files have whole seconds. */
+const ROUNDING_MS = 1000;
+/** A member cannot have got the data from the others within this time after its start. */
+const MIN_SYNC_MS = 2000;
+
+/** A container that has got the snapshots of an earlier one, but a new volume for its logs. */
+export interface Replacement {
+  readonly server: ServerFacts;
+  readonly createdAtMs: number;
+  /** When a server first started on the volume of the snapshots, and on that of the logs. */
+  readonly dataSinceMs: number;
+  readonly logsSinceMs: number;
+}
+
+export function findReplacement(server: ServerFacts): Replacement | undefined {
+  const { data, logs } = findDataStorage(server) ?? {};
+  if (!data?.mountPoint || data.isAnonymous || !logs?.isAnonymous) return undefined;
+  const createdAtMs = server.runtime?.container?.createdAtMs ?? NaN;
+  const dataSinceMs = server.processFacts?.folderTimes.get(data.folder) ?? NaN;
+  const logsSinceMs = server.processFacts?.folderTimes.get(logs.folder) ?? NaN;
+  const isOlder = (timeMs: number): boolean => timeMs + ROUNDING_MS <= createdAtMs;
+  if (!isOlder(dataSinceMs) || isOlder(logsSinceMs) || Number.isNaN(logsSinceMs)) return undefined;
+  return { server, createdAtMs, dataSinceMs, logsSinceMs };
+}
+
+/** Returns whether all containers were replaced before any of them could have got the data from an old one. */
+export function isSimultaneous(replacements: readonly Replacement[]): boolean {
+  const firstStartMs = Math.min(...replacements.map(({ logsSinceMs }) => logsSinceMs));
+  return replacements.every(({ createdAtMs }) => createdAtMs <= firstStartMs + ROUNDING_MS + MIN_SYNC_MS);
+}
+
+/** Selects the volumes that were in use only between the first start on these snapshots and the new container. */
+export const selectPredecessors = (volumes: readonly OrphanedVolume[], { dataSinceMs, createdAtMs }: Replacement) =>
+  volumes.filter(
+    ({ startedAtMs, writtenAtMs }) => startedAtMs >= dataSinceMs - ROUNDING_MS && writtenAtMs <= createdAtMs,
+  );
+
+/** Returns whether a member has got old transactions from its leader. Its own would have a later epoch. */
+export function hasReceived({ server }: Replacement, { newestLog }: OrphanedVolume): boolean {
+  const listings = ifAvailable(server.files?.copy)?.location.folders.values() ?? [];
+  const logs = logsIn([...listings].flatMap((listing) => [...listing.keys()]));
+  return epochOf(newestLog) > 0 && logs.some((name) => epochOf(zxidIn(name)) <= epochOf(newestLog));
+}
