@@ -11,7 +11,7 @@ import {
   type DataLocation,
 } from '../../../servers/access/index.js';
 import type { ReadContext } from './data-source.js';
-import { chooseTemporaryImage } from './temporary-image.js';
+import { chooseReaderImage, chooseTemporaryImage } from './temporary-image.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { step } from '../../../runtime/step-observer.js';
 import {
@@ -44,7 +44,7 @@ export async function openVolume(volume: string, root: string, context: SourceCo
   const container = await createTemporaryContainer(engine, {
     cluster: reader?.name ?? '',
     name: withRandomSuffix(readerPrefix(reader?.name)),
-    image: await chooseTemporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
+    image: await (reader ? chooseTemporaryImage(engine, reader, context) : chooseReaderImage(engine, context)),
     user: '0:0',
     command: IDLE_COMMAND,
     mounts: [{ volume, target: VOLUME_ROOT, readOnly: true }],

@@ -1,6 +1,7 @@
 /** Chooses the image for the temporary containers of a backup or restore. */
 import type { Engine } from '../../../engine/index.js';
 import { chooseImage, type PullPolicy } from '../../../engine/images/index.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { ReadContext } from './data-source.js';
 
 /**
@@ -19,4 +20,12 @@ export async function chooseTemporaryImage(
     observer: { ...observer, warn: () => undefined },
   });
   return id;
+}
+
+/** Returns an image for reading files. It prefers a local one, so that a recovery does not wait for a registry. */
+export async function chooseReaderImage(engine: Engine, context: ReadContext): Promise<string> {
+  const choose = (pull: PullPolicy): Promise<string> =>
+    chooseTemporaryImage(engine, { image: undefined, pull }, context);
+  const local = await choose('never').catch(ignoreError('The image is pulled instead'));
+  return local ?? choose('missing');
 }
