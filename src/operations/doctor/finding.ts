@@ -29,6 +29,8 @@ export interface Significance {
   readonly cause?: string;
   /** Whether `cause` already names the servers. */
   readonly namesServers?: boolean;
+  /** Whether the fixes move the data to named volumes, so that a new container needs no other precaution. */
+  readonly movesData?: boolean;
   /** A name for `explains` that is more specific than the id of the check, such as the kind of a log finding. */
   readonly kind?: string;
   /** The checks and kinds whose findings follow from this one, if they are ranked lower and concern its server. */

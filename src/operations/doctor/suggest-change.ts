@@ -1,5 +1,5 @@
 /** Suggests a change of a server's configuration, in the form that fits where it runs. Pure. */
-import { cmd, inNewContainer, inNewContainers, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, cmd, inNewContainer, inNewContainers, type Suggestion } from '../../runtime/text/suggestion.js';
 import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../../zookeeper/index.js';
 import type { ServerFacts } from './server-facts.js';
 
@@ -44,6 +44,12 @@ export function suggestChange(
   if (LIST_VARIABLES.includes(name) && runtime.env[name])
     return withEffect(`Add ${value} to the container's ${name}, and recreate the container with the same volumes`);
   return withEffect(`Recreate the container with the same volumes and options, and with -e ${variants.variable}`);
+}
+
+/** Suggests new limits for a container. `docker update` alone would last only until the container is recreated. */
+export function suggestLimits(container: string, flags: readonly string[]): Suggestion {
+  const update = cmd`docker update ${flags} ${container}`;
+  return advice`Change the limit now, and set the same in the container's Compose file or start script: ${update}`;
 }
 
 /** Suggests a change of a setting in zoo.cfg, like {@link suggestChange}. */

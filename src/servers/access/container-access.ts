@@ -109,6 +109,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
     logCommand: cmd`docker logs --tail 50 ${name}`,
     container: {
       image: container.image,
+      user: container.user,
       volumes,
       bindMounts: container.bindMounts,
       startedAtMs: parseTime(container.startedAt),

@@ -82,6 +82,8 @@ export interface ServerRuntime {
 /** What an engine knows about the runs of a server's container. Times are in Unix milliseconds. */
 export interface ContainerRun {
   readonly image: string;
+  /** The user as which the container starts. It is empty for root. */
+  readonly user?: string;
   /** The names of the mounted volumes, by their mount points. */
   readonly volumes?: Readonly<Record<string, string>>;
   /** The paths at which files or folders of the host are mounted. */

@@ -1,6 +1,7 @@
 /** Explains an outage with what the engine knows about a server's container. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ServerRuntime } from '../../../servers/access/index.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
 import { findDataFolders } from '../checks/set-aside.js';
@@ -10,6 +11,8 @@ import { findActualId, isResponding, labelOf, readMemberLines } from '../members
 import type { ServerFacts } from '../server-facts.js';
 
 const KILL_CODE = 137;
+const ROOT_USER = /^(?:root|0)?(?::|$)/;
+const OFFICIAL_IMAGE_USER = 'zookeeper';
 /** The engine resolves no container names on these networks. */
 const BUILT_IN_NETWORKS = ['bridge', 'host', 'none'];
 
@@ -25,18 +28,22 @@ export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
 export const suggestStartAfter = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
   server.runtime?.container && fixes.some(effectOf) ? [] : suggestStart(server);
 
-/** Suggests giving the data to the user of a container. Returns undefined if its data folders are unknown. */
+/** Returns the user as which a container runs its server. An image that starts as root may switch to any user. */
+function findServerUser({ container, env }: ServerRuntime): string | undefined {
+  const user = container?.user ?? '';
+  if (!ROOT_USER.test(user)) return user;
+  return env['ZOO_CONF_DIR'] ? OFFICIAL_IMAGE_USER : undefined;
+}
+
+/** Suggests giving the data to the user of a container. Returns undefined if that user or the folders are unknown. */
 export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
   const { runtime } = server;
   const folders = findDataFolders(server);
-  if (!runtime?.container || !folders) return undefined;
-  const { name, container } = runtime;
-  const inspect = cmd`docker inspect --format ${'{{.Config.User}}'} ${name}`;
-  const chown = cmd`docker run --rm --user 0 --volumes-from ${name} --entrypoint chown ${container.image} -R USER ${folders}`;
-  return [
-    advice`Find the USER of the container (1000 in the official image if this prints nothing): ${inspect}`,
-    advice`Unless a volume is mounted read-only, give the data to that USER: ${chown}`,
-  ];
+  const user = runtime && findServerUser(runtime);
+  if (!runtime?.container || !folders || user === undefined) return undefined;
+  const options = ['--volumes-from', runtime.name, '--entrypoint', 'chown', runtime.container.image];
+  const chown = cmd`docker run --rm --user 0 ${options} -R ${user} ${folders}`;
+  return [advice`Unless a volume is mounted read-only, give the data to the server's user: ${chown}`];
 }
 
 /** Returns what was done to a container from outside. A server that has failed by itself would only fail again. */

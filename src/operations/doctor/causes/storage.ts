@@ -11,6 +11,8 @@ import { suggestStart } from './container.js';
 /** Containers that are recreated within this time cannot have passed their data on to each other. */
 const SIMULTANEOUS_MS = 10_000;
 const MAX_NAMED_VOLUMES = 3;
+/** More steps would not fit into the conclusion. */
+const MAX_RESTORES = 3;
 
 /** Explains the outage of a container whose zoo.cfg does not use the folders that the image prepares. */
 export function explainWrongFolder(server: ServerFacts): Explanation | undefined {
@@ -40,8 +42,11 @@ export function explainReplacedLogs(server: ServerFacts, facts: Facts): Explanat
   if (!orphanedLogs || !storage) return undefined;
   const isSimultaneous = (other: ServerFacts): boolean =>
     Math.abs((other.orphanedLogs?.replacedAtMs ?? NaN) - orphanedLogs.replacedAtMs) <= SIMULTANEOUS_MS;
-  if (facts.servers.filter(isSimultaneous).length < quorumOf(facts.voters)) return undefined;
-  const volumes = orphanedLogs.volumes.slice(0, MAX_NAMED_VOLUMES);
+  const affected = facts.servers.filter(isSimultaneous);
+  if (affected.length < quorumOf(facts.voters)) return undefined;
+  // The members' own lists can differ, but they must share one cause to be fixed in one round.
+  const [first = server] = affected;
+  const volumes = first.orphanedLogs?.volumes.slice(0, MAX_NAMED_VOLUMES) ?? [];
   const { mountPoint } = storage.logs;
   const location = volumes.length === 1 ? 'the unused volume' : 'one of the unused volumes';
   return {
@@ -49,18 +54,39 @@ export function explainReplacedLogs(server: ServerFacts, facts: Facts): Explanat
       `${mountPoint} was replaced by a new anonymous volume, so the writes since the last snapshot are missing. ` +
       `The old transaction logs are on ${location} ${volumes.map((name) => name.slice(0, 12)).join(', ')}`,
     fixes: [
-      ...suggestRecovery(facts.servers.find(isSimultaneous) ?? server),
-      inNewContainer(
-        `Copy ${mountPoint} to a named volume while the container is stopped, and recreate the container with --volume NAME:${mountPoint}`,
-      ),
+      ...suggestRecovery(first, affected.length),
+      suggestNamedVolume(server, affected.length > 1 ? 'NAME' : labelOf(server)),
     ],
   };
 }
 
-/** The commands are the same for all members, because the files of one have the whole tree. */
-function suggestRecovery(server: ServerFacts): Suggestion[] {
-  const [newest] = server.orphanedLogs?.volumes ?? [];
+/** Suggests moving the logs to a named volume. With a placeholder as `name`, all members share the step. */
+function suggestNamedVolume(server: ServerFacts, name: string): Suggestion {
+  const mountPoint = findDataStorage(server)?.logs.mountPoint ?? '';
+  const volume = `${name}-datalog`;
+  const mounts = ['--volumes-from', `${name}:ro`, '--volume', `${volume}:/copy`];
+  const image = server.runtime?.container?.image ?? [];
+  const copy = cmd`docker run --rm --user 0 ${mounts} --entrypoint cp ${image} -a ${mountPoint}/. /copy`;
+  // Compose adds a prefix to the name of any other volume, and would mount an empty one.
+  const recreate = inNewContainer(`recreate it with --volume ${volume}:${mountPoint} (an external volume in Compose)`);
+  return advice`Stop the container ${name}, run "${copy}", and ${recreate}`;
+}
+
+/**
+ * Suggests one restore for each time that the containers were recreated, the oldest first. The commands are the same
+ * for all members, because the files of one have the whole tree.
+ */
+function suggestRecovery(server: ServerFacts, memberCount: number): Suggestion[] {
   const dataVolume = findDataStorage(server)?.data.volume;
-  const sources = [dataVolume, newest].flatMap((volume) => (volume === undefined ? [] : ['--from-volume', volume]));
-  return [advice`Do not prune volumes. To bring the znodes back: ${cmd`zkd znode restore / ${sources}`}`];
+  const snapshots = dataVolume === undefined ? [] : ['--from-volume', dataVolume];
+  const volumes = (server.orphanedLogs?.volumes ?? []).filter((_, index) => index % memberCount === 0);
+  const [first = '', ...later] = volumes
+    .slice(0, MAX_RESTORES)
+    .toReversed()
+    .map((volume) => cmd`zkd znode restore / ${snapshots} --from-volume ${volume}`);
+  // Nothing but its age relates an unused volume to this server.
+  return [
+    advice`Do not prune volumes. Bring the znodes back, and confirm only if the preview shows your own: ${first}`,
+    ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
+  ];
 }

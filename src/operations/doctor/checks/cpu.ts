@@ -3,7 +3,7 @@ import { formatCount } from '../../../runtime/text/plural.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CpuFacts, CpuLimit } from '../../../servers/access/index.js';
 import { ranked, STALL_SYMPTOMS, warn, type Finding } from '../finding.js';
-import { IN_POD_TEMPLATE } from '../suggest-change.js';
+import { IN_POD_TEMPLATE, suggestLimits } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 
 const MIN_THROTTLED_SHARE = 0.5;
@@ -48,7 +48,7 @@ function suggestHigherLimit({ runtime }: ServerFacts, limit: CpuLimit, hostCores
   const cores = Math.min(Math.ceil(2 * limit.cores), hostCores || Infinity);
   if (runtime?.ensemble !== undefined) return cmd`zkd cluster up ${runtime.ensemble} --cpus ${cores}`;
   if (runtime?.pod) return `${IN_POD_TEMPLATE}, raise resources.limits.cpu to ${cores}`;
-  if (runtime?.container) return cmd`docker update --cpus ${cores} ${runtime.name}`;
+  if (runtime?.container) return suggestLimits(runtime.name, ['--cpus', String(cores)]);
   return `Raise its CPU limit, with CPUQuota=${100 * cores}% for systemd`;
 }
 

@@ -17,7 +17,7 @@ import {
   warn,
   type Finding,
 } from '../finding.js';
-import { suggestChange, IN_POD_TEMPLATE } from '../suggest-change.js';
+import { suggestChange, IN_POD_TEMPLATE, suggestLimits } from '../suggest-change.js';
 import { suggestFreeingSpace } from './disk.js';
 import { reportsFullHeap, type Explanation } from './log.js';
 import { findRecentExit } from './pods.js';
@@ -65,7 +65,7 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
   if (server.runsIn === 'pod') return `${IN_POD_TEMPLATE}, set resources.limits.memory to ${mib}Mi, or reduce the heap`;
   const { runtime } = server;
   if (runtime?.container && runtime.ensemble === undefined && limitBytes > 0)
-    return cmd`docker update --memory ${mib}m --memory-swap ${mib}m ${runtime.name}`;
+    return suggestLimits(runtime.name, ['--memory', `${mib}m`, '--memory-swap', `${mib}m`]);
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
     general: inNewContainer(`Create the container with --memory ${mib}m, or with a smaller heap`),

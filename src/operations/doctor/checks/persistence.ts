@@ -22,7 +22,7 @@ export const checkPersistence = checkEachServer((server, facts) => {
   if (files?.restartLoss !== undefined)
     return fail(`its data would not survive a restart: ${files.restartLoss}`, ...suggestSaving(server, facts));
   const replaced = explainReplacedLogs(server, facts);
-  if (replaced) return ranked(fail(replaced.cause, ...replaced.fixes), { explains: ['copies'] });
+  if (replaced) return ranked(fail(replaced.cause, ...replaced.fixes), { explains: ['copies'], movesData: true });
   const storage = checkStorage(server);
   if (storage.status !== 'pass' || !(files?.copy instanceof Unavailable)) return storage;
   const { reason, fix } = files.copy;

@@ -13,7 +13,7 @@ export function suggestKeepingData(problems: readonly Problem[], servers: readon
   const changes = problems.filter(needsNewContainer);
   const affected = servers
     .filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined)
-    .filter((server) => changes.some((problem) => concerns(problem, server)));
+    .filter((server) => changes.some((problem) => !problem.movesData && concerns(problem, server)));
   const withoutVolumes = affected.filter(hasDataInContainer);
   const anonymous = affected.filter(hasDataOnAnonymousVolume);
   return [

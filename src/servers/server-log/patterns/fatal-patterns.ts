@@ -130,7 +130,9 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: () => 'there is no space left on its data volume',
     fix: () => ({
       general: 'Free up space on the data disk, and set autopurge.purgeInterval=1 in zoo.cfg',
-      image: inNewContainer('Free up space on the data disk, and set ZOO_AUTOPURGE_PURGEINTERVAL=1'),
+      image: inNewContainer(
+        'Free up space on the data disk, and recreate the container with ZOO_AUTOPURGE_PURGEINTERVAL=1',
+      ),
     }),
     remedy: () => ({ action: 'free-space' }),
     whileServing: 'any-run',

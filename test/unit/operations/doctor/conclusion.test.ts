@@ -118,7 +118,7 @@ describe('the conclusion', () => {
     [
       'a kill at the memory limit',
       [{}, {}, down({ exitCode: 137, isOutOfMemory: true, memoryLimitBytes: 64 * MB })],
-      /zoo3: .*limit of 64 MB.\nNext: docker update --memory .*\nNext: docker start zoo3$/,
+      /zoo3: .*limit of 64 MB.\nNext: .*Compose file.*: docker update --memory .*\nNext: docker start zoo3$/,
     ],
     [
       'two faults, and repairs before it starts',
@@ -263,7 +263,7 @@ describe('a kill at the memory limit', () => {
 
   it('is the cause of a crash loop while the container is running again', () => {
     const server = { ...DOWN, runtime: { ...killed, restarts: 3, memoryLimitBytes: 128 * MB } };
-    expect(concludeFrom([server, {}, {}])).toMatch(/Cause: zoo1: .*limit of 128 MB.\nNext: docker update --memory/);
+    expect(concludeFrom([server, {}, {}])).toMatch(/Cause: zoo1: .*limit of 128 MB.\nNext: .*docker update --memory/);
   });
 
   it('is not reported once the server was restarted with enough memory', () => {
@@ -285,12 +285,55 @@ describe('a small heap that is full', () => {
 });
 
 describe('a container that may not write its data', () => {
-  it('gets the commands that give the data to its own user', () => {
-    expect(reportOn([{ ...crashed('permissions'), disks: HEALTHY.disks }, {}, {}]).conclusion.nextSteps).toEqual([
-      expect.stringMatching(/docker inspect .*Config.User.* zoo1$/),
-      expect.stringMatching(/--volumes-from zoo1 --entrypoint chown zookeeper -R USER \/data$/),
+  const stepsFor = (user: string, env = RUNTIME.env) => {
+    const runtime = { ...RUNTIME, state: 'stopped' as const, exitCode: 1, env, container: { ...container, user } };
+    return reportOn([{ ...crashed('permissions'), disks: HEALTHY.disks, runtime }, {}, {}]).conclusion.nextSteps;
+  };
+
+  it.each([
+    ['1001:0', '1001:0'],
+    ['', 'zookeeper'],
+    ['0:0', 'zookeeper'],
+  ])('gets a complete command if it starts as the user "%s"', (user, owner) => {
+    expect(stepsFor(user)).toEqual([
+      expect.stringMatching(`--volumes-from zoo1 --entrypoint chown zookeeper -R ${owner} /data$`),
       'docker start zoo1',
     ]);
+  });
+
+  it('gets no command if an unknown image starts as root', () => {
+    expect(stepsFor('', {}).join()).not.toContain('chown');
+  });
+});
+
+describe('containers that have left their logs on anonymous volumes', () => {
+  const withOrphans = (...volumes: string[]): Server => ({
+    ...inside({ dataLogDir: '/datalog' }),
+    disks: HEALTHY.disks?.map((disk) => ({ ...disk, mountPoint: '/datalog' })),
+    runtime: {
+      ...RUNTIME,
+      anonymousVolumes: ['/datalog'],
+      container: { ...container, volumes: { '/data': 'snapshots', '/datalog': 'current' } },
+    },
+    orphanedLogs: { volumes, replacedAtMs: 0 },
+  });
+  const stepsFor = (server: Server) => reportOn([server, server, server]).conclusion.nextSteps;
+
+  it('are moved to named volumes one at a time, and keep no anonymous volume', () => {
+    expect(stepsFor(withOrphans('a', 'b', 'c'))).toEqual([
+      expect.stringMatching(/zkd znode restore \/ --from-volume snapshots --from-volume a$/),
+      expect.stringMatching(/ cp zookeeper -a \/datalog\/\. .*NAME-datalog:\/datalog .* zoo3, one at a time/),
+    ]);
+  });
+
+  it('share one cause, even if they list the volumes in different orders', () => {
+    const servers = [withOrphans('a', 'b', 'c'), withOrphans('b', 'a', 'c'), withOrphans('c', 'b', 'a')];
+    expect(reportOn(servers).conclusion.causes).toEqual([expect.stringMatching(/^zoo1, zoo2, zoo3: /)]);
+  });
+
+  it('get one restore for each time that they were recreated, the oldest first', () => {
+    const steps = stepsFor(withOrphans('new1', 'new2', 'new3', 'old1', 'old2', 'old3'));
+    expect(steps.flatMap((step) => /--from-volume (\w+)$/.exec(step)?.[1] ?? [])).toEqual(['old1', 'new1']);
   });
 });
 
@@ -356,7 +399,9 @@ describe('slow fsyncs and writes', () => {
 
   it('are explained by throttling, without advice about the disk', () => {
     const servers = [{ ...slow, cpu: throttled(0.94) }, slowWrite, {}];
-    expect(concludeFrom(servers)).toMatch(/zoo1: .* 0.5 cores .* 94 %.*\nNext: docker update --cpus 1 zoo1$/);
+    expect(concludeFrom(servers)).toMatch(
+      /zoo1: .* 0.5 cores .* 94 %.*\nNext: .*Compose file.*: docker update --cpus 1 zoo1$/,
+    );
     expect(
       reportOn(servers)
         .checks.flatMap(({ cures }) => cures)
