@@ -1,0 +1,110 @@
+/** Causes incidents on real servers that zkd does not manage, and executes the steps of the doctor's conclusion. */
+// @module-tag root
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
+import type { Conclusion } from '../../src/operations/doctor/index.js';
+import { queryServer, quorumOf } from '../../src/zookeeper/index.js';
+import { run, useEnsembles } from '../support/scenario.js';
+import { INCIDENTS, type Incident } from '../support/scenarios/advice/incidents.js';
+import { followConclusion } from '../support/scenarios/advice/operator.js';
+import { Project, type Service } from '../support/scenarios/advice/project.js';
+import { Client, readTree } from '../support/scenarios/ledger/client.js';
+import type { Diagnosis } from '../support/scenarios/ledger/operator.js';
+import { socketOf, waitForLeader } from '../support/scenarios/ledger/servers.js';
+
+const MAX_ROUNDS = 3;
+const RECOVERY_TIMEOUT_MS = 45_000;
+/** An election interrupts the writes, but not for this long. */
+const MAX_WRITE_PAUSE_MS = 20_000;
+
+const ensembles = useEnsembles();
+
+async function diagnose(incident: Incident, { services, connect }: Project): Promise<Conclusion<string>> {
+  const target = (await incident.target?.(services[0])) ?? ['--connect', connect];
+  const { document } = await run(['doctor', ...target]);
+  const { conclusion } = document as Diagnosis;
+  onTestFailed(() => void process.stderr.write(`${incident.title}: ${JSON.stringify(conclusion, undefined, 2)}\n`));
+  return conclusion;
+}
+
+/** Returns whether a server's process responds, even if that is only to say that it is in an election. */
+const isRunning = (service: Service): Promise<boolean> =>
+  queryServer(socketOf(service), 'ruok', { timeoutMs: 10_000 }).then(
+    (response) => response.includes('imok'),
+    () => false,
+  );
+
+/** Checks that a quorum is running and that writes succeed for the whole duration of `work`. */
+async function expectAvailability({ services }: Project, client: Client, work: () => Promise<void>): Promise<void> {
+  const finished = new AbortController();
+  const watch = async (): Promise<void> => {
+    let writeCount = client.ledger.length;
+    let lastWriteMs = performance.now();
+    while (!finished.signal.aborted) {
+      const running = (await Promise.all(services.map(isRunning))).filter(Boolean);
+      expect.soft(running.length, 'running members').toBeGreaterThanOrEqual(quorumOf(services.length));
+      if (client.ledger.length > writeCount) lastWriteMs = performance.now();
+      writeCount = client.ledger.length;
+      expect.soft(performance.now() - lastWriteMs, 'time without a write').toBeLessThan(MAX_WRITE_PAUSE_MS);
+      await sleep(500);
+    }
+  };
+  client.start(services);
+  await client.waitForWrites(1);
+  await Promise.all([watch(), work().finally(() => finished.abort())]);
+  await client.stop();
+}
+
+/** Follows the advice until all members serve. */
+async function recover(incident: Incident, project: Project, first: Conclusion<string>): Promise<void> {
+  const isServing = (): Promise<boolean> =>
+    waitForLeader(project.services, RECOVERY_TIMEOUT_MS).then(Boolean, () => false);
+  await followConclusion(project, first);
+  for (let round = 2; round <= MAX_ROUNDS && !(await isServing()); round += 1)
+    await followConclusion(project, await diagnose(incident, project));
+}
+
+async function expectCompleteLedger({ services }: Project, { ledger }: Client): Promise<void> {
+  await waitForLeader(services, RECOVERY_TIMEOUT_MS);
+  for (const service of services) {
+    const tree = await readTree(service);
+    const missing = ledger.map(({ name }) => name).filter((name) => !tree.has(name));
+    expect(missing, `writes that are missing on member ${service.id}`).toEqual([]);
+  }
+}
+
+async function writeLedger({ services }: Project, client: Client): Promise<void> {
+  client.start(services);
+  await client.waitForWrites(10);
+  await client.stop();
+}
+
+describe("the doctor's advice", () => {
+  it.each(INCIDENTS.map((incident) => [incident.title, incident] as const))('repairs %s', async (_, incident) => {
+    const project = await Project.define(ensembles.name(), incident.size);
+    const client = new Client();
+    onTestFinished(async () => {
+      await client.stop();
+      await project.remove();
+    });
+    for (const service of project.services) await incident.define?.(service);
+    await project.up();
+    await waitForLeader(project.services);
+    await writeLedger(project, client);
+
+    await incident.strike(project.services[0], project, () => writeLedger(project, client));
+    const conclusion = await diagnose(incident, project);
+    expect(conclusion.causes).toContainEqual(expect.stringMatching(incident.cause));
+    if (incident.staysAvailable) await expectAvailability(project, client, () => followConclusion(project, conclusion));
+    else await recover(incident, project, conclusion);
+
+    await expectCompleteLedger(project, client);
+    await writeLedger(project, client);
+    const { state, causes } = await diagnose(incident, project);
+    expect(['healthy', 'serving'], causes.join('\n')).toContain(state);
+
+    await project.recreate();
+    await expectCompleteLedger(project, client);
+    await incident.repeat?.(project.services[0]);
+  });
+});
