@@ -39,7 +39,7 @@ it('names the volume on which a recreated container has left its logs, and bring
   await succeed(['znode', 'create', '/app', 'kept', '--connect', connect]);
   expect(await conclude(connect)).toMatchObject({
     state: 'healthy',
-    summary: expect.stringContaining('not stored safely'),
+    summary: expect.stringContaining('not stored safely') as string,
   });
   await docker('rm', '--force', name);
   await start();

@@ -34,7 +34,7 @@ export function attempt<T>(work: Promise<T>, timeoutMs = ENGINE_TIMEOUT_MS): Pro
 }
 
 export const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
-  status?.mode ? (status?.zxid ?? undefined) : undefined;
+  status?.mode ? (status.zxid ?? undefined) : undefined;
 
 export async function listMemberFiles(engine: Engine, view: MemberView): Promise<RunningMember[]> {
   const container = view.observed?.container;

@@ -53,7 +53,7 @@ function suggestFindingFiles(server: ServerFacts): Suggestion {
 function adviseAutopurge(server: ServerFacts): string {
   const purges = isPurging(server);
   if (purges) return '';
-  return ` Once the server works, turn on autopurge${purges === undefined ? ' if it is off' : ''}.`;
+  return ` Once the server works, run the doctor again, which shows how to turn on autopurge${purges === undefined ? ' if it is off' : ''}.`;
 }
 
 /** Returns undefined if the server's configuration is unknown. */

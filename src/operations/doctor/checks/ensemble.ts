@@ -43,7 +43,7 @@ export function explainClosedPort({ status, metrics, listensOnLoopback }: Server
   if (!status && listensOnLoopback)
     return {
       cause: 'its client port listens only on the loopback address of its container',
-      fixes: ['Use 0.0.0.0 in clientPortAddress, and after the ";" of its server.N line'],
+      fixes: ['Use 0.0.0.0 in clientPortAddress, and after the ";" of its server.N line. Then restart the server'],
     };
   const mode = metrics?.text('server_state');
   if (status || mode === undefined) return undefined;

@@ -14,7 +14,7 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     fix: ({ id = 'N' }) => ({
       general: `Correct the myid file in dataDir, or add a server.${id} line to zoo.cfg on all servers`,
       image: inNewContainers(
-        `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers`,
+        `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers. Then recreate the containers`,
       ),
     }),
     templates: [
@@ -29,7 +29,9 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general:
         'Check that dataDir is the right folder, and write the number of its server.N line to the myid file there',
-      image: inNewContainer('Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR'),
+      image: inNewContainer(
+        'Set ZOO_MY_ID, and make dataDir the same folder as ZOO_DATA_DIR. Then recreate the container',
+      ),
     }),
     templates: [{ exceptions: ['myid file is missing', '{}myid file is missing'] }],
   },
@@ -39,7 +41,9 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     cause: ({ id = 'null' }) => `its myid file contains ${id === 'null' ? 'nothing' : `"${id}"`} instead of a number`,
     fix: () => ({
       general: 'Write the number of its server.N line to the myid file in dataDir',
-      image: inNewContainer('Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid'),
+      image: inNewContainer(
+        'Set ZOO_MY_ID to the number of its server.N entry, and delete /data/myid. Then recreate the container',
+      ),
     }),
     templates: [{ exceptions: ['serverid {} is not a number'] }],
   },
@@ -108,7 +112,9 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     cause: () => 'it is out of memory: the Java heap is too small (OutOfMemoryError)',
     fix: () => ({
       general: `Start Java with a larger -Xmx. ${CHECK_HEAP_USAGE}`,
-      image: inNewContainer(`Raise ZK_SERVER_HEAP, or -Xmx if JVMFLAGS has it. ${CHECK_HEAP_USAGE}`),
+      image: inNewContainer(
+        `Raise ZK_SERVER_HEAP, or -Xmx if JVMFLAGS has it, and recreate the container. ${CHECK_HEAP_USAGE}`,
+      ),
     }),
     remedy: () => ({ action: 'heap' }),
     whileServing: 'any-run',

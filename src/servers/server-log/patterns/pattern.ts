@@ -136,7 +136,7 @@ export function suggestLargerBuffer({ bytes }: Captures): LogFix {
   return {
     general: `Start all servers and clients with the Java option -D${setting}, or a higher value`,
     image: inNewContainers(
-      `Add -D${setting} or a higher value to JVMFLAGS of all servers, and give the clients the same limit`,
+      `Add -D${setting} or a higher value to JVMFLAGS of all servers, recreate the containers, and give the clients the same limit`,
     ),
     flags: ['--set', setting],
   };
