@@ -21,7 +21,8 @@ const ids = commandsWithExamples(/^(cluster|completion|help)\b/).filter(
 it.each(ids)('the examples of %s work as written', async (id) => {
   // Each backup starts a server to check itself. The soak run has all of their examples.
   const examples = id === 'cluster:backup' ? examplesOf(id).slice(0, 1) : examplesOf(id);
-  for (const example of examples) {
+  // test/e2e/kubernetes runs the commands with --kube on a real cluster.
+  for (const example of examples.filter((line) => !line.includes('--kube'))) {
     const line = withNames(example, () => name);
     const { exitCode, output: outputs } = await typing.type(line);
     expect(exitCode, `${line}\n${outputs}`).toBe(0);

@@ -23,6 +23,7 @@ const WITH_RUNNERS = [
   'cluster/placement/data-scripts.ts',
   'servers/access/find-server.ts',
   'servers/access/run-script.ts',
+  'servers/kubernetes/pod-access.ts',
   'servers/kubernetes/repair-pod.ts',
 ];
 
