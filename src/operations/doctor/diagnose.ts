@@ -21,10 +21,10 @@ import * as operations from './checks/operations.js';
 import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
+import type { CheckId } from './ids.js';
 import type { CheckFinding } from './conclusion/ranking.js';
 
-/** The checks by id. The ids must not change, because scripts rely on them. */
-const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
+const CHECKS: Readonly<Record<Exclude<CheckId, 'client-log'>, Check | OptionalCheck>> = {
   quorum: checkQuorum,
   pods: checkPods,
   containers: checkContainers,

@@ -1,5 +1,6 @@
 /** Defines the result of a check, and the helpers that checks share. Pure. */
 import type { Facts } from './facts.js';
+import type { FindingKind, FindingName } from './ids.js';
 import type { MessageGroup } from './message-groups.js';
 import { MONITORING_WORDS, type ServerFacts } from './server-facts.js';
 import type { Unavailable } from '../../servers/access/index.js';
@@ -32,9 +33,9 @@ export interface Significance {
   /** Whether the fixes move the data to named volumes, so that a new container needs no other precaution. */
   readonly movesData?: boolean;
   /** A name for `explains` that is more specific than the id of the check, such as the kind of a log finding. */
-  readonly kind?: string;
+  readonly kind?: FindingKind;
   /** The checks and kinds whose findings follow from this one, if they are ranked lower and concern its server. */
-  readonly explains?: readonly string[];
+  readonly explains?: readonly FindingName[];
   /** The name of the server. Without it, the finding concerns all servers. */
   readonly server?: string;
   /** The other servers whose faults would explain the finding. */
@@ -42,7 +43,7 @@ export interface Significance {
 }
 
 /** What follows from a server that is too slow. */
-export const STALL_SYMPTOMS = [
+export const STALL_SYMPTOMS: readonly FindingName[] = [
   'writes',
   'load',
   'elections',
@@ -53,7 +54,7 @@ export const STALL_SYMPTOMS = [
   'log-symptom',
 ];
 /** What follows from a server that is down. */
-export const OUTAGE_SYMPTOMS = [
+export const OUTAGE_SYMPTOMS: readonly FindingName[] = [
   'quorum',
   'containers',
   'pods',

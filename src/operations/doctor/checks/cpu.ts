@@ -3,6 +3,7 @@ import { formatCount } from '../../../runtime/text/plural.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { CpuFacts, CpuLimit } from '../../../servers/access/index.js';
 import { ranked, STALL_SYMPTOMS, warn, type Finding } from '../finding.js';
+import type { FindingName } from '../ids.js';
 import { IN_POD_TEMPLATE, suggestLimits } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 
@@ -12,7 +13,7 @@ const MAX_LOW_LIMIT_CORES = 0.25;
 const MAX_TASKS_PER_CORE = 3;
 
 /** A server that waits for a CPU also measures long fsyncs and pauses. */
-const STARVATION_SYMPTOMS = [
+const STARVATION_SYMPTOMS: readonly FindingName[] = [
   ...STALL_SYMPTOMS,
   'slow-disk',
   'host-load',

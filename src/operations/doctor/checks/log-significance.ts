@@ -2,11 +2,12 @@
 import type { LogFinding } from '../../../servers/server-log/index.js';
 import type { Facts } from '../facts.js';
 import { OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
+import type { FindingName } from '../ids.js';
 import { findMember, isHostOf, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
-const PEER_SYMPTOMS = ['quorum', 'containers', ...STALL_SYMPTOMS];
+const PEER_SYMPTOMS: readonly FindingName[] = ['quorum', 'containers', ...STALL_SYMPTOMS];
 
 export const CHECK_NETWORK =
   'Look for a firewall rule or a network fault between these members, on both ports of the server.N lines';

@@ -70,8 +70,8 @@ function findDefaultRank(check: string, status: Finding['status']): Rank {
   return DATA_CHECKS.includes(check) ? 'data' : 'fact';
 }
 
-function explains(cause: Problem, { check, kind = check, server, peers = [], rank }: Problem): boolean {
+function explains(cause: Problem, { check, kind, server, peers = [], rank }: Problem): boolean {
   if (rank === 'hygiene' || !cause.explains?.some((name) => name === check || name === kind)) return false;
-  if (cause.server === undefined || server === undefined || SHARED_SYMPTOMS.includes(kind)) return true;
+  if (cause.server === undefined || server === undefined || SHARED_SYMPTOMS.includes(kind ?? check)) return true;
   return cause.server === server || peers.includes(cause.server);
 }
