@@ -1,4 +1,5 @@
 /** Keeps a short description of each removal in a tree, with what the files allow an undo to do. Pure. */
+import { hasSequenceNumber } from '../../../znodes/index.js';
 import { OP } from '../../../zookeeper/jute/index.js';
 import { checkContinuity, type LoggedChange, type TransactionHeader } from '../../../zookeeper/files/index.js';
 import type { TransactionStamp } from '../../data/index.js';
@@ -162,5 +163,3 @@ export class DeletionList {
     return this.#resumptions.findLast((resumption) => resumption.zxid <= zxid) ?? { zxid: 0n, timeMs: 0 };
   }
 }
-
-const hasSequenceNumber = (path: string): boolean => /\d{10}$/.test(path);
