@@ -60,14 +60,6 @@ export interface FileFacts {
   readonly restartLoss?: string;
 }
 
-/** The transaction logs that an earlier container with the same snapshots may have left behind. */
-export interface OrphanedLogs {
-  /** The unused volumes with logs from that time, the newest first. */
-  readonly volumes: readonly string[];
-  /** When the container got a new volume for its logs, in Unix milliseconds. */
-  readonly replacedAtMs: number;
-}
-
 export interface ServerFacts extends Activity {
   /** `host:port` */
   readonly name: string;
@@ -105,7 +97,8 @@ export interface ServerFacts extends Activity {
   /** The disks of the data folders, or undefined if no command could be run next to the server. */
   readonly disks: readonly Disk[] | undefined;
   readonly files?: FileFacts;
-  readonly orphanedLogs?: OrphanedLogs;
+  /** The unused volumes on which earlier containers may have left this server's logs, the newest first. */
+  readonly orphanedLogs?: readonly string[];
   readonly log: LogAnalysis | undefined;
   /** Only measured if a server is slow. */
   readonly cpu?: CpuFacts;

@@ -8,8 +8,6 @@ import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage, findStorage } from '../storage.js';
 import { suggestStart } from './container.js';
 
-/** Containers that are recreated within this time cannot have passed their data on to each other. */
-const SIMULTANEOUS_MS = 10_000;
 const MAX_NAMED_VOLUMES = 3;
 /** More steps would not fit into the conclusion. */
 const MAX_RESTORES = 3;
@@ -40,13 +38,11 @@ export function explainReplacedLogs(server: ServerFacts, facts: Facts): Explanat
   const { orphanedLogs } = server;
   const storage = findDataStorage(server);
   if (!orphanedLogs || !storage) return undefined;
-  const isSimultaneous = (other: ServerFacts): boolean =>
-    Math.abs((other.orphanedLogs?.replacedAtMs ?? NaN) - orphanedLogs.replacedAtMs) <= SIMULTANEOUS_MS;
-  const affected = facts.servers.filter(isSimultaneous);
+  const affected = facts.servers.filter((other) => other.orphanedLogs !== undefined);
   if (affected.length < quorumOf(facts.voters)) return undefined;
   // The members' own lists can differ, but they must share one cause to be fixed in one round.
   const [first = server] = affected;
-  const volumes = first.orphanedLogs?.volumes.slice(0, MAX_NAMED_VOLUMES) ?? [];
+  const volumes = first.orphanedLogs?.slice(0, MAX_NAMED_VOLUMES) ?? [];
   const { mountPoint } = storage.logs;
   const location = volumes.length === 1 ? 'the unused volume' : 'one of the unused volumes';
   return {
@@ -79,14 +75,14 @@ function suggestNamedVolume(server: ServerFacts, name: string): Suggestion {
 function suggestRecovery(server: ServerFacts, memberCount: number): Suggestion[] {
   const dataVolume = findDataStorage(server)?.data.volume;
   const snapshots = dataVolume === undefined ? [] : ['--from-volume', dataVolume];
-  const volumes = (server.orphanedLogs?.volumes ?? []).filter((_, index) => index % memberCount === 0);
+  const volumes = (server.orphanedLogs ?? []).filter((_, index) => index % memberCount === 0);
   const [first = '', ...later] = volumes
     .slice(0, MAX_RESTORES)
     .toReversed()
     .map((volume) => cmd`zkd znode restore / ${snapshots} --from-volume ${volume}`);
   // Nothing but its age relates an unused volume to this server.
   return [
-    advice`Do not prune volumes. Bring the znodes back, and confirm only if the preview shows your own: ${first}`,
+    advice`Do not prune volumes. Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them: ${first}`,
     ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
   ];
 }

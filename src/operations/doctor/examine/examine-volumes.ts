@@ -24,11 +24,7 @@ export async function examineVolumes(
   const hasSynced = found.some(({ replacement, volumes: [newest] }) => newest && hasReceived(replacement, newest));
   if (hasSynced) return servers;
   return servers.map((server) => {
-    const { replacement, volumes = [] } = found.find((each) => each.replacement.server === server) ?? {};
-    if (!replacement || volumes.length === 0) return server;
-    return {
-      ...server,
-      orphanedLogs: { volumes: volumes.map(({ name }) => name), replacedAtMs: replacement.createdAtMs },
-    };
+    const volumes = found.find(({ replacement }) => replacement.server === server)?.volumes ?? [];
+    return volumes.length === 0 ? server : { ...server, orphanedLogs: volumes.map(({ name }) => name) };
   });
 }

@@ -315,7 +315,7 @@ describe('containers that have left their logs on anonymous volumes', () => {
       anonymousVolumes: ['/datalog'],
       container: { ...container, volumes: { '/data': 'snapshots', '/datalog': 'current' } },
     },
-    orphanedLogs: { volumes, replacedAtMs: 0 },
+    orphanedLogs: volumes,
   });
   const stepsFor = (server: Server) => reportOn([server, server, server]).conclusion.nextSteps;
 
