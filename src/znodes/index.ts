@@ -40,6 +40,7 @@ export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js'
 export { countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
 export { walk } from './tree/walk.js';
 export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
+export { nodeCondition, type NodeGoal } from './watch/node-condition.js';
 export { watchTree } from './watch/watch.js';
 export { previewWrite, writeNode, type WriteResult } from './write.js';
 export { absolutePath, commonAncestor, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';

@@ -108,6 +108,7 @@ export const openSession: OpenSession = async (options) => {
     openSessionWith(client, options),
   );
 };
+export { waitForCondition, type CheckResult, type Condition } from './wait-for-condition.js';
 export { keepSession, type SessionSource } from './keep-session.js';
 export { TLS_ONLY, NO_TLS, secureContextOf, ServerDownError } from './server-socket.js';
 export { RequestError, requiresTls } from './errors.js';

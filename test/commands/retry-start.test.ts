@@ -1,19 +1,13 @@
 /** Commands that keep running can wait for what they need at their start. */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../src/errors.js';
-import { runCommand, stepByStep, type RunOptions } from '../support/run-command.js';
+import { runCommand, type RunOptions } from '../support/run-command.js';
 import { useQuickTime } from '../support/run/quick-time.js';
 import { signalsFromNow } from '../support/signals.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
-import { createRegistryWorld, type RegistryWorld } from '../support/worlds/registry-world.js';
 import { CONNECT } from '../support/worlds/znode-world.js';
 
 useQuickTime();
-
-let world: RegistryWorld;
-beforeEach(async () => {
-  world = await createRegistryWorld();
-});
 
 describe.each([
   'containers:agent',
@@ -51,17 +45,5 @@ describe.each([
 
   it('does not retry wrong credentials', async () => {
     expect(await run(['--retry-start'], new ZkdError('denied', 'Wrong password'))).toMatchObject({ exitCode: 11 });
-  });
-});
-
-describe('containers resolve --wait', () => {
-  it('prints the first instance that appears', async () => {
-    const steps = stepByStep(() => void world.serve('web', 'web-1'));
-    const { exitCode, stdout } = await world.run('resolve', ['web', '--wait'], steps);
-    expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^[\d.]+:\d+\n$/)]);
-  });
-
-  it('exits with 7 after --timeout', async () => {
-    expect(await world.run('resolve', ['web', '--wait', '--timeout', '5s'])).toMatchObject({ exitCode: 7, stdout: '' });
   });
 });

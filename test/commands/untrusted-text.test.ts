@@ -159,6 +159,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'znode:create': { argv: [`/app/${name}-new`, text] },
     'znode:set': { argv: [`/app/${name}`, text] },
     'znode:edit': { argv: [`/app/${name}`] },
+    'znode:wait': { argv: [`/app/${name}`] },
     'znode:watch': { argv: ['/app', '--recursive'], changes: [touch(`/app/${name}`)] },
     // test/commands/znode/shell-terminal.test.ts covers the prompt.
     'znode:shell': {

@@ -163,6 +163,7 @@ const fewest = (all: readonly (readonly string[])[]): readonly string[] | undefi
 const NEW_CALLS: Readonly<Record<string, string>> = {
   'cluster rescue': 'runbook',
   'cluster restore': 'runbook',
+  'config get': 'default',
   'containers run': 'plan',
   'lb up': 'name',
   'leader inspect': 'elections',

@@ -13,7 +13,13 @@ import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, isUnavailable, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
-import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  requiresTls,
+  waitForCondition,
+  withManagedFipsAdvice,
+  type Condition,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../target/ensemble-variables.js';
 import { explainDenial, findDenial, SHELL_AS_SUPER_USER, USE_SUPER_USER } from '../target/explain-denial.js';
 import { engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
@@ -33,6 +39,8 @@ export type Flags = SessionFlagValues & EngineFlagValues;
 
 /** The longest delay between two attempts of `--retry-start`. It is short, because a service may be down meanwhile. */
 const MAX_START_DELAY_MS = 5000;
+/** The longest connection attempt of a wait. A failed attempt names its cause, which a long wait should not delay. */
+const MAX_WAIT_ATTEMPT_MS = 10_000;
 
 export abstract class SessionCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
@@ -63,6 +71,17 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       });
     };
     return unlessAborted(connectAndWork(), signal);
+  }
+
+  /** Waits until the condition holds, and prints what it is waiting for. Without `timeoutMs`, there is no limit. */
+  protected waitFor<T>(flags: Flags, condition: Condition<T>, timeoutMs: number | undefined): Promise<T> {
+    const attemptFlags = { ...flags, timeout: Math.min(flags.timeout, MAX_WAIT_ATTEMPT_MS) };
+    return waitForCondition(condition, {
+      open: async (signal) => (await this.connect(attemptFlags, signal)).session,
+      signal: this.interruption(),
+      timeoutMs,
+      onWaiting: (reason) => this.output.printInfo(`${reason}; waiting`),
+    });
   }
 
   /**
@@ -126,12 +145,14 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   }
 
   /** Opens a session with the ensemble that the flags select. It is closed at the end of the command. */
-  protected async connect(flags: Flags): Promise<ConnectedSession> {
+  protected async connect(flags: Flags, signal?: AbortSignal): Promise<ConnectedSession> {
     if (this.isFromSharedVariable('ephemeral')) await this.#rejectEnsembleVariable(flags);
     const { shell } = this.context;
     // `znode restore` works as the super user even if the shell does not.
     const canBorrow = shell !== undefined && (!flags['super-user'] || shell.target.flags['super-user'] === true);
-    const connected = canBorrow ? await this.#borrow(shell) : await this.#open(await this.targets.first(), flags);
+    const connected = canBorrow
+      ? await this.#borrow(shell)
+      : await this.#open(await this.targets.first(), flags, signal);
     this.#firstSide = connected;
     return connected;
   }
@@ -243,11 +264,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 
-  async #open(target: Target, flags: Flags, needsTls = false): Promise<ConnectedSession> {
+  async #open(target: Target, flags: Flags, signal?: AbortSignal, needsTls = false): Promise<ConnectedSession> {
     const connection = await this.connectionTo(target, flags, needsTls);
     try {
       const connected = await this.sessions.open(connection, {
-        signal: this.interruption(),
+        signal: signal ?? this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
       });
       if (connected.session.isReadOnly) this.output.printWarning('No server has a quorum: the data may be stale');
@@ -255,7 +276,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     } catch (error) {
       // The ensemble may have been converted to TLS since the variables were set.
       const isNamed = target.kind === 'ensemble' || (target.kind === 'addresses' && target.namedCluster !== undefined);
-      if (!needsTls && isNamed && requiresTls(error)) return this.#open(target, flags, true);
+      if (!needsTls && isNamed && requiresTls(error)) return this.#open(target, flags, signal, true);
       throw target.kind === 'ensemble' ? withManagedFipsAdvice(error, target.cluster) : error;
     }
   }

@@ -43,7 +43,7 @@ export interface Line {
 }
 
 /** The servers keep a watch as long as its session, so these commands get a session that ends with them. */
-const COMMANDS_WITH_OWN_SESSION = ['watch'];
+const COMMANDS_WITH_OWN_SESSION = ['wait', 'watch'];
 
 export class Interpreter {
   readonly state: ShellState = { currentPath: '/', previousPath: undefined, hasExited: false };

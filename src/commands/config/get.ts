@@ -1,8 +1,10 @@
+import { string } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/config/configuration.js';
 import { keyArgument } from '../../cli/flags/config/keys.js';
 import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { getKey } from '../../services/configuration/index.js';
+import { hasReason } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 interface GetResult {
@@ -15,32 +17,58 @@ interface GetResult {
   readonly mtime: string;
 }
 
-export default class ConfigGet extends SessionCommand<GetResult> {
+/** The result for a key that does not exist. */
+interface DefaultValue {
+  readonly key: string;
+  readonly value: string;
+  readonly base64: null;
+  readonly version: null;
+  readonly mtime: null;
+  readonly default: true;
+}
+
+export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
   static override summary = 'Print the value of a key.';
   static override description = `Prints the value byte for byte, even if the key is secret. On a terminal, a binary value is shown in hexadecimal.`;
   static override examples = [
     { description: 'Store a value in a shell variable', command: 'url=$(<%= config.bin %> config get shop/db.url)' },
     {
+      description: 'Print 5 if the key does not exist',
+      command: '<%= config.bin %> config get shop/pool.size --default 5',
+    },
+    {
       description: 'Also print the version, for "zkd config set --version"',
       command: '<%= config.bin %> config get shop.db.url --json',
     },
   ];
   static override args = keyArgument;
-  static override flags = configurationRootFlag;
+  static override flags = {
+    default: string({
+      helpValue: 'VALUE',
+      summary: 'Value to print if the key does not exist. An outage or a denial is still an error.',
+    }),
+    ...configurationRootFlag,
+  };
 
-  async run(): Promise<GetResult> {
+  async run(): Promise<GetResult | DefaultValue> {
     const { args, flags } = await this.parse(ConfigGet);
     const { root } = flags;
-    const { key, value, version, mtime } = await this.inSession(flags, (session, signal) =>
-      getKey(session, { root, key: args.key, signal }),
-    );
-    if (!this.output.isJson) await this.#printValue(value);
-    const { data, base64 } = dataDocument(value);
-    return { key, value: data, base64, version, mtime };
+    try {
+      const found = await this.inSession(flags, (session, signal) => getKey(session, { root, key: args.key, signal }));
+      const { key, value, version, mtime } = found;
+      await this.#printValue(value);
+      const { data, base64 } = dataDocument(value);
+      return { key, value: data, base64, version, mtime };
+    } catch (error) {
+      if (flags.default === undefined || !hasReason(error, 'no-key')) throw error;
+      await this.#printValue(Buffer.from(flags.default));
+      return { key: args.key, value: flags.default, base64: null, version: null, mtime: null, default: true };
+    }
   }
 
   async #printValue(value: Buffer): Promise<void> {
+    if (this.output.isJson) return;
     const { stdout } = this.context;
     if (stdout.isTTY === true && !isPrintable(value)) {
       this.output.print(renderHex(value));

@@ -2,18 +2,18 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
 import { rootFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { ZkdError, hasCode, isUnavailable, messageOf } from '../../errors.js';
+import { minCountFlag } from '../../cli/flags/common/wait.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from '../../services/registry/index.js';
-import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
-import type { Flags } from '../../cli/base/session-command.js';
-import { FailureReporter } from '../../runtime/async/failure-reporter.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
-import { unlessAborted } from '../../runtime/process/interruption.js';
-import { formatDurationMs } from '../../runtime/text/quantities.js';
+import {
+  chooseInstance,
+  findShortage,
+  STRATEGIES,
+  selectUsable,
+  type AddressedRegistration,
+} from '../../services/registry/index.js';
+import { formatServer, type Condition, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-
-const POLL_INTERVAL_MS = 500;
 
 interface ResolvedInstance {
   readonly service: string;
@@ -29,6 +29,21 @@ const toResolvedInstance = ({ service, address, port, id }: AddressedRegistratio
   address,
   port,
   id,
+});
+
+type Resolution = AddressedRegistration[] | ZkdError;
+
+/** Returns the condition of `--wait`. It is polled, because a container can become healthy without a write. */
+const resolvable = (
+  service: string,
+  resolve: (session: ZooKeeperSession) => Promise<Resolution>,
+): Condition<Resolution> => ({
+  async check(session) {
+    const resolution = await resolve(session);
+    return resolution instanceof ZkdError ? { state: resolution.message } : { value: resolution };
+  },
+  timeoutError: (message) =>
+    new ZkdError('timeout', message, { details: { service }, suggestions: [cmd`zkd containers ls`] }),
 });
 
 export default class ContainersResolve extends RegistryCommand<ResolveResult> {
@@ -48,8 +63,8 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     },
     { description: 'Print all instances, one per line', command: '<%= config.bin %> containers resolve web --all' },
     {
-      description: 'Wait up to two minutes for an instance',
-      command: '<%= config.bin %> containers resolve web --wait --timeout 2m',
+      description: 'Wait up to two minutes for two instances',
+      command: '<%= config.bin %> containers resolve web --wait --min-instances 2 --timeout 2m',
     },
     {
       description: 'Always choose the same instance for the same user',
@@ -61,7 +76,13 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
   };
   static override flags = {
     all: boolean({ env: 'ZKD_ALL', summary: 'Print every usable instance.' }),
-    wait: boolean({ summary: 'Wait until the service has an instance. Only an explicit --timeout limits the wait.' }),
+    wait: boolean({
+      summary: 'Wait until the service has enough instances. Only an explicit --timeout limits the wait.',
+    }),
+    'min-instances': minCountFlag(
+      'Number of instances',
+      'Number of usable instances that the service must have. [default: 1]',
+    ),
     strategy: option({
       options: STRATEGIES,
       env: 'ZKD_STRATEGY',
@@ -79,43 +100,20 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
-    const resolve = async (session: ZooKeeperSession): Promise<AddressedRegistration[]> => {
+    const resolve = async (session: ZooKeeperSession): Promise<Resolution> => {
       const { registrations } = await this.registrations(flags, session, { root, service });
-      const usable = selectUsable(registrations);
-      if (flags.all && usable.length > 0) return usable;
+      const shortage = findShortage(service, registrations, flags['min-instances'] ?? 1);
+      if (shortage) return shortage;
+      if (flags.all) return selectUsable(registrations);
       return [await chooseInstance(service, registrations, { strategy, key }, { session, root })];
     };
-    const found = flags.wait ? await this.#waitFor(flags, service, resolve) : await this.inSession(flags, resolve);
+    const timeoutMs = this.invocation.isExplicit('timeout') ? flags.timeout : undefined;
+    const found = flags.wait
+      ? await this.waitFor(flags, resolvable(service, resolve), timeoutMs)
+      : await this.inSession(flags, resolve);
+    if (found instanceof ZkdError) throw found;
     this.output.print(found.map(({ address, port }) => formatServer({ host: address, port })));
     const [first] = found;
     return flags.all || !first ? { instances: found.map(toResolvedInstance) } : toResolvedInstance(first);
-  }
-
-  /** Calls `resolve` as soon as the service has a usable instance. The wait survives outages of ZooKeeper. */
-  async #waitFor<T>(flags: Flags, service: string, resolve: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
-    const signal = this.interruption();
-    const timeoutMs = (this.invocation.isExplicit('timeout') ? flags.timeout : undefined) ?? Infinity;
-    let session: ZooKeeperSession | undefined;
-    let lastError: unknown;
-    const failures = new FailureReporter((error) => this.output.printInfo(`${messageOf(error)}; waiting`));
-    const poll = async (): Promise<T | undefined> => {
-      try {
-        if (!session || session.state === 'expired') session = await this.session(flags);
-        return await resolve(session);
-      } catch (error) {
-        const isMissing = session !== undefined && hasCode(error, 'not-found');
-        if (!isMissing && !isUnavailable(error)) throw error;
-        lastError = error;
-        failures.report(error);
-        return undefined;
-      }
-    };
-    const found = await unlessAborted(retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }), signal);
-    if (found !== undefined) return found;
-    if (isUnavailable(lastError)) throw lastError;
-    throw new ZkdError('timeout', `Service "${service}" has no usable instance after ${formatDurationMs(timeoutMs)}`, {
-      details: { service },
-      suggestions: [cmd`zkd containers ls`],
-    });
   }
 }

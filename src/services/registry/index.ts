@@ -41,7 +41,13 @@ export {
 export type { RegistryView } from './records/read-registry.js';
 export { DEFAULT_ROOT, encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
-export { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from './records/resolve.js';
+export {
+  chooseInstance,
+  findShortage,
+  STRATEGIES,
+  selectUsable,
+  type AddressedRegistration,
+} from './records/resolve.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {
   changedSettings,

@@ -26,6 +26,32 @@ beforeEach(() => {
 const textOf = (path: string): string | undefined => world.znodes.text(path);
 const containing = (text: string): string => expect.stringContaining(text) as string;
 
+describe('config get --default', () => {
+  it('prints the default only for a key that does not exist', async () => {
+    expect(await world.run('get', ['shop/pool.size', '--default', '5'])).toMatchObject({ stdout: '5', exitCode: 0 });
+    expect(await world.run('get', ['shop/pool.size', '--default', ''])).toMatchObject({ stdout: '', exitCode: 0 });
+    expect(await world.run('get', ['shop/color', '--default', '5'])).toMatchObject({ stdout: 'blue', exitCode: 0 });
+    world.znodes.put('/config/shop/empty');
+    expect(await world.run('get', ['shop/empty', '--default', '5'])).toMatchObject({ stdout: '', exitCode: 0 });
+  });
+
+  it('marks the default in JSON', async () => {
+    const { document } = await world.json('get', ['shop/size', '--default', '5']);
+    expect(document).toEqual({ key: 'shop/size', value: '5', base64: null, version: null, mtime: null, default: true });
+  });
+
+  it.each(['shop/secret.token', 'shop/secret.other'])('does not hide that %s cannot be read', async (key) => {
+    expect(await world.run('get', [key, '--default', '5'])).toMatchObject({ stdout: '', exitCode: 11 });
+  });
+
+  it('does not hide an outage or a missing ensemble', async () => {
+    const argv = ['shop/size', '--default', '5'];
+    expect(await world.run('get', [...argv, '--cluster', 'missing'])).toMatchObject({ stdout: '', exitCode: 3 });
+    world.znodes.unreachable = 'No server responds';
+    expect(await world.run('get', argv)).toMatchObject({ stdout: '', exitCode: 6 });
+  });
+});
+
 describe('config get', () => {
   it('prints only the value, for every spelling of the key', async () => {
     for (const key of ['shop/db.url', 'shop.db.url', 'shop/db/url']) {

@@ -19,6 +19,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
   } else {
     await world.serve('web', 'web-1');
   }
+  if (text.includes('--min-instances')) await world.serve('web', 'web-2');
   if (id === 'rollout') {
     await world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', 'web:1']);
     world.engine.onStart = ({ name }) => {

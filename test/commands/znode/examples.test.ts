@@ -24,6 +24,7 @@ beforeEach(async () => {
   world = createZnodeWorld();
   world.znodes.put('/app/config', { data: '{"color":"blue"}' });
   world.znodes.put('/app/logo', { data: 'logo' });
+  for (const id of [1, 2, 3]) world.znodes.put(`/brokers/ids/${id}`);
   await world.run('export', ['/app', 'app.jsonl']);
   await world.run('export', ['/app', '--dir', 'conf']);
   await world.run('quota:set', ['/app', '--count', '100']);

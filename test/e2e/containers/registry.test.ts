@@ -277,6 +277,8 @@ describe('the examples in the help', () => {
       ['containers', 'register', app.name, '--service', 'web', '--port', '80', '--id', app.name, '--persistent'],
       only,
     );
+    if (line.includes('--min-instances'))
+      await succeed(['containers', 'register', app.name, '--service', 'web', '--port', '81', '--persistent'], only);
     const commandLine = line.replaceAll('web-1', app.name).replace(/^curl /, 'echo ');
     if (/containers (watch|agent|register)/.test(line) && !/--(persistent|once)/.test(line)) {
       const { exitCode, output } = await typing.interrupt(

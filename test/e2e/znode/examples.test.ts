@@ -23,6 +23,8 @@ beforeAll(async () => {
   session = await openSession({ servers: parseConnectString(connect).servers });
   ensembles.defer(() => session.close());
   await writeFile(join(typing.folder, 'logo.png'), Buffer.from([0x89, 0x50]));
+  for (const path of ['', '/ids', '/ids/1', '/ids/2', '/ids/3'])
+    await session.create(`/brokers${path}`, Buffer.alloc(0));
   await refresh();
   expect((await typing.type('zkd znode export /app app.jsonl')).exitCode).toBe(0);
   expect((await typing.type('zkd znode export /app --dir conf')).exitCode).toBe(0);

@@ -121,6 +121,27 @@ describe('a watch', () => {
   });
 });
 
+describe('a wait', () => {
+  it('starts while its server is down, and survives the loss of that server', async () => {
+    const [own, ...others] = cluster.members as [Member, ...Member[]];
+    const there = { env: { ...connectOptions.env, ZKD_CONNECT: others.map(({ address }) => address).join() } };
+    await docker('kill', own.container);
+    const args = ['znode', 'wait', '/awaited', '--children', '1', '--timeout', '3m', '--connect', own.address];
+    const waiter = startZkd(args, connectOptions);
+    let stderr = '';
+    waiter.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+    const waitForText = (part: string) => expect.poll(() => stderr, { timeout: 60_000 }).toContain(part);
+    await waitForText('Cannot connect');
+    await docker('start', own.container);
+    await waitForText('does not exist');
+    await docker('kill', own.container);
+    await waitForText('was lost');
+    await succeed(['znode', 'create', '/awaited/child', '--parents'], there);
+    await docker('start', own.container);
+    expect(await waiter).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('1 child') as string });
+  });
+});
+
 it('znode get loads neither the engine client nor the table library if it has a connection string', async () => {
   const preload = join(folder, 'loaded.cjs');
   // Each file of the build names its modules in comments.

@@ -1,6 +1,6 @@
 /** Flags for timeouts and intervals. */
-import { boolean } from '@oclif/core/flags';
-import { parseDurationMs } from '../../../runtime/text/quantities.js';
+import { boolean, custom } from '@oclif/core/flags';
+import { parseDurationMs, parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
 import { invalidValue } from '../../../errors.js';
 
@@ -26,6 +26,10 @@ export const probeTimeoutFlag = {
 export const waitFlag = {
   wait: boolean({ env: 'ZKD_WAIT', allowNo: true, default: true, summary: 'Wait until the ensemble is ready.' }),
 };
+
+/** Defines a flag for the number of things that have to exist. `label` names the value in an error message. */
+export const minCountFlag = (label: string, summary: string) =>
+  custom<number>({ helpValue: 'N', parse: async (input) => parseWholeNumber(input, label, 1, 2 ** 31 - 1), summary })();
 
 const MIN_INTERVAL_MS = 100;
 

@@ -28,6 +28,29 @@ export function selectUsable(registrations: readonly Registration[]): AddressedR
   );
 }
 
+/** Returns the error for a service with fewer than `minCount` usable instances, or undefined if it has enough. */
+export function findShortage(
+  service: string,
+  registrations: readonly Registration[],
+  minCount: number,
+): ZkdError | undefined {
+  const usableCount = selectUsable(registrations).length;
+  const registered = registrations.length;
+  if (usableCount >= minCount) return undefined;
+  const amount = usableCount === 0 ? 'no usable instance' : `${usableCount} of ${minCount} usable instances`;
+  return new ZkdError('not-found', `Service "${service}" has ${amount}: ${explainShortage(registered, usableCount)}`, {
+    details: { service, registered },
+    suggestions: [cmd`zkd containers ls`],
+  });
+}
+
+function explainShortage(registered: number, usableCount: number): string {
+  if (registered === 0) return 'nothing is registered';
+  if (usableCount === 0) return `none of the registered instances (${registered}) is healthy`;
+  if (usableCount === registered) return 'no others are registered';
+  return `the other registered instances (${registered - usableCount}) are not healthy or not in service`;
+}
+
 /**
  * Chooses a usable instance by weight. An instance with twice the weight is chosen twice as often, or gets twice as
  * many keys with `hash`. Rejects with `not-found` if there is no usable instance.
@@ -42,8 +65,9 @@ export async function chooseInstance(
     random = Math.random,
   }: { readonly session: ZooKeeperSession; readonly root: string; readonly random?: () => number },
 ): Promise<AddressedRegistration> {
+  const shortage = findShortage(service, registrations, 1);
+  if (shortage) throw shortage;
   const usable = selectUsable(registrations);
-  if (usable.length === 0) throw noUsableInstanceError(service, registrations.length);
   switch (strategy) {
     case 'random':
       return pickByShare(usable, random());
@@ -66,14 +90,6 @@ function pickByPosition(usable: readonly AddressedRegistration[], position: numb
     return remaining < 0;
   });
   return chosen ?? (usable.at(-1) as AddressedRegistration);
-}
-
-function noUsableInstanceError(service: string, count: number): ZkdError {
-  const reason = count === 0 ? 'nothing is registered' : `none of the registered instances (${count}) is healthy`;
-  return new ZkdError('not-found', `Service "${service}" has no usable instance: ${reason}`, {
-    details: { service, registered: count },
-    suggestions: [cmd`zkd containers ls`],
-  });
 }
 
 /** Returns the instance at the fraction `share` (at least 0, below 1) of the instances' cumulative weight. */
