@@ -22,8 +22,8 @@ export default class LockRun extends HoldCommand<HoldResult> {
   static override changes = true;
   static override summary = 'Run a command while holding a lock.';
   static override usage = 'lock run PATH -- COMMAND...';
-  static override description = `Waits for the lock, runs the command, releases the lock, and exits with the command's exit code. Use the same PATH on every host.
-If the lock may be lost, for example in a network partition, zkd stops the command before another client can get the lock, and exits with 8.`;
+  static override description = `Waits for the lock, runs the command, releases the lock, and exits with the command's exit code. The command receives the variables ZKD_LOCK_PATH, ZKD_LOCK_NODE, ZKD_SESSION and ZKD_FENCING_TOKEN.
+Use the same PATH on every host. If the lock may be lost, for example in a network partition, zkd stops the command before another client can get the lock, and exits with 8.`;
   static override examples = [
     {
       description: 'Run one migration at a time',
