@@ -37,7 +37,7 @@ export { checkRemovable, removeMatches, removeTree } from './tree/remove-tree.js
 export { planTreeAcl, reservedAclCommands, type AclGroup, type TreeAclPlan } from './tree/plan-tree-acl.js';
 export { setTreeAcl } from './tree/set-tree-acl.js';
 export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js';
-export { countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
+export { countDescendants, countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
 export { walk } from './tree/walk.js';
 export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { nodeCondition, type NodeGoal } from './watch/node-condition.js';

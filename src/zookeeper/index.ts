@@ -27,6 +27,7 @@ import type { OpenSession } from './port.js';
 import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 
 export type * from './port.js';
+export { canDumpBeSlow, describeScans, findListingWarning, isScanSlow, LISTING_WORDS } from './job-cost.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
 export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
 export { kerberosCredential } from './kerberos-credential.js';

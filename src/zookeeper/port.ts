@@ -184,7 +184,10 @@ export interface ZooKeeperSession {
    * reply that reflects the change. Returns null if the server does not support such watches.
    */
   watchTree(path: string, onChange: (change: NodeChange) => void): Promise<TreeWatch | null>;
-  /** Counts all descendants of a node, or returns null if the server cannot. The server scans its entire tree. */
+  /**
+   * Counts all descendants of a node, or returns null if the server cannot. Except for `/` without a chroot, the server
+   * scans its entire tree, and serves no other request meanwhile.
+   */
   countBelow(path: string): Promise<number | null>;
   /**
    * Keeps the writes that have started from being sent, or from being sent again after a reconnect. They reject with

@@ -4,7 +4,7 @@ import { SessionCommand } from '../base/session-command.js';
 import type { Streamed } from '../output/output.js';
 import type { BuiltinContext, BuiltinResult } from './builtins.js';
 
-export type Action = (inSession: BuiltinContext['inSession']) => Promise<BuiltinResult> | BuiltinResult;
+export type Action = (command: Pick<BuiltinContext, 'inSession' | 'warn'>) => Promise<BuiltinResult> | BuiltinResult;
 
 export class ActionCommand extends SessionCommand<Streamed> {
   protected override isStream = true;
@@ -19,7 +19,10 @@ export class ActionCommand extends SessionCommand<Streamed> {
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(ActionCommand);
-    const { lines, isProse, document } = await this.#action((work) => this.inSession(flags, work));
+    const { lines, isProse, document } = await this.#action({
+      inSession: (work) => this.inSession(flags, work),
+      warn: (text) => this.output.printWarning(text),
+    });
     if (this.output.isJson) this.logJson(document);
     else if (isProse) this.output.printReport(lines);
     else this.output.print(lines);

@@ -1,6 +1,8 @@
 /** The commands that exist only in the shell, because they concern its state or its session. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { countServerZnodes, type Connection } from '../../servers/connection/index.js';
+import { countDescendants } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { resolveNodePath, resolvePath } from './paths.js';
 import type { ShellSession } from './shell-session.js';
@@ -17,7 +19,10 @@ export interface BuiltinContext {
   readonly history: readonly string[];
   readonly version: string;
   readonly signal: AbortSignal;
-  readonly inSession: <T>(work: (session: ZooKeeperSession) => Promise<T>) => Promise<T>;
+  readonly inSession: <T>(
+    work: (session: ZooKeeperSession, signal: AbortSignal, connection: Connection) => Promise<T>,
+  ) => Promise<T>;
+  readonly warn: (text: string) => void;
   /** Returns the help of the command with these words, or of the shell. */
   readonly help: (words: readonly string[]) => Promise<string[]>;
 }
@@ -103,9 +108,12 @@ async function sync([input = '.']: readonly string[], context: BuiltinContext): 
   return NO_RESULT;
 }
 
-async function countDescendants([input = '.']: readonly string[], context: BuiltinContext): Promise<BuiltinResult> {
+async function countBelow([input = '.']: readonly string[], context: BuiltinContext): Promise<BuiltinResult> {
   const path = pathOf(input, context);
-  const count = await context.inSession((session) => session.countBelow(path));
+  const count = await context.inSession(async (session, signal, connection) => {
+    const serverZnodes = await countServerZnodes({ session, connection }, signal);
+    return countDescendants(session, path, { serverZnodes, warn: context.warn, signal });
+  });
   if (count === null) {
     throw new ZkdError('failure', 'zkd cannot ask these servers to count znodes', {
       suggestions: [cmd`zkd znode du ${path} --count`],
@@ -151,7 +159,7 @@ export const BUILTINS: ReadonlyMap<string, Builtin> = new Map(
     },
     whoami: { args: [], summary: 'List the users whose credentials the session has sent.', run: listIdentities },
     sync: { args: ['[PATH]'], summary: "Wait until the session's server has caught up with the leader.", run: sync },
-    getAllChildrenNumber: { args: ['[PATH]'], summary: 'Count all znodes below a znode.', run: countDescendants },
+    getAllChildrenNumber: { args: ['[PATH]'], summary: 'Count all znodes below a znode.', run: countBelow },
     getEphemerals: {
       args: ['[PATH]'],
       summary: "List the session's ephemeral znodes whose paths start with PATH.",

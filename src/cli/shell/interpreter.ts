@@ -91,7 +91,7 @@ export class Interpreter {
     const help = async (words: readonly string[]): Promise<string[]> =>
       (await import('./help.js')).renderHelp(words, rules.catalog);
     const { history = [], interruption } = line;
-    return this.#runAction(step.name, step.flags, line, (inSession) =>
+    return this.#runAction(step.name, step.flags, line, ({ inSession, warn }) =>
       step.builtin.run(step.args, {
         state: this.state,
         session,
@@ -99,6 +99,7 @@ export class Interpreter {
         version: config.version,
         signal: interruption.signal,
         inSession,
+        warn,
         help,
       }),
     );

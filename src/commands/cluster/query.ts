@@ -40,7 +40,7 @@ export default class ClusterQuery extends ProbeCommand<QueryResult> {
   static override changes = ['word'];
   static override summary = 'Send a four-letter word, such as mntr, to each member.';
   static override description = `Works with any ZooKeeper, also over TLS. The response of a single server is printed unchanged. With several servers, each line starts with the name of its member. Exits with 9 if only some members respond.
-crst and srst require a confirmation, because they reset counters that your monitoring may read.`;
+crst and srst require a confirmation, because they reset counters that your monitoring may read. dump, wchc and wchp can block writes on a server with many ephemeral znodes or watches.`;
   static override examples = [
     { description: 'Show which member is the leader', command: '<%= config.bin %> cluster query srvr | grep Mode' },
     { description: 'Print the metrics of one member', command: '<%= config.bin %> cluster query mntr --member 1' },
@@ -75,7 +75,8 @@ crst and srst require a confirmation, because they reset counters that your moni
       this.output.printWarning(
         `${address} is a load balancer for several servers, and only one of them receives "${word}"`,
       );
-    const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));
+    const warn = (text: string): void => this.output.printWarning(text);
+    const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal, warn }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
     if (members.every(({ answer }) => answer === null)) throw await noResponseError(result, ensemble);

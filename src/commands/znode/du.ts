@@ -5,6 +5,7 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { usageList } from '../../cli/render/znode-list.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { countServerZnodes } from '../../servers/connection/index.js';
 import { countUsage, measureUsage, type Usage } from '../../znodes/index.js';
 
 interface DuResult extends Usage {
@@ -25,7 +26,7 @@ export default class ZnodeDu extends SessionCommand<DuResult> {
     ...readOnlyFlag,
     depth: limitFlag('depth', 0, 'List N levels below PATH. [default: 1]'),
     count: boolean({
-      summary: 'Sort by the number of znodes. The bytes may be omitted.',
+      summary: 'Sort by the number of znodes. The bytes may be omitted. Counting can block a server with a large tree.',
     }),
     ...outputFlag,
     ...superUserFlag,
@@ -34,9 +35,12 @@ export default class ZnodeDu extends SessionCommand<DuResult> {
   async run(): Promise<DuResult> {
     const { args, flags } = await this.parse(ZnodeDu);
     const { depth = 1, output } = flags;
-    const usage = await this.inSession(flags, (session, signal) =>
-      (flags.count ? countUsage : measureUsage)(session, args.path, { depth, signal }),
-    );
+    const usage = await this.inSession(flags, async (session, signal, connection) => {
+      if (!flags.count) return measureUsage(session, args.path, { depth, signal });
+      const serverZnodes = await countServerZnodes({ session, connection }, signal);
+      const warn = (text: string): void => this.output.printWarning(text);
+      return countUsage(session, args.path, { depth, serverZnodes, warn, signal });
+    });
     const result = { path: args.path, ...usage };
     await this.output.printList([...usage.entries, usage.root], result, usageList, output);
     for (const path of usage.denied)

@@ -3,18 +3,16 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import type { FourLetterProbe } from '../../zookeeper/index.js';
+import { findListingWarning, LISTING_WORDS, Metrics, type FourLetterProbe } from '../../zookeeper/index.js';
 import { explainError, nameOf, type Target } from './targets.js';
 
 const CHEAP_WORDS = ['conf', 'cons', 'dirs', 'envi', 'gtmk', 'hash', 'isro', 'mntr', 'ruok', 'srvr', 'stat', 'wchs'];
-/** These words list all watches or ephemeral znodes, which can stall a server, so they go to one server at a time. */
-const EXPENSIVE_WORDS = ['dump', 'wchc', 'wchp'];
 /** The words that change a server, with what they reset. */
 const RESET_WORDS: ReadonlyMap<string, string> = new Map([
   ['crst', 'the counters of all connections'],
   ['srst', 'the request counters and latencies'],
 ]);
-const SUPPORTED_WORDS = [...CHEAP_WORDS, ...EXPENSIVE_WORDS, ...RESET_WORDS.keys()].toSorted();
+const SUPPORTED_WORDS = [...CHEAP_WORDS, ...LISTING_WORDS, ...RESET_WORDS.keys()].toSorted();
 const MAX_CONCURRENT_SERVERS = 9;
 
 export const isResettingWord = (word: string): boolean => RESET_WORDS.has(word);
@@ -52,6 +50,8 @@ export interface Query {
   readonly probe: FourLetterProbe;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  /** Called before a word is sent that blocks a server. */
+  readonly warn: (text: string) => void;
 }
 
 /** Plans the query. Only a word that resets counters has steps and a question. */
@@ -69,12 +69,24 @@ export function planQuery(query: Query): ChangePlan<MemberResponse[]> {
 }
 
 async function queryAll(query: Query): Promise<MemberResponse[]> {
+  const isListing = LISTING_WORDS.includes(query.word);
+  if (isListing) await warnAboutListing(query);
   const responses: MemberResponse[] = [];
-  const concurrency = EXPENSIVE_WORDS.includes(query.word) ? 1 : MAX_CONCURRENT_SERVERS;
+  const concurrency = isListing ? 1 : MAX_CONCURRENT_SERVERS;
   await forEachConcurrently([...query.targets.entries()], concurrency, async ([index, target]) => {
     responses[index] = await queryOne(target, query);
   });
   return responses;
+}
+
+async function warnAboutListing(query: Query): Promise<void> {
+  const sendMntr = async (target: Target): Promise<string> => {
+    const { answer } = await queryOne(target, { ...query, word: 'mntr' });
+    return answer ?? '';
+  };
+  const samples = await Promise.all(query.targets.map((target) => Metrics.read(() => sendMntr(target))));
+  const warning = findListingWarning(query.word, samples);
+  if (warning !== undefined) query.warn(warning);
 }
 
 async function queryOne(target: Target, { word, probe, timeoutMs, signal }: Query): Promise<MemberResponse> {

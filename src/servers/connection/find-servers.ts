@@ -21,6 +21,8 @@ export interface DistinctServer {
   readonly isBalanced: boolean;
   /** The modes that were reported at the address, including `read-only` and `not-serving`. */
   readonly states: readonly string[];
+  /** The number of znodes, if the server has reported it. */
+  readonly znodes?: number;
   /** Whether this address may be unused, because it does not respond while another address of the same name does. */
   readonly mayBeUnused: boolean;
 }
@@ -83,6 +85,7 @@ export async function findServers(addresses: readonly Address[], search: ServerS
       address: endpoint.address,
       isBalanced: isBalanced(endpoint),
       states: [...new Set(endpoint.samples.flatMap((sample) => stateOf(sample) ?? []))].sort(),
+      znodes: endpoint.samples.findLast(({ status }) => status)?.status?.nodeCount ?? undefined,
       mayBeUnused: !hasResponded(endpoint) && siblings.some(hasResponded),
     };
   });

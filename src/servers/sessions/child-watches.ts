@@ -4,7 +4,7 @@
  * no other session is connected to that server.
  */
 import { loadServerInspector, type DistinctServer } from '../connection/index.js';
-import { adviseWhitelist, Metrics, parseConnections } from '../../zookeeper/index.js';
+import { adviseWhitelist, findListingWarning, Metrics, parseConnections } from '../../zookeeper/index.js';
 import {
   completeReport,
   readOwners,
@@ -53,20 +53,22 @@ export async function readServerSessionData(
     );
   };
   const servers = await connection.findServers(signal);
-  const totalsBefore = await Promise.all(servers.map((server) => readTotal(server, send)));
+  const metricsBefore = await Promise.all(servers.map((server) => readMetrics(server, send)));
+  const warning = findListingWarning('wchc', metricsBefore);
+  if (warning !== undefined) lookup.warn(warning);
   const owners = await readOwners(lookup, [], true);
   const { watches } = owners.view;
   if (watches === null) return { owners, servers: [] };
 
   const count = async (server: DistinctServer, index: number): Promise<ServerWatches> => {
-    const total = await readTotal(server, send);
+    const total = totalOf(await readMetrics(server, send));
     const connected = parseConnections(await send(server, 'cons')).map((client) => client.session);
     const dataWatches = connected.reduce((sum, id) => sum + (watches.get(id)?.length ?? 0), 0);
     return {
       name: server.name,
       sessions: connected,
       childWatches: total === undefined ? undefined : Math.max(0, total - dataWatches),
-      isExact: total !== undefined && total === totalsBefore[index] && total >= dataWatches,
+      isExact: total !== undefined && total === totalOf(metricsBefore[index]) && total >= dataWatches,
     };
   };
   return { owners, servers: await Promise.all(servers.map(count)) };
@@ -98,10 +100,10 @@ export async function buildSessionReport(
   return { ...report, sessions };
 }
 
-async function readTotal(server: DistinctServer, send: SendWord): Promise<number | undefined> {
-  const metrics = await Metrics.read(() => send(server, 'mntr'));
-  return metrics.value('watch_count');
-}
+const readMetrics = (server: DistinctServer, send: SendWord): Promise<Metrics> =>
+  Metrics.read(() => send(server, 'mntr'));
+
+const totalOf = (metrics: Metrics | undefined): number | undefined => metrics?.value('watch_count');
 
 /** Returns the number of child watches that each session of the server has, if that is known. */
 function childWatchesPerSession({ sessions, childWatches, isExact }: ServerWatches): number | undefined {

@@ -7,13 +7,14 @@ import {
   type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../../errors.js';
+import { canDumpBeSlow, findListingWarning, Metrics, type FourLetterProbe } from '../../zookeeper/index.js';
 import { findClients, type Clients } from './clients.js';
 import { hostOf, identifyOwner } from './identify-owner.js';
 import { listSessions, type SessionEntry } from './list-sessions.js';
 import type { DeclaredOwner, Owner } from './owner.js';
 import { readDeclarations } from './read-declarations.js';
 import { readSessions, type SessionsView } from './read-sessions.js';
-import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 import { rememberIdentities } from './remember-identities.js';
 
 /** How long to wait for a member that does not respond. */
@@ -51,6 +52,7 @@ export async function readOwners(
   const { probe, probeAnyServer } = new ServerInspector(connection, lookup);
   const probes = { probe, probeAnyServer, identifyServers: rememberIdentities(connection) };
   const servers = await connection.findServers(signal);
+  await warnAboutDump(servers, probeAnyServer, lookup);
   const view = await readSessions(servers, probes, {
     timeoutMs: PROBE_TIMEOUT_MS,
     signal,
@@ -71,6 +73,21 @@ export async function readOwners(
   return { view, clients, of: (session, declaration) => identifyOwner(session, declaration, view, clients) };
 }
 
+/** Warns if `dump` can block the servers. All of them have the same ephemeral znodes, so one is queried. */
+async function warnAboutDump(
+  servers: readonly DistinctServer[],
+  probe: FourLetterProbe,
+  { signal, warn }: SessionlessLookupContext,
+): Promise<void> {
+  const server = servers.find(({ znodes = null }) => canDumpBeSlow(znodes));
+  if (!server) return;
+  const metrics = await Metrics.read(() =>
+    probe(server.address, 'mntr', { timeoutMs: PROBE_TIMEOUT_MS, signal }),
+  ).catch(ignoreError('The number of ephemeral znodes is needed only for a warning'));
+  const warning = findListingWarning('dump', [metrics]);
+  if (warning !== undefined) warn(warning);
+}
+
 function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {
   const responsive = servers.filter(({ states }) => states.length > 0);
   const hasSeveral = responsive.length > 1 || responsive.some(({ isBalanced }) => isBalanced);
@@ -83,8 +100,8 @@ export interface SessionReport {
   readonly view: SessionsView;
 }
 
-export async function reportSessions(lookup: LookupContext, withWatches: boolean): Promise<SessionReport> {
-  return completeReport(lookup, await readOwners(lookup, [], withWatches), withWatches);
+export async function reportSessions(lookup: LookupContext): Promise<SessionReport> {
+  return completeReport(lookup, await readOwners(lookup, []), false);
 }
 
 /** Adds to the servers' responses the information that can only be read through a ZooKeeper session. */

@@ -1,8 +1,9 @@
 /** The feeds for locks, elections and sessions. */
 import { loadInspection } from '../../services/recipes/index.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
+import { countServerZnodes, type ConnectedSession } from '../../servers/connection/index.js';
 import { reportSessions } from '../../servers/sessions/index.js';
-import { checkPath } from '../../zookeeper/index.js';
+import { checkPath, isScanSlow } from '../../zookeeper/index.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -11,6 +12,13 @@ const MAX_SEARCHED_NODES = 5000;
 const MIN_SEARCH_INTERVAL_MS = 15_000;
 /** Limits the searches of the overview to 100 znodes per second on average. */
 const SEARCH_INTERVAL_PER_NODE_MS = 10;
+
+/** Counts the znodes that a search would read. Returns null for a chroot in a tree that takes long to scan. */
+async function countWithoutSlowScan(connected: ConnectedSession, signal: AbortSignal): Promise<number | null> {
+  const serverZnodes = await countServerZnodes(connected, signal);
+  if (connected.session.chroot === null) return serverZnodes;
+  return serverZnodes === null || isScanSlow(serverZnodes) ? null : connected.session.countBelow('/');
+}
 
 async function readLocks(root: string, { openLookup }: FeedContext) {
   const { reportLocks, buildWaitGraph } = await loadInspection();
@@ -28,8 +36,7 @@ export const deadlocks = {
     const { monitor, openLookup, signal } = context;
     await monitor.status.read(signal);
     for (;;) {
-      const { session } = await openLookup();
-      const nodeCount = await session.countBelow('/');
+      const nodeCount = await countWithoutSlowScan(await openLookup(), signal);
       const isLarge = nodeCount === null || nodeCount > MAX_SEARCHED_NODES;
       if (isLarge && argument !== 'requested') {
         yield { nodeCount, search: null };
@@ -67,7 +74,7 @@ export const sessions = {
   command: () => cmd`zkd session ls`,
   follow(_: string, { openLookup, signal, listOwnSessions, onSlowRead }: FeedContext) {
     const read = async () => {
-      const { sessions: allSessions, view } = await reportSessions(await openLookup(), false);
+      const { sessions: allSessions, view } = await reportSessions(await openLookup());
       const ownIds = await listOwnSessions();
       const ephemeralPathsOf = (id: string) => view.ephemerals && (view.ephemerals.get(id) ?? []);
       return allSessions

@@ -97,7 +97,8 @@ describe('cluster query', () => {
   ])('sends %s to %i members at a time', async (word, expected) => {
     let running = 0;
     let peak = 0;
-    const queryServer = world.members.probeWith(async () => {
+    const queryServer = world.members.probeWith(async (_, sent) => {
+      if (sent !== word) return '';
       running += 1;
       peak = Math.max(peak, running);
       await new Promise((resolve) => setImmediate(resolve));

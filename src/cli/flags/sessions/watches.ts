@@ -4,6 +4,7 @@ import { boolean } from '@oclif/core/flags';
 export const watchesFlag = {
   watches: boolean({
     env: 'ZKD_WATCHES',
-    summary: 'Also report watches. This sends the four-letter word wchc, which is slow on servers with many watches.',
+    summary:
+      'Also report watches. This sends the four-letter word wchc, which blocks writes while a server lists them.',
   }),
 };

@@ -233,7 +233,7 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('addauth', `To authenticate a command, ${USE_AUTH}`, ZNODE_SHELL),
   zkCli('printwatches removewatches', 'zkd znode watch PATH'),
   zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
-  zkCli('getAllChildrenNumber', 'zkd znode du PATH --count'),
+  zkCli('getAllChildrenNumber', 'To count, which can block a server with a large tree: zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
   zkCli('cd pwd whoami', ZNODE_SHELL),
   zkCli('sync', SHELL),
@@ -248,7 +248,11 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
 
   // Four-letter words and monitoring
   ensemble('stat', 'zkd cluster query stat', 'To check the health of the ensemble: zkd cluster status'),
-  ensemble('dump', 'zkd cluster query dump', 'To save the data: zkd cluster backup FILE'),
+  ensemble(
+    'dump',
+    'To list sessions and ephemeral znodes, which can block writes: zkd cluster query dump',
+    'To save the data: zkd cluster backup FILE',
+  ),
   ensemble('hash', 'zkd cluster query hash'),
   ensemble('nc netcat', 'zkd cluster query WORD'),
   ensemble('metrics', 'zkd cluster top', 'For Prometheus: zkd doctor --output prometheus'),

@@ -1,6 +1,6 @@
 /** Checks how clients use the servers. Pure. */
 import { formatDurationMs, formatSize } from '../../../runtime/text/quantities.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import {
   checkEachServer,
   ranked,
@@ -61,9 +61,11 @@ export const checkConnections = checkEachServer((server) => {
 export const checkWatches = checkEachServer((server) => {
   const count = metricOf(server, 'watch_count');
   if (count === undefined) return unknownWithoutWord(server, 'mntr');
-  return count > MAX_USUAL_WATCHES
-    ? warn(`there are ${count} watches, which is unusually many for most systems`, cmd`zkd session ls --watches`)
-    : pass(`there are at most ${MAX_USUAL_WATCHES} watches`);
+  if (count <= MAX_USUAL_WATCHES) return pass(`there are at most ${MAX_USUAL_WATCHES} watches`);
+  return warn(
+    `there are ${count} watches, which is unusually many for most systems`,
+    advice`Listing them blocks all writes on the server, possibly for seconds. If you can accept that, run ${cmd`zkd session ls --watches`}`,
+  );
 });
 
 export const checkSessionTimeouts = checkEachServer((server, { servers }) => {

@@ -41,7 +41,7 @@ export const checkTreeSize: Check = (facts) => {
   const size = bytes === undefined ? '' : ` with ${formatSize(bytes)}`;
   const largestSubtree = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
   const message = `${nodes} znodes${size}${largestSubtree}`;
-  if (nodes >= 1_000_000 || (bytes ?? 0) >= GIB) return warn(message, cmd`zkd znode du / --count`);
+  if (nodes >= 1_000_000 || (bytes ?? 0) >= GIB) return warn(message, cmd`zkd znode du /`);
   return bytes === undefined ? unknownWithoutTree(facts, message) : pass(message);
 };
 

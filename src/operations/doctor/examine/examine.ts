@@ -9,6 +9,7 @@ import { findPemBlocks } from '../../../runtime/text/pem.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { Unavailable } from '../../../servers/access/index.js';
 import {
+  findListingWarning,
   formatServer,
   parseConnectString,
   type Address,
@@ -112,6 +113,8 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   const healthyAddresses = healthy.map(({ name }) => addressOf(name));
   const tree = await examineTree(healthyAddresses[0], request);
   const dumpAddress = hasOnlyBalancers ? undefined : healthyAddresses.at(-1);
+  const dumpWarning = dumpAddress && findListingWarning('dump', [healthy.at(-1)?.metrics]);
+  if (dumpWarning) context.warn(dumpWarning);
   const sessions = await readEphemerals(dumpAddress, healthy.some(isLeader), context);
   const facts = {
     nowMs: Date.now(),
