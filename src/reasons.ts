@@ -97,6 +97,7 @@ type DataReason =
   | 'other-kind'
   | 'vanished'
   | 'unloadable'
+  | 'out-of-memory'
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
 type DeliveryReason = 'gone' | 'no-agent' | 'unwell';

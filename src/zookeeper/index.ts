@@ -27,7 +27,16 @@ import type { OpenSession } from './port.js';
 import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 
 export type * from './port.js';
-export { canDumpBeSlow, describeScans, findListingWarning, isScanSlow, LISTING_WORDS } from './job-cost.js';
+export {
+  canDumpBeSlow,
+  describeScans,
+  estimateHeapBytes,
+  findListingWarning,
+  isScanSlow,
+  LISTING_WORDS,
+  MAX_HEAP_BYTES,
+  type DataSize,
+} from './job-cost.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
 export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
 export { kerberosCredential } from './kerberos-credential.js';

@@ -1,4 +1,5 @@
 /** Says what a job costs a server, from the sizes that are known before it starts. Pure. */
+import { GIB, MIB } from '../runtime/bytes.js';
 
 /** A scan takes about a second for each million znodes, so it pauses a smaller tree for less than 100 ms. */
 const MAX_ZNODES_OF_QUICK_SCAN = 100_000;
@@ -63,4 +64,30 @@ export function findListingWarning(
   const count = Math.max(...samples.map((metrics) => metrics?.value(listing.metric) ?? 0));
   if (count <= listing.maxQuickEntries) return undefined;
   return `Listing ${count} ${listing.entries} with "${word}" ${listing.effect} on the server until the list is sent, which can take seconds`;
+}
+
+export interface DataSize {
+  readonly znodes: number;
+  /** The paths and the data of all znodes, without compression. */
+  readonly bytes: number;
+  /** The size of the transaction logs that a server replays, and that of their largest transaction. */
+  readonly logBytes: number;
+  readonly largestTransactionBytes: number;
+}
+
+/** The objects that a server has for each znode, besides its path and its data. */
+const ZNODE_OVERHEAD_BYTES = 400;
+/** A server keeps this many of its last transactions in memory. */
+const KEPT_TRANSACTIONS = 500;
+/** Leaves room for the garbage collector, which can also waste almost half of the space of large values. */
+const HEAP_FACTOR = 2;
+const HEAP_STEP_BYTES = 64 * MIB;
+export const MAX_HEAP_BYTES = 64 * GIB;
+
+/** Returns a heap that is enough for a server to load and serve this data. */
+export function estimateHeapBytes({ znodes, bytes, logBytes, largestTransactionBytes }: DataSize): number {
+  const transactionBytes = Math.min(logBytes, KEPT_TRANSACTIONS * largestTransactionBytes);
+  const liveBytes = bytes + ZNODE_OVERHEAD_BYTES * znodes + transactionBytes;
+  const steps = Math.ceil((HEAP_FACTOR * liveBytes) / HEAP_STEP_BYTES);
+  return Math.min(steps * HEAP_STEP_BYTES, MAX_HEAP_BYTES);
 }

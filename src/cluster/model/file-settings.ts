@@ -62,6 +62,8 @@ export function temporaryServerOptions(source: ServerProperties): string {
   const charset = valueOfSetting(source, CHARSET_PROPERTY);
   return [
     '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:+ExitOnOutOfMemoryError',
+    // zkServer.sh asks for a dump, which is as large as the heap.
+    '-XX:-HeapDumpOnOutOfMemoryError',
     ...splitOptions(source).filter((option) => MAX_HEAP_OPTION.test(option)),
     `-Djute.maxbuffer=${MAX_BUFFER_BYTES}`,
     // A server without digests would mistake a digest for the last zxid.

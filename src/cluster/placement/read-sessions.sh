@@ -28,8 +28,15 @@ trap 'kill -9 $server 2>/dev/null' EXIT
 query() { timeout "$2" bash -c "exec 3<>/dev/tcp/127.0.0.1/2181 && printf $1 >&3 && cat <&3" 2>/dev/null; }
 until query srvr 5 | grep '^Zxid: '; do
   if ! kill -0 $server 2>/dev/null; then
+    status=0
+    wait $server || status=$?
+    # The kernel kills a server without a message if the host runs out of memory.
+    if ((status == 137)) || grep -qE 'OutOfMemory|insufficient memory|Could not reserve' "$home/output"; then
+      echo "the temporary server ran out of memory, or was killed. Its heap was $1 MB" >&2
+      exit 1
+    fi
     grep -E 'Exception|Error' "$home/output" | tail -n 1 >&2
-    if grep -qE 'OutOfMemory|No space left' "$home/output"; then exit 1; else exit 3; fi
+    if grep -q 'No space left' "$home/output"; then exit 1; else exit 3; fi
   fi
   if ((SECONDS > $2)); then echo "its data was not loaded within $2 seconds" >&2; exit 1; fi
   sleep 0.2

@@ -10,10 +10,13 @@ import { END_OF_TAR, joinChunks, encodeTarEntry, type Bytes } from '../../runtim
 import { generateZeros } from '../../runtime/streams/zeros.js';
 import {
   archivePath,
+  catchDamage,
+  DamageError,
   FOLDERS,
   isSealed,
   LogReader,
   logsSince,
+  readSnapshot,
   SEAL_BYTES,
   snapshotsIn,
   VERSION_FOLDER,
@@ -126,6 +129,18 @@ export class DataCopy {
     }
     this.#chain.endLog(log, log.finish());
     if (log.end) yield* generateZeros(remainingBytes);
+  }
+
+  /** Reads the copied snapshots from their source once more. Throws unless one of them is intact. */
+  async checkSnapshots(): Promise<void> {
+    const isCopied = (name: string): boolean => this.files.some(({ path }) => path === archivePath('data', name));
+    const faults: string[] = [];
+    for (const name of snapshotsIn([...this.source.files.data.keys()]).filter(isCopied)) {
+      const snapshot = await readSnapshot(this.source.read('data', name)).catch(catchDamage);
+      if (!(snapshot instanceof DamageError)) return;
+      faults.push(`${name} is damaged: ${snapshot.message}`);
+    }
+    throw incompleteBackupError({ message: faults.join('; ') });
   }
 
   /** Throws if the last log is damaged. Note that a log also looks damaged where its server was still writing. */

@@ -26,6 +26,7 @@ import {
 import { VerificationServer, unloadableError, type LoadedData } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
 import {
+  describeSkippedCheck,
   factsOf,
   formatManifest,
   openMemberFiles,
@@ -180,11 +181,22 @@ function toSource(request: MemberRequest, context: ActionContext): BackupSource 
       since,
       hasDisputedDigests: member.hasDisputedDigests,
       createVerifier: async () => (verify ? VerificationServer.create(engine, spec) : undefined),
+      // The member has the same data in the same heap.
+      chooseHeap: () => settings.heapBytes,
       checkCopy(copy) {
         checkCopyIsCurrent(copy, member);
         warnAboutMissingSettings(copy, request, context);
       },
-      describe(_, loaded) {
+      async describe(copy, loaded) {
+        if (loaded && 'check' in loaded) {
+          // A damaged snapshot can also exhaust the heap.
+          await copy.checkSnapshots();
+          context.observer.warn(
+            `${describeSkippedCheck(loaded)}. The members may need a larger --heap to restart`,
+            'urgent',
+          );
+          return describeMember(request);
+        }
         if (loaded?.inconsistency) throw unloadableError(loaded.inconsistency);
         return describeMember(request, loaded);
       },

@@ -1,8 +1,9 @@
 /** Copies the files of one server into a backup, whether or not zkd manages that server. */
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { gzip } from '../../runtime/streams/compress.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
+import { formatBytes } from '../../runtime/text/quantities.js';
 import type { Scope } from '../../servers/access/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { DataCopy, endArchive, type CopyInspector } from './archive.js';
@@ -14,8 +15,9 @@ import {
   type BackupManifest,
   type DataSource,
   type ReadContext,
+  type SkippedCheck,
 } from '../data/index.js';
-import type { LoadedData, VerificationServer } from './verification-server.js';
+import type { ExpectedData, LoadedData, VerificationServer } from './verification-server.js';
 
 /** Consumes the backup while it is created. The backup has failed if the writer rejects or the stream throws. */
 export type BackupWriter = (bytes: Bytes) => Promise<unknown>;
@@ -30,6 +32,9 @@ export interface BackupSource {
   open(scope: Scope): Promise<OpenedSource>;
 }
 
+/** What the temporary server has loaded, or why it could not try. */
+export type LoadResult = LoadedData | SkippedCheck;
+
 export interface OpenedSource {
   readonly files: DataSource;
   /** If set, the copy also includes the older snapshots and logs back to this zxid. */
@@ -38,10 +43,12 @@ export interface OpenedSource {
   readonly hasDisputedDigests?: boolean;
   /** Creates the temporary server that loads the copy, if there is to be one. */
   createVerifier(): Promise<VerificationServer | undefined>;
+  /** Returns the heap of the temporary server. */
+  chooseHeap(copy: DataCopy): number;
   /** Throws unless the copy has every write that was acknowledged before the backup started. */
   checkCopy(copy: DataCopy): void;
   /** Describes the backup. Throws if what the temporary server has loaded shows that the copy is unusable. */
-  describe(copy: DataCopy, loaded: LoadedData | undefined): SourceFacts;
+  describe(copy: DataCopy, loaded: LoadResult | undefined): SourceFacts | Promise<SourceFacts>;
 }
 
 export interface SourceFailure {
@@ -132,8 +139,13 @@ async function copyServer(
       throw error;
     }
     observer.end(stepName, 'done');
-    const loaded = await verifier?.load({ zxid: copy.zxid, hasDisputedDigests: opened.hasDisputedDigests }, observer);
-    const content = formatManifest({ createdAt, ...opened.describe(copy, loaded), ...describeCopy(copy) });
+    const { hasDisputedDigests } = opened;
+    const expected = { zxid: copy.zxid, heapBytes: opened.chooseHeap(copy), hasDisputedDigests };
+    const loaded = await verifier
+      ?.load(expected, observer)
+      .catch((error: unknown) => skipIfOutOfMemory(error, expected));
+    const facts = await opened.describe(copy, loaded);
+    const content = formatManifest({ createdAt, ...facts, ...describeCopy(copy) });
     manifest = parseManifest(content, name);
     yield* endArchive({ name: MANIFEST_NAME, content });
   }
@@ -141,6 +153,12 @@ async function copyServer(
   await write(gzip(archive()));
   if (!manifest) throw new ZkdError('failure', 'The backup is incomplete: its output was closed early');
   return manifest;
+}
+
+/** Keeps a backup whose temporary server has run out of memory, because that says nothing about the files. */
+function skipIfOutOfMemory(error: unknown, { heapBytes }: ExpectedData): SkippedCheck {
+  if (!hasReason(error, 'out-of-memory')) throw error;
+  return { check: 'load', reason: `it ran out of memory or was killed, with a heap of ${formatBytes(heapBytes)}` };
 }
 
 function describeCopy({ zxid, timeMs, files }: DataCopy): Pick<BackupManifest, 'zxid' | 'lastChangeAt' | 'files'> {

@@ -15,6 +15,7 @@ import {
 } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { step, type StepObserver } from '../../runtime/step-observer.js';
+import { formatBytes } from '../../runtime/text/quantities.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { tapChunks } from './archive.js';
 import { checkRestoredImage } from './downgrade.js';
@@ -33,6 +34,7 @@ import {
   type OpenedData,
   type SourceContext,
 } from '../data/index.js';
+import { estimateHeapOfState } from './required-heap.js';
 import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
@@ -118,7 +120,11 @@ async function planWithNewestSnapshot(
   const explicit = request.settings({});
   if (!target.kept && !explicit.volume) warnAboutHostFiles(ensemble, context.observer);
   const version = image === undefined ? null : imageVersion(await context.engine.findImage(image));
-  const explicitSettings = withRequiredSettings(chosen, state, { settings, explicit, version }, context.observer);
+  const requiredHeapBytes = findRequiredHeap(state, opened);
+  const isHeapOfUser = target.kept !== undefined || explicit.heapBytes !== undefined || settings.memoryBytes !== null;
+  const sized = isHeapOfUser ? chosen : withHeap(chosen, settings.heapBytes, requiredHeapBytes, context.observer);
+  const explicitSettings = withRequiredSettings(sized, state, { settings, explicit, version }, context.observer);
+  const targetSettings = mergeSettings(settings, explicitSettings);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
@@ -129,12 +135,13 @@ async function planWithNewestSnapshot(
   // A new ensemble needs no temporary server: its members verify the backup by loading it, and no data is at risk.
   // The data of external servers does need one, which finds the charset of their digests.
   const isLoadedByMembers = !target.exists && backup?.external === undefined;
-  const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || isLoadedByMembers);
+  const fitsHeap = targetSettings.heapBytes >= requiredHeapBytes;
+  const isTrusted = isAsBackedUp && fitsHeap && !dryRun && (backup.znodes !== null || isLoadedByMembers);
   const restored: RestoredData = {
     data,
     state,
     source: opened.ensemble?.settings,
-    target: mergeSettings(settings, explicitSettings),
+    target: targetSettings,
     hasDisputedDigests: manifest.hasDisputedDigests,
   };
   const verified = isTrusted ? undefined : await verifyInServer(restored, { ...request, image }, context);
@@ -166,6 +173,27 @@ export function warnAboutBackup({ cluster, unacceptedLoss }: BackupManifest, obs
   if (!unacceptedLoss) return;
   const loss = describeBackupLoss(unacceptedLoss);
   observer.warn(`When this backup was made, ensemble "${cluster}" ${loss}. An older backup may have them`);
+}
+
+/** Returns a heap that is enough for the data. A managed ensemble has shown that its own heap is. */
+function findRequiredHeap(state: LoadedState<DataRequirements>, { ensemble, backup }: OpenedData): number {
+  const estimatedBytes = estimateHeapOfState(state);
+  return ensemble && !backup?.external ? Math.min(estimatedBytes, ensemble.settings.heapBytes) : estimatedBytes;
+}
+
+/** Raises a heap that the user has not chosen. */
+function withHeap(
+  explicitSettings: ExplicitSettings,
+  currentBytes: number,
+  requiredBytes: number,
+  observer: StepObserver,
+): ExplicitSettings {
+  if (currentBytes >= requiredBytes) return explicitSettings;
+  const heap = formatBytes(requiredBytes);
+  observer.warn(
+    `The data may not fit into a heap of ${formatBytes(currentBytes)}, so the ensemble gets --heap ${heap}`,
+  );
+  return { ...explicitSettings, heapBytes: requiredBytes };
 }
 
 /** Adds the settings that the data requires. */

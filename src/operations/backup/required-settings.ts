@@ -6,6 +6,7 @@ import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
 import type { DataVisitor, LoadedState } from '../data/index.js';
 import { isSolrPath } from './solr.js';
+import { TreeSize } from './tree-size.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
 const DEFAULT_BUFFER_LIMIT = 0xfffff;
@@ -21,8 +22,10 @@ export class DataRequirements implements DataVisitor {
   largestZnodeBytes = 0;
   /** The znodes in which zkd keeps its own state. */
   readonly ownPaths = new Set<string>();
+  readonly size = new TreeSize();
 
   visit(change: LoggedChange): void {
+    this.size.visit(change);
     this.hasNonAsciiNames ||= /[^ -~]/.test(change.path);
     this.hasSolrData ||= isSolrPath(change.path);
     if ('data' in change) this.largestZnodeBytes = Math.max(this.largestZnodeBytes, change.data.length);

@@ -15,7 +15,6 @@ import {
   ZOOKEEPER_UID,
   type Settings,
 } from '../../cluster/index.js';
-import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import type { Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
@@ -24,6 +23,7 @@ import { ContainerAccess, requireAvailable } from '../../servers/access/index.js
 import { formatHex, parseMonitor, parseServerStatus } from '../../zookeeper/index.js';
 import { MIB } from '../../runtime/bytes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { formatBytes } from '../../runtime/text/quantities.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { findLoadedDigest, showsMissingTransactions } from '../../servers/server-log/index.js';
 
@@ -32,6 +32,13 @@ import { findLoadedDigest, showsMissingTransactions } from '../../servers/server
  * archive into several volumes.
  */
 const DATA_ROOT = '/conf';
+/** Has the heap in megabytes. The size of the data is known only after the upload into the container. */
+const HEAP_FILE = `${DATA_ROOT}/zkd-heap`;
+const START_SCRIPT = `ZK_SERVER_HEAP=$(<${HEAP_FILE}) exec zkServer.sh start-foreground`;
+/** What Java prints if the heap is full, or if the host has no memory left for it. */
+const OUT_OF_MEMORY = /OutOfMemory|insufficient memory|Could not reserve enough space/;
+/** The exit code after SIGKILL, which the kernel sends if the host runs out of memory. */
+const KILLED_EXIT_CODE = 137;
 const PORT = 2181;
 const ZOO_CFG = `dataDir=${DATA_ROOT}/data
 dataLogDir=${DATA_ROOT}/datalog
@@ -60,6 +67,8 @@ export interface VerificationServerSpec {
 
 export interface ExpectedData {
   readonly zxid: bigint;
+  /** The heap with which the server starts. It is the only limit of its memory. */
+  readonly heapBytes: number;
   /** Whether the logs may contain wrong digests. If so, a digest mismatch is not a sign of damage. */
   readonly hasDisputedDigests: boolean | undefined;
 }
@@ -85,16 +94,14 @@ export class VerificationServer {
   /** Creates the container, which accepts data immediately. The caller must remove it. */
   static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
     const { cluster, image, settings } = spec;
-    const heapMib = Math.floor(settings.heapBytes / MIB);
     const id = await createTemporaryContainer(engine, {
       cluster,
       name: withRandomSuffix(`zkd-${cluster}-backup-`),
       image,
       user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
-      command: ['timeout', String(TEMPORARY_LIFETIME_SECONDS), 'zkServer.sh', 'start-foreground'],
-      env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: temporaryServerOptions(settings), JMXDISABLE: 'true' },
+      command: ['timeout', String(TEMPORARY_LIFETIME_SECONDS), 'bash', '-c', START_SCRIPT],
+      env: { SERVER_JVMFLAGS: temporaryServerOptions(settings), JMXDISABLE: 'true' },
       tmpfs: { '/logs': 'mode=1777,size=64m' },
-      memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,
       dropAllCapabilities: true,
       noNewPrivileges: true,
     });
@@ -120,10 +127,13 @@ export class VerificationServer {
     if (!this.#archive.write(bytes)) await once(this.#archive, 'drain');
   }
 
-  /** Ends the archive and starts the server. Rejects with `failure` if the server cannot load all of the data. */
+  /**
+   * Ends the archive and starts the server. Rejects with the reason `unloadable` if the server cannot load all of the
+   * data, and with `out-of-memory` if it did not have the memory to try.
+   */
   load(expected: ExpectedData, observer: StepObserver): Promise<LoadedData> {
     const loadData = async (): Promise<LoadedData> => {
-      await this.#start();
+      await this.#start(expected.heapBytes);
       return this.#inspectData(expected, observer);
     };
     return step({ observer, signal: this.#signal }, this.#stepName, loadData, {
@@ -132,19 +142,25 @@ export class VerificationServer {
     });
   }
 
-  async #start(): Promise<void> {
+  async #start(heapBytes: number): Promise<void> {
     this.#archive.end();
     await this.#upload;
     const owner = { mode: 0o644, uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
-    await this.#engine.writeFiles(this.#id, [{ path: `${DATA_ROOT}/zoo.cfg`, content: ZOO_CFG, ...owner }]);
+    await this.#engine.writeFiles(this.#id, [
+      { path: `${DATA_ROOT}/zoo.cfg`, content: ZOO_CFG, ...owner },
+      { path: HEAP_FILE, content: String(Math.floor(heapBytes / MIB)), ...owner },
+    ]);
     await this.#engine.startContainer(this.#id);
   }
 
   /** Waits until the server serves requests, and compares what it has loaded with the expected data. */
-  async #inspectData({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
+  async #inspectData(
+    { zxid, heapBytes, hasDisputedDigests }: ExpectedData,
+    observer: StepObserver,
+  ): Promise<LoadedData> {
     const options = { timeoutMs: TEMPORARY_LIFETIME_SECONDS * 1000, intervalMs: 200, signal: this.#signal };
-    const status = (await retryUntil(() => this.#probe('srvr'), options)) ?? '';
-    const metrics = parseMonitor((await this.#probe('mntr')) ?? '');
+    const status = (await retryUntil(() => this.#probe('srvr', heapBytes), options)) ?? '';
+    const metrics = parseMonitor((await this.#probe('mntr', heapBytes)) ?? '');
     const log = await this.#readLog();
     const loadedZxid = parseServerStatus(status).zxid ?? 0n;
     if (loadedZxid < zxid)
@@ -173,17 +189,26 @@ export class VerificationServer {
    * Sends a four-letter word. Returns undefined if the server is not serving requests yet, and rejects if it has
    * exited.
    */
-  async #probe(word: string): Promise<string | undefined> {
+  async #probe(word: string, heapBytes: number): Promise<string | undefined> {
     try {
       const { stdout } = await this.#engine.exec(this.#id, { command: probeCommand(word) });
       const response = stdout.toString();
       return response === '' || /not currently serving/.test(response) ? undefined : response;
     } catch (error) {
       if (!hasReason(error, 'not-running')) throw error;
-      const log = await this.#readLog();
-      const lastError = log.findLast((line) => /exception|error/i.test(line));
-      throw unloadableError(lastError ?? log.at(-1) ?? 'the server exited', error);
+      throw await this.#explainExit(heapBytes, error);
     }
+  }
+
+  async #explainExit(heapBytes: number, cause: unknown): Promise<ZkdError> {
+    const log = await this.#readLog();
+    const container = await this.#engine.findContainer(this.#id);
+    const heap = `a heap of ${formatBytes(heapBytes)}`;
+    if (log.some((line) => OUT_OF_MEMORY.test(line))) return outOfMemoryError(`ran out of memory with ${heap}`, cause);
+    if (container?.outOfMemory || container?.exitCode === KILLED_EXIT_CODE)
+      return outOfMemoryError(`was killed, probably because the engine has too little memory for ${heap}`, cause);
+    const lastError = log.findLast((line) => /exception|error/i.test(line));
+    return unloadableError(lastError ?? log.at(-1) ?? 'the server exited', cause);
   }
 
   async #readLog(): Promise<string[]> {
@@ -200,11 +225,11 @@ function findInconsistency(log: readonly string[], hasWrongDigest: boolean): str
 export const unloadableError = (reason: string, cause?: unknown): ZkdError =>
   new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${reason}`, {
     cause,
-    ...(/OutOfMemory/.test(reason)
-      ? { suggestions: ['Use a larger --heap for the ensemble'], details: { isOutOfMemory: true } }
-      : { details: { reason: 'unloadable' } }),
+    details: { reason: 'unloadable' },
   });
 
-/** Returns whether the temporary server has failed to load the data, for any reason. */
-export const isUnloadable = (error: ZkdError): boolean =>
-  error.details['isOutOfMemory'] === true || hasReason(error, 'unloadable');
+const outOfMemoryError = (outcome: string, cause: unknown): ZkdError =>
+  new ZkdError('failure', `The temporary server ${outcome}`, {
+    cause,
+    details: { reason: 'out-of-memory', isOutOfMemory: true },
+  });

@@ -4,9 +4,11 @@
  */
 import type { ActionContext } from '../../action-context.js';
 import { CHARSET_PROPERTY, isSwitchedOn, valueOfSetting, type Settings } from '../../cluster/index.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { step } from '../../runtime/step-observer.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
+import { formatBytes } from '../../runtime/text/quantities.js';
+import { MAX_HEAP_BYTES } from '../../zookeeper/index.js';
 import { DataCopy } from './archive.js';
 import { stripDigests, type Folder } from '../../zookeeper/files/index.js';
 import {
@@ -17,6 +19,7 @@ import {
   type LoadedState,
   type SourceContext,
 } from '../data/index.js';
+import { estimateHeapOfState } from './required-heap.js';
 import type { DataRequirements } from './required-settings.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { VerificationServer, type LoadedData } from './verification-server.js';
@@ -103,11 +106,22 @@ async function loadWithCharset(
   try {
     const copy = new DataCopy(restored.data);
     for await (const bytes of copy.parts()) await server.write(bytes);
-    const loaded = await server.load({ zxid: copy.zxid, hasDisputedDigests: restored.hasDisputedDigests }, observer);
+    const { hasDisputedDigests } = restored;
+    const loaded = await server.load({ zxid: copy.zxid, heapBytes: settings.heapBytes, hasDisputedDigests }, observer);
     return { ...loaded, charset };
+  } catch (error) {
+    const isOutOfMemory = error instanceof ZkdError && hasReason(error, 'out-of-memory');
+    throw isOutOfMemory ? error.suggesting([suggestLargerHeap(restored)]) : error;
   } finally {
     await server.remove();
   }
+}
+
+/** The temporary server has the heap of the members, so they would run out of memory too. */
+function suggestLargerHeap({ state, target }: RestoredData): string {
+  const heapBytes = Math.min(Math.max(estimateHeapOfState(state), 2 * target.heapBytes), MAX_HEAP_BYTES);
+  const flags = `--heap ${formatBytes(heapBytes)}${target.memoryBytes === null ? '' : ' --memory none'}`;
+  return `Run the same command with ${flags}, on an engine that has this much memory for each member`;
 }
 
 /** Returns the settings of the target, except for those that decide how the digests in the files are read. */

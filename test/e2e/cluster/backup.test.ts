@@ -1,5 +1,5 @@
 /** An ensemble is backed up while clients write, and restored: elsewhere, over other data, and after a kill. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -8,6 +8,7 @@ import type { BackupManifest } from '../../../src/operations/data/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
+import { logOf, snapshotOf, stepsOf, writeFolder } from '../../support/data-files.js';
 import { freePort } from '../../support/free-port.js';
 import { COMPOSE } from '../../support/machines/machine.js';
 import {
@@ -138,6 +139,28 @@ itInSoak('a restore imports the data of a server that docker compose has started
   const from = ['/data', '/datalog'].flatMap((path) => ['--from-volume', volumeOf(path)]);
   const args = ['cluster', 'restore', ensembles.name(), ...from, '--size', '1', '--image', IMAGE, ...QUICK];
   expect(await childrenIn((await succeed<Restored>(args)).cluster?.connect ?? '')).toContain('of-compose');
+});
+
+it('data that fills the heap is not reported as damaged, and is restored with the suggested heap', async () => {
+  const creations = Array.from({ length: 40 }, (_, index) => stepsOf(1n).create(`/${index}`, 'x'.repeat(1_000_000)));
+  const files = { 'snapshot.0': snapshotOf(''), 'log.1': logOf(1n, creations) };
+  const source = ['--from-dir', await writeFolder(join(folder, 'large'), files)];
+  const args = ['cluster', 'restore', ensembles.name(), ...source, '--size=1', '--image', IMAGE, '--client-port=auto'];
+  const { exitCode, stderr } = await zkd([...args, '--heap', '32m']);
+  expect(exitCode).toBe(1);
+  expect(stderr).toContain('ran out of memory with a heap of 32m');
+  const [, heap = ''] = /with --heap (\w+)/.exec(stderr) ?? [];
+  const { cluster } = await succeed<Restored>([...args, '--heap', heap]);
+  expect(await childrenIn(cluster?.connect ?? '')).toContain('39');
+});
+
+it('the temporary server of a recovery does not report a kill as unloadable data', async () => {
+  const script = await readFile(new URL('../../../src/cluster/placement/read-sessions.sh', import.meta.url), 'utf8');
+  const setup = 'mkdir -p /data/version-2; touch /data/version-2/snapshot.0; zkServer.sh() { kill -9 $BASHPID; }';
+  const command = ['--entrypoint=bash', IMAGE, '-c', `${setup}\n${script}`, 'read-sessions', '64', '60'];
+  const { exitCode, stderr } = await execa('docker', ['run', '--rm', ...command], { reject: false });
+  expect(exitCode, stderr).toBe(1);
+  expect(stderr).toContain('ran out of memory, or was killed');
 });
 
 /** Imports the files of a server with these Java options, and expects that the ensemble can be backed up silently. */

@@ -49,7 +49,9 @@ export class FileCheck implements CopyInspector {
   async *readSnapshot(name: string, content: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
     const pipe = new PassThrough().on('error', ignoreError('The reader stops at the first damage'));
     const creations = new OldestCreations();
-    const reading = readSnapshot(pipe, (node) => this.requirements.visit({ type: 'created', ...node }), creations);
+    // A server loads only the newest intact snapshot, so an older one adds nothing to its requirements.
+    const requirements = this.#snapshot ? undefined : this.requirements;
+    const reading = readSnapshot(pipe, (node) => requirements?.visit({ type: 'created', ...node }), creations);
     const finished = reading.catch(ignoreError('The result is examined at the end of the file'));
     let lastBytes: Uint8Array = new Uint8Array();
     try {

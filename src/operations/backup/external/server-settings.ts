@@ -2,6 +2,7 @@
 import { CHARSET_PROPERTY, DEFAULT_SETTINGS, type Settings } from '../../../cluster/index.js';
 import { GIB, MIB } from '../../../runtime/bytes.js';
 import { parseBytes } from '../../../runtime/text/quantities.js';
+import { MAX_HEAP_BYTES } from '../../../zookeeper/index.js';
 
 const SWITCH = /^(true|false)$/i;
 const NUMBER = /^(\d+|0x[\da-f]+)$/i;
@@ -21,7 +22,6 @@ const DATA_SETTINGS: Readonly<Record<string, RegExp>> = {
 
 /** About the heap that zkServer.sh gives a server by default. */
 const USUAL_HEAP_BYTES = GIB;
-const MAX_HEAP_BYTES = 64 * GIB;
 
 /** `configured` has the settings of the server's process. */
 export function toEnsembleSettings(configured: ReadonlyMap<string, string>, isStandalone: boolean): Settings {

@@ -6,10 +6,11 @@ import { Unavailable, type Scope } from '../../../servers/access/index.js';
 import { findServerFolders } from '../../../servers/copies/index.js';
 import { formatServer, type Address, type ServerStatus } from '../../../zookeeper/index.js';
 import type { DataCopy } from '../archive.js';
-import type { BackupSource, OpenedSource, SourceFacts } from '../copy-server.js';
+import type { BackupSource, LoadResult, OpenedSource, SourceFacts } from '../copy-server.js';
 import { listServedFiles, type BestCopy, type SkippedCheck, type Unconfirmed } from '../../data/index.js';
 import { findMissingSettings } from '../required-settings.js';
-import { unloadableError, VerificationServer, type LoadedData } from '../verification-server.js';
+import { estimateHeapOfCopy } from '../required-heap.js';
+import { unloadableError, VerificationServer } from '../verification-server.js';
 import { FileCheck } from './file-check.js';
 import { copyNameOf, type ExternalNames } from './names.js';
 import { toEnsembleSettings } from './server-settings.js';
@@ -92,7 +93,7 @@ export function unconfirmedSource({ copy, unconfirmed }: BestCopy, options: Sour
 function verifyAndDescribe(
   server: CopiedServer,
   { isPreview, signal }: SourceOptions,
-): Pick<OpenedSource, 'inspector' | 'createVerifier' | 'describe'> {
+): Pick<OpenedSource, 'inspector' | 'createVerifier' | 'chooseHeap' | 'describe'> {
   const { names, settings, check, verifier } = server;
   return {
     inspector: check,
@@ -102,6 +103,7 @@ function verifyAndDescribe(
       await removeAbandonedContainers(engine);
       return VerificationServer.create(engine, { cluster: copyNameOf(names.label), image, settings, signal });
     },
+    chooseHeap: (copy) => chooseHeap(server, copy),
     describe: (copy, loaded) => describeBackup(server, copy, loaded),
   };
 }
@@ -114,10 +116,10 @@ function requireFiles<T>(part: T | Unavailable): T {
   throw new ZkdError(code, `zkd cannot read its files: ${reason}`, { cause, suggestions });
 }
 
-function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData | undefined): SourceFacts {
+function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadResult | undefined): SourceFacts {
   const { name, names, status, check, unconfirmed } = server;
   const skippedCheck = findSkippedCheck(server, loaded);
-  const verified = skippedCheck ? undefined : loaded;
+  const verified = !skippedCheck && loaded && 'znodes' in loaded ? loaded : undefined;
   if (verified?.inconsistency) throw unloadableError(verified.inconsistency);
   return {
     cluster: copyNameOf(names.label),
@@ -136,15 +138,20 @@ function describeBackup(server: CopiedServer, copy: DataCopy, loaded: LoadedData
   };
 }
 
-function findSkippedCheck({ verifier, check }: CopiedServer, loaded: LoadedData | undefined): SkippedCheck | null {
+function findSkippedCheck({ verifier, check }: CopiedServer, loaded: LoadResult | undefined): SkippedCheck | null {
   if ('check' in verifier) return verifier;
+  if (loaded && 'check' in loaded) return loaded;
   return loaded?.hasWrongDigest && check.requirements.hasNonAsciiNames ? UNKNOWN_CHARSET : null;
 }
 
+const chooseHeap = ({ settings, check }: CopiedServer, copy: DataCopy): number =>
+  Math.max(settings.heapBytes, estimateHeapOfCopy(copy, check.requirements));
+
 /** Adds the settings that the data shows to be necessary. The server may get them in ways that zkd does not see. */
-function withRequiredSettings({ settings, check, status }: CopiedServer, { largestBytes }: DataCopy): Settings {
+function withRequiredSettings(server: CopiedServer, copy: DataCopy): Settings {
+  const { settings, check, status } = server;
   const { hasTtl, largestZnodeBytes } = check.requirements;
-  const facts = { hasTtl, largestZnodeBytes, largestBytes, hasLegacyTtl: check.hasLegacyTtl };
+  const facts = { hasTtl, largestZnodeBytes, largestBytes: copy.largestBytes, hasLegacyTtl: check.hasLegacyTtl };
   const missing = findMissingSettings(facts, settings, status.version).map(({ key, value }) => [key, value] as const);
-  return { ...settings, set: { ...settings.set, ...Object.fromEntries(missing) } };
+  return { ...settings, heapBytes: chooseHeap(server, copy), set: { ...settings.set, ...Object.fromEntries(missing) } };
 }

@@ -11,7 +11,6 @@ import type { Address } from '../../../zookeeper/index.js';
 import type { BackupSubject, PreparedBackup } from '../backup-subject.js';
 import { copyFirstUsable, type BackupSource, type CopyRequest, type SourceFailure } from '../copy-server.js';
 import { accessEach, findBestCopy, type BackupManifest } from '../../data/index.js';
-import { isUnloadable } from '../verification-server.js';
 import { seriesOf, type ExternalNames } from './names.js';
 import { externalSource, unconfirmedSource } from './source.js';
 import { sendTestWrite, type TestWrite, type WriteOptions } from './test-write.js';
@@ -120,8 +119,8 @@ async function findMember(addresses: readonly Address[], id: number, options: Wr
 function noSourceError({ description }: ExternalNames, failures: readonly SourceFailure[]): ZkdError {
   const lines = failures.map(({ source, error }) => `  ${source.name}: ${error.message}`);
   const cause = failures.findLast(({ error }) => error.code !== 'zookeeper-unavailable')?.error;
-  const fixes = failures.flatMap(({ error }) => (isUnloadable(error) ? [] : error.suggestions));
-  if (failures.some(({ error }) => isUnloadable(error))) fixes.push(SKIP_LOADING);
+  const fixes = failures.flatMap(({ error }) => (hasReason(error, 'unloadable') ? [] : error.suggestions));
+  if (failures.some(({ error }) => hasReason(error, 'unloadable'))) fixes.push(SKIP_LOADING);
   const suggestions = [...new Map(fixes.map((fix) => [String(fix), fix])).values()];
   if (cause)
     return new ZkdError(cause.code, [`The backup of ${description} has failed`, ...lines].join('\n'), {
