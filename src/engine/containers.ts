@@ -83,6 +83,8 @@ export interface ContainerSpec {
   /** Name or id of the network to connect to at start, or `container:ID`. Default: the engine's default network. */
   readonly network?: string;
   readonly networkAliases?: readonly string[];
+  /** The options in the container's resolv.conf. They replace those of the engine's host. */
+  readonly dnsOptions?: readonly string[];
   readonly ports?: readonly PortBinding[];
   readonly mounts?: readonly VolumeMount[];
   /** Target path -> mount options, e.g. `{"/logs": "mode=1777,size=64m"}`. */

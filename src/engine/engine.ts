@@ -118,6 +118,13 @@ export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, Ne
    * creates the volumes together with the container, and looks up the network only when the container starts.
    */
   createsDependenciesFirst(): Promise<boolean>;
+  /**
+   * Whether a container with `dnsOptions` can still use a name server on the host's loopback address. Docker before
+   * 23.0.2 sends its queries to the container's own loopback address instead.
+   */
+  keepsLoopbackNameServers(): Promise<boolean>;
+  /** Returns the domain below which the engine resolves the names of containers, or null if it has none. */
+  findContainerDomain(): Promise<string | null>;
   /** Returns the engine's time in milliseconds since 1970. All of its timestamps use this clock. */
   readClock(): Promise<number>;
   /** Yields events about objects with these labels, from now on until `signal` aborts. */

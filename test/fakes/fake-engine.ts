@@ -209,6 +209,14 @@ export class FakeEngine implements port.Engine {
     return this.#call('info', [], 'get its version', () => this.version);
   }
 
+  keepsLoopbackNameServers(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
+  findContainerDomain(): Promise<string | null> {
+    return Promise.resolve(null);
+  }
+
   createsDependenciesFirst(): Promise<boolean> {
     return Promise.resolve(this.isLikePodman);
   }

@@ -21,6 +21,7 @@ import {
   zooCfgFiles,
 } from './files.js';
 import { hasImageConf, planImageConf, type ImageConfUpdate } from './image-conf.js';
+import { hostAliasesFile } from './name-resolution.js';
 import { readImageConf, type ConfContents } from './read-image-conf.js';
 import { type Secrets } from './secrets.js';
 import {
@@ -115,7 +116,8 @@ export async function writeMemberFiles(
 ): Promise<void> {
   const { containerId, member, members, record, secrets } = request;
   const { files: imageConf } = planImageConf((await readImageConf(engine, record)) ?? new Map(), present, record);
-  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, imageConf));
+  const aliases = hostAliasesFile(record, await engine.findContainerDomain());
+  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, [...imageConf, aliases]));
 }
 
 /**
@@ -185,6 +187,7 @@ async function inspectConfiguration(
     { id: member.id, settings: serverSettings(record, member), credential },
   );
   const imageConf = await planImageConfUpdate(engine, folder, record);
+  const aliases = hostAliasesFile(record, await engine.findContainerDomain());
   return {
     ...check,
     imageWarnings: imageConf.warnings,
@@ -199,6 +202,7 @@ async function inspectConfiguration(
       ...imageConf.files,
       ...(record.security?.keys ? [credentialFile(credential)] : []),
       ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
+      ...(folder.get(aliases.path)?.toString('utf8') === aliases.content ? [] : [aliases]),
       ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
     ],
     hasBooted: parseProperties(zooCfg ?? '').has('dynamicConfigFile'),

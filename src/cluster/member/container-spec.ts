@@ -12,6 +12,7 @@ import type { Settings } from '../model/settings.js';
 import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
 import { logLevelOptions } from './log-level.js';
+import { HOST_ALIASES, MEMBER_DNS_OPTIONS } from './name-resolution.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /**
@@ -101,10 +102,12 @@ export function memberContainerSpec(
       // Without this variable, zkServer.sh opens a JMX port to other hosts, with Java options that override the user's.
       // Java still starts JMX if the user's options ask for it.
       JMXDISABLE: 'true',
+      HOSTALIASES: HOST_ALIASES,
     },
     labels: memberLabels(record, member),
     network,
     networkAliases: networkNames(member, settings),
+    dnsOptions: MEMBER_DNS_OPTIONS,
     ports: publishedPorts(member, settings),
     mounts: [...ownVolumes(member, record), ...settings.volume.map(toReadOnlyMount)],
     // Podman cannot set the owner of a tmpfs, so it is world-writable. Only ZooKeeper runs in the container.

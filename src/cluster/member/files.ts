@@ -28,7 +28,7 @@ const DNS_CACHE_SETTINGS = 'networkaddress.cache.ttl=0\nnetworkaddress.cache.neg
 
 export type ConfFile = FileEntry & { readonly content: string; readonly isSecret?: boolean };
 
-const publicFile = (path: string, content: string): ConfFile => ({ path, content, mode: 0o644, ...FILE_OWNER });
+export const publicFile = (path: string, content: string): ConfFile => ({ path, content, mode: 0o644, ...FILE_OWNER });
 const secretFile = (path: string, content: string): ConfFile => ({
   path,
   content,
@@ -38,8 +38,8 @@ const secretFile = (path: string, content: string): ConfFile => ({
 });
 
 /**
- * Returns the files that a member needs in /conf, except for zoo.cfg and the files from its image. The result applies
- * both to a single engine and to a swarm. A secure member gets a new certificate on each call.
+ * Returns the files that a member needs in /conf, except for zoo.cfg, its host aliases and the files from its image.
+ * The result applies both to a single engine and to a swarm. A secure member gets a new certificate on each call.
  */
 export async function confFiles(
   member: DesiredMember,
@@ -113,7 +113,7 @@ export async function memberFiles(
   members: readonly DesiredMember[],
   record: EnsembleRecord,
   secrets: Secrets,
-  imageFiles: readonly FileEntry[],
+  additionalFiles: readonly FileEntry[],
 ): Promise<FileEntry[]> {
   const [credential, memberConf] = await Promise.all([secrets.credential(), confFiles(member, record, secrets)]);
   const zooCfg = formatZooCfg(serverSettings(record, member), members, credential);
@@ -122,7 +122,7 @@ export async function memberFiles(
     ...dataFiles(member),
     recordFile(record),
     credentialFile(credential),
-    ...imageFiles,
+    ...additionalFiles,
     ...memberConf,
     // zoo.cfg is written last, so if it exists, all other files do too.
     ...zooCfgFiles(zooCfg, zooCfg),

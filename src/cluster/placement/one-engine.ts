@@ -5,6 +5,7 @@
 import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainerSpec } from '../member/container-spec.js';
+import { canSetDnsOptions } from './dns-options.js';
 import { nextKeysFile } from '../member/files.js';
 import { createSecrets } from '../member/secrets.js';
 import { firstPort, initialServerList, memberIds, type Ports } from '../model/members.js';
@@ -51,7 +52,10 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
     choosePortsAfterChange(engine, observed, record, explicitSettings, refused),
 
   prerequisites: async () => ((await engine.createsDependenciesFirst()) ? ['network', 'volumes'] : []),
-  spec: async (member, { members, record, network }) => memberContainerSpec(member, members, record, network),
+  async spec(member, { members, record, network }) {
+    const spec = memberContainerSpec(member, members, record, network);
+    return (await canSetDnsOptions(engine, record)) ? spec : { ...spec, dnsOptions: [] };
+  },
   explainPortConflict: (bind, port, details) => explainPortTaken(engine, bind, port, details),
 
   createNetwork: (spec) => engine.createNetwork(spec),

@@ -6,6 +6,7 @@ import { posix } from 'node:path';
 import type { ContainerSpec, SwarmPlacement } from '../../engine/index.js';
 import { memberContainerSpec } from '../member/container-spec.js';
 import { confFiles } from '../member/files.js';
+import { hostAliasesFile } from '../member/name-resolution.js';
 import { serverLines, initialServerList, type DesiredMember } from '../model/members.js';
 import { LABEL, SCHEMA } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -79,7 +80,7 @@ async function buildStartFiles(
   const prefix = `zkd-${record.cluster}`;
   const settings = formatSettings(serverSettings(record, member));
   const servers = serverLines(initialServerList(member, members), isTlsOnly(record));
-  const additionalFiles = await confFiles(member, record, secrets);
+  const additionalFiles = [...(await confFiles(member, record, secrets)), hostAliasesFile(record, null)];
   return [
     { name: `${prefix}-start`, path: '/zkd/start', content: START_SCRIPT, mode: 0o555 },
     { name: `${prefix}-settings`, path: '/zkd/settings', content: settings, mode: 0o400 },

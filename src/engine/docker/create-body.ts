@@ -34,6 +34,7 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
         Config: { 'max-size': String(spec.logRotation.maxSizeBytes), 'max-file': String(spec.logRotation.maxFiles) },
       },
       NetworkMode: spec.network,
+      DnsOptions: spec.dnsOptions,
       PortBindings: toPortMap(ports),
     }),
     // Podman rejects these settings for a container that has no network of its own.

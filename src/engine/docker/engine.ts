@@ -6,7 +6,8 @@ import { imageCalls, type FindCredentials } from './images.js';
 import { containerIoCalls } from './container-io-calls.js';
 import type { DockerLink } from './link.js';
 import { networkCalls } from './networks.js';
-import { stableEngineId } from './podman.js';
+import { PODMAN_DOMAIN, stableEngineId } from './podman.js';
+import { compareVersions } from '../../runtime/text/versions.js';
 import { formatFilters } from './resources.js';
 import { readLines, formatTimeQuery } from './streams.js';
 import { volumeCalls } from './volumes.js';
@@ -48,6 +49,16 @@ export const createDockerEngine = (link: DockerLink, findCredentials: FindCreden
     }),
 
   createsDependenciesFirst: () => link.attempt('get its version', async (docker) => docker.isPodman),
+
+  keepsLoopbackNameServers: () =>
+    link.attempt('get its version', async (docker) => {
+      if (docker.isPodman) return true;
+      const { Version } = await docker.version();
+      return compareVersions(Version, '23.0.2') >= 0;
+    }),
+
+  findContainerDomain: () =>
+    link.attempt('get its version', async (docker) => (docker.isPodman ? PODMAN_DOMAIN : null)),
 
   readClock: async () =>
     Date.parse((await link.attempt<DockerInfo>('get its time', (docker) => docker.info())).SystemTime),

@@ -7,6 +7,9 @@ import type { ContainerSpec, LabelFilter, VolumeSummary } from '../engine.js';
 /** The error message for a call that this version of podman does not support. */
 export const UNSUPPORTED_CALL = /^(?:not found$|podman does not support)/i;
 
+/** The domain of the containers' names. Podman forwards no lookup below it to another name server. */
+export const PODMAN_DOMAIN = 'dns.podman';
+
 /** Creates the volumes of a container, and returns the specification to create it with. */
 export async function prepareContainer(docker: DockerClient, spec: ContainerSpec): Promise<ContainerSpec> {
   const { deferredRestart } = spec;

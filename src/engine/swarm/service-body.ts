@@ -102,9 +102,9 @@ function toContainerBody(spec: SwarmContainerSpec, references: ServiceReferences
     StopGracePeriod: STOP_GRACE_PERIOD_NS,
     // The DNS names of a task resolve only once it is healthy, so a check that needs other tasks would never pass.
     Healthcheck: { Test: ['NONE'] },
-    // Keep DNS lookups short. If a task's host is down, the lookup of its name is forwarded to the name server of the
-    // asking host, which may not respond.
-    DNSConfig: { Options: ['timeout:1', 'attempts:1'] },
+    // Keep DNS lookups short. If a task is down and its name has a dot, the lookup is forwarded to the name server of
+    // the querying host, which may not respond.
+    DNSConfig: { Options: ['timeout:1', 'attempts:1', ...(spec.dnsOptions ?? [])] },
     Mounts: toMounts(spec, references),
     ...toFileReferences(spec, references),
   };

@@ -34,10 +34,12 @@ describe('the container of a member', () => {
         SERVER_JVMFLAGS:
           '-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m -Djava.security.properties=/conf/java.security -XX:+ExitOnOutOfMemoryError',
         JMXDISABLE: 'true',
+        HOSTALIASES: '/conf/zkd-host-aliases',
       },
       labels: memberLabels(record, member),
       network: 'zkd-zk',
       networkAliases: ['zkd-zk-2'],
+      dnsOptions: ['ndots:0'],
       ports: [{ containerPort: 2182, hostAddress: '127.0.0.1', hostPort: 2182 }],
       mounts: [
         { volume: 'zkd-zk-2-conf', target: '/conf', labels: volumeLabels(record, member, 'conf'), noCopy: true },
