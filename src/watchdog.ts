@@ -1,15 +1,21 @@
 /**
- * The watchdog process. It stops the command or container that zkd runs under a lock, either at the deadline or when
- * zkd exits without telling the watchdog that the work is over. The deadline is the time at which the lock may pass to
- * another contender. The watchdog runs in its own process session, reads one message per line from stdin, and writes
- * one report per line to stdout.
+ * The watchdog process. It stops the command or container that zkd runs, either at the deadline or when zkd exits
+ * without telling the watchdog that the work is over. The deadline is the time at which a lock may pass to another
+ * contender. The watchdog also removes the ensemble of a killed `cluster run`. It runs in its own process session,
+ * reads one message per line from stdin, and writes one report per line to stdout.
  */
 import { createInterface } from 'node:readline';
 import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from './runtime/watchdog/deadline.js';
 import { TERMINATING_SIGNALS } from './runtime/process/listen-to-signals.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from './runtime/timestamp.js';
 import { ProcessTree } from './runtime/process/process-tree.js';
-import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
+import { ignoreError } from './runtime/ignore-error.js';
+import type {
+  WatchdogMessage,
+  WatchdogReport,
+  WatchedEnsemble,
+  WatchedTarget,
+} from './runtime/watchdog/watchdog-messages.js';
 
 /**
  * Maximum time between checks. Timers do not advance while the machine is suspended, only the wall clock does, so the
@@ -20,6 +26,8 @@ const MAX_CHECK_INTERVAL_MS = 200;
 const POLL_INTERVAL_MS = 1000;
 /** How long to keep trying to kill the processes after zkd has exited, if they cannot be listed. */
 const KILL_RETRY_TIMEOUT_MS = 30_000;
+/** How long the removal of an ensemble may take. An engine that does not respond must not keep the watchdog alive. */
+const REMOVAL_TIMEOUT_MS = 120_000;
 
 interface Target {
   /** Asks the target to exit within the grace period. */
@@ -33,6 +41,7 @@ function report(message: WatchdogReport): void {
 
 class Watchdog {
   #target: Target | undefined;
+  #ensemble: WatchedEnsemble | null = null;
   #tree = new ProcessTree();
   #hasOwnGroup = false;
   /** When to list the process tree next, by the monotonic clock. */
@@ -62,6 +71,9 @@ class Watchdog {
       case 'end':
         this.#requestStop(message.graceMs);
         break;
+      case 'ensemble':
+        this.#ensemble = message.ensemble;
+        break;
       case 'over':
         this.#target = undefined;
         this.#deadline = undefined;
@@ -74,9 +86,21 @@ class Watchdog {
   /** Stops the target, if there is one, after zkd has exited. */
   async handleParentExit(): Promise<void> {
     this.#hasParentExited = true;
-    if (!this.#target) process.exit();
+    if (!this.#target) await this.#exit();
     this.#requestStop(this.#deadline?.rules.graceMs ?? 0);
     await this.#checkDeadline();
+  }
+
+  /** Removes the ensemble, if there is one, and exits. */
+  async #exit(): Promise<never> {
+    // Checks that are already scheduled must not get here again.
+    this.#target = undefined;
+    if (this.#ensemble) {
+      setTimeout(() => process.exit(), REMOVAL_TIMEOUT_MS);
+      const { removeEnsemble } = await import('./watchdog-ensemble.js');
+      await removeEnsemble(this.#ensemble).catch(ignoreError('The next run removes an abandoned ensemble'));
+    }
+    process.exit();
   }
 
   async #load(target: WatchedTarget): Promise<Target> {
@@ -154,7 +178,7 @@ class Watchdog {
       const retryUntilMs = this.#killAtMs + KILL_RETRY_TIMEOUT_MS;
       await this.#target.kill();
       const isDone = this.#tree.listError === null || performance.now() >= retryUntilMs;
-      if (this.#hasParentExited && isDone) process.exit();
+      if (this.#hasParentExited && isDone) await this.#exit();
     } else {
       this.#poll();
     }

@@ -121,7 +121,7 @@ export { readEphemeralPaths } from './faults/clients.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
-export { generateRunName, withEnsemble } from './actions/lifecycle/run.js';
+export { generateRunName, removeAbandoned, withEnsemble } from './actions/lifecycle/run.js';
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';

@@ -6,11 +6,15 @@ import { join } from 'node:path';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { ProcessTree } from '../../runtime/process/process-tree.js';
-import { startChild, type ChildExit, type ChildOptions } from '../../runtime/process/run-child.js';
+import type { ChildExit, ChildOptions } from '../../runtime/process/run-child.js';
+import { startGuardedChild, STOP_GRACE_MS } from '../../runtime/watchdog/guarded-child.js';
+import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { FaultContext } from '../faults/targets.js';
 
-export type TestedCommand = Pick<ChildOptions, 'command' | 'env'>;
+export interface TestedCommand extends Pick<ChildOptions, 'command' | 'env'> {
+  /** Starts the watchdog that stops the command if zkd is killed. */
+  readonly startWatchdog: () => Promise<Watchdog>;
+}
 
 export interface RunningCommand {
   /** Returns how the command exited, or undefined while it is running. */
@@ -21,11 +25,9 @@ export interface RunningCommand {
   readonly finish: (timeoutMs: number) => Promise<number | null>;
 }
 
-const STOP_GRACE_MS = 5000;
-
 /** Starts the command, and registers a clean-up that stops it if it is still running. */
 export async function startTestedCommand(
-  { command, env }: TestedCommand,
+  { command, env, startWatchdog }: TestedCommand,
   scenario: string,
   { signal, observer }: Pick<FaultContext, 'signal' | 'observer'>,
   defer: Defer,
@@ -34,22 +36,22 @@ export async function startTestedCommand(
   defer(() => rm(folder, { recursive: true, force: true }));
   const readyFile = join(folder, 'ready');
   const healedFile = join(folder, 'healed');
-  const tree = new ProcessTree();
-  const variables = tree.withMark({
+  const watchdog = await startWatchdog();
+  defer(async () => watchdog.close());
+  const variables = {
     ...env,
     ZKD_DRILL_SCENARIO: scenario,
     ZKD_DRILL_READY: readyFile,
     ZKD_DRILL_HEALED: healedFile,
-  });
-  const { process: child, end } = startChild({ command, env: variables, isOutputOnStderr: true, hasOwnGroup: true });
+  };
+  const options = { command, env: variables, isOutputOnStderr: true, hasOwnGroup: true };
+  const { process: child, end, tree } = startGuardedChild(options, watchdog);
   const state: { end?: ChildExit } = {};
   void end.then((exit) => {
     state.end = exit;
   });
   defer(async () => {
-    const { pid } = child;
-    if (state.end || pid === undefined) return;
-    tree.setCommand({ pid, hasOwnGroup: true });
+    if (state.end || child.pid === undefined) return;
     tree.terminate();
     await waitAtMost(STOP_GRACE_MS, end);
     tree.kill();

@@ -68,7 +68,8 @@ A COMMAND runs once per scenario, with the variables of "cluster env". It must s
     const parsed = await this.parse(ClusterDrill);
     const { flags } = parsed;
     const name = this.requireClusterName(parsed);
-    const testedCommand = this.childCommand(flags);
+    const child = this.childCommand(flags);
+    const testedCommand = child && { ...child, startWatchdog: () => this.context.startWatchdog() };
     const waitsForReady = flags['wait-ready'];
     if (waitsForReady && testedCommand === undefined)
       throw new ZkdError('usage', '--wait-ready requires a command after "--"');

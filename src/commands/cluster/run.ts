@@ -1,12 +1,14 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
 import { clusterArgumentWith } from '../../cli/flags/target/cluster.js';
+import { engineChoice } from '../../cli/flags/target/engine.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
-import { runInForeground } from '../../runtime/process/run-in-foreground.js';
+import { runInForeground } from '../../runtime/watchdog/run-in-foreground.js';
+import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 
 /** The flags that the short help describes, in this order. The help of `cluster up` describes more of them. */
 const COMMON_FLAGS = ['size', 'logs', 'image', 'file', 'client-port', 'bind', 'ephemeral', 'secure', 'timeout'];
@@ -37,7 +39,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
     },
     {
       description: 'Create an ensemble for several steps of a CI job',
-      command: '<%= config.bin %> cluster run ci --ephemeral --client-port auto',
+      command: '<%= config.bin %> cluster run "ci$CI_JOB_ID" --ephemeral --client-port auto',
     },
   ];
   static override args = clusterArgumentWith('[default: a unique name with a COMMAND, else as for "cluster up"]');
@@ -63,22 +65,33 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
       throw new ZkdError('usage', '--logs requires a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
     const cluster = this.invocation.isExplicit('cluster') ? flags.cluster : undefined;
-    const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, generateRunName());
-    const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
-      this.#runChild({ ...child, env: { ...child.env, ...environment } }),
-    );
-    if (request.dryRun) this.printResult(request, result);
-    return result;
+    const uniqueName = generateRunName();
+    const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, uniqueName);
+    const context = await this.upContext(flags);
+    const watchdog = await this.context.startWatchdog();
+    // The next job may reuse any other name while the watchdog is still removing the ensemble.
+    if (request.name === uniqueName && !request.keepOnFailure) {
+      const engine = engineChoice(flags, this.invocation.isExplicit);
+      watchdog.send({ kind: 'ensemble', ensemble: { name: uniqueName, engine } });
+    }
+    try {
+      const result = await withEnsemble({ ...request, logs: flags.logs }, context, (environment) =>
+        this.#runChild({ ...child, env: { ...child.env, ...environment } }, watchdog),
+      );
+      if (request.dryRun) this.printResult(request, result);
+      return result;
+    } finally {
+      watchdog.send({ kind: 'ensemble', ensemble: null });
+      watchdog.close();
+    }
   }
 
-  async #runChild(child: ChildOptions): Promise<boolean> {
+  async #runChild(child: ChildOptions, watchdog: Watchdog): Promise<boolean> {
     this.signals.handOver();
 
     this.childReport.isStarted = true;
-    const { exitCode, startError } = await runInForeground({
-      ...child,
-      hasOwnGroup: this.context.stdin.isTTY !== true,
-    });
+    const hasOwnGroup = this.context.stdin.isTTY !== true;
+    const { exitCode, startError } = await runInForeground({ ...child, hasOwnGroup }, watchdog);
     // Handle signals in zkd again. Otherwise one more signal would kill zkd before it has removed the ensemble.
     this.interruption();
     if (startError !== null) this.output.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);

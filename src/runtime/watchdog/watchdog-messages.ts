@@ -20,6 +20,12 @@ export type WatchedTarget =
    */
   | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
 
+/** A temporary ensemble on the engine that `engine` selects. */
+export interface WatchedEnsemble {
+  readonly name: string;
+  readonly engine: EngineOptions;
+}
+
 export type WatchdogMessage =
   /** Starts to guard a target. `findings` describes the processes of its tree that are already running. */
   | {
@@ -35,6 +41,8 @@ export type WatchdogMessage =
   | { readonly kind: 'proof'; readonly proof: Timestamp; readonly rules: DeadlineRules }
   /** Asks the work to stop now, and kills it after `graceMs`. */
   | { readonly kind: 'end'; readonly graceMs: number }
+  /** Sets the ensemble to remove after zkd has exited and the work has stopped. With null, there is none. */
+  | { readonly kind: 'ensemble'; readonly ensemble: WatchedEnsemble | null }
   /** The work has finished. */
   | { readonly kind: 'over' };
 

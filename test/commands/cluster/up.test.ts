@@ -7,6 +7,7 @@ import { describeCurrentProcess } from '../../../src/cluster/observe/process-own
 import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
+import { FakeWatchdog } from '../../fakes/fake-watchdog.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 
 useFakeHostPorts();
@@ -275,6 +276,22 @@ describe('cluster run', () => {
     expect(document).toMatchObject({
       error: { code: 'conflict', suggestions: ['zkd cluster up zk', 'zkd cluster down zk --volumes'] },
     });
+  });
+});
+
+describe('the watchdog of cluster run', () => {
+  it.each([
+    ['removes an ensemble with a generated name', [], [expect.stringMatching(/^run-/), undefined]],
+    ['leaves an ensemble whose name the next job may use', ['ci'], [undefined]],
+    ['leaves an ensemble that is kept on failure', ['--keep-on-failure'], [undefined]],
+  ])('%s, and is released at the end', async (_, args, names) => {
+    const watchdog = new FakeWatchdog();
+    const { engine, zooKeeper } = world;
+    await runCommand('cluster:run', [...args, '--size', '1', '--', 'true'], { engine, zooKeeper, watchdog });
+    const ensembles = watchdog.messages.filter((message) => message.kind === 'ensemble');
+    expect(ensembles.map(({ ensemble }) => ensemble?.name)).toEqual(names);
+    expect(watchdog.messages).toContainEqual({ kind: 'over' });
+    expect(watchdog.isClosed).toBe(true);
   });
 });
 

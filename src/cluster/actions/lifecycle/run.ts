@@ -125,7 +125,8 @@ async function findAbandoned(currentProcess: ProcessOwner, context: ActionContex
   return found.flat();
 }
 
-async function removeAbandoned(names: readonly string[], context: ActionContext): Promise<void> {
+/** Removes the ensembles of runs that have ended, and the files of their users. */
+export async function removeAbandoned(names: readonly string[], context: ActionContext): Promise<void> {
   for (const name of names) context.observer.warn(`Removing ensemble "${name}", which an earlier run left behind`);
   await Promise.all(
     names.map(async (name) => {

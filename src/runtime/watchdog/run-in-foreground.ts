@@ -1,13 +1,18 @@
-/** Runs a user's command in the foreground. */
-import { forwardSignals } from './forward-signals.js';
-import { signalCommand } from './process-group.js';
-import { startChild, type ChildExit, type ChildOptions } from './run-child.js';
+/** Runs a user's command in the foreground, guarded by the watchdog. */
+import { forwardSignals } from '../process/forward-signals.js';
+import { signalCommand } from '../process/process-group.js';
+import type { ChildExit, ChildOptions } from '../process/run-child.js';
+import { startGuardedChild } from './guarded-child.js';
+import type { Watchdog } from './watchdog-client.js';
 
 /**
  * Runs a command and forwards signals to it. A third signal in quick succession kills the command. Ctrl-C is not
  * forwarded to a command without its own process group, because the terminal already sends it there.
  */
-export async function runInForeground(options: ChildOptions & { readonly hasOwnGroup: boolean }): Promise<ChildExit> {
+export async function runInForeground(
+  options: ChildOptions & { readonly hasOwnGroup: boolean },
+  watchdog: Watchdog,
+): Promise<ChildExit> {
   const { hasOwnGroup } = options;
   const send = (signal: NodeJS.Signals): boolean =>
     child.pid === undefined || signalCommand({ pid: child.pid, hasOwnGroup }, signal);
@@ -15,7 +20,7 @@ export async function runInForeground(options: ChildOptions & { readonly hasOwnG
     const isSentByTerminal = !hasOwnGroup && (signal === 'SIGINT' || signal === 'SIGQUIT');
     return isSentByTerminal || send(signal);
   });
-  const { process: child, end } = startChild(options);
+  const { process: child, end } = startGuardedChild(options, watchdog);
   try {
     return await Promise.race([end, signals.exhausted]);
   } catch (error) {
