@@ -35,11 +35,14 @@ export interface PrivateEngine {
   /** Fills the disk, either completely or up to the space reserved for root, and then frees `freeBytes`. */
   fillDisk(by: 'root' | 'others', freeBytes?: number): Promise<void>;
   freeDisk(): Promise<void>;
+  /** Runs a command on the engine's machine. */
+  readonly inside: NamespacedEngine['inside'];
 }
 
 export interface PrivateEngineOptions {
   /** Whether everything else keeps using the machine's engine instead of the private one. */
   readonly isSecondary?: boolean;
+  readonly parts?: MachineParts;
 }
 
 /**
@@ -47,13 +50,13 @@ export interface PrivateEngineOptions {
  * zkd that the file starts use it. Its data is on a small ext4 disk image. Call this before anything else that
  * registers hooks.
  */
-export function usePrivateEngine({ isSecondary = false }: PrivateEngineOptions = {}): PrivateEngine {
+export function usePrivateEngine({ isSecondary = false, parts }: PrivateEngineOptions = {}): PrivateEngine {
   let engine: NamespacedEngine | undefined;
   const before = process.env['DOCKER_HOST'];
   beforeAll(async () => {
     await removeAbandoned();
     const disk = await diskWithImage();
-    engine = new NamespacedEngine(await newFolder(), isSecondary);
+    engine = new NamespacedEngine(await newFolder(), isSecondary, parts);
     await engine.takeDisk(disk);
     await engine.start();
     if (!isSecondary) process.env['DOCKER_HOST'] = `unix://${engine.socket}`;
@@ -77,6 +80,7 @@ export function usePrivateEngine({ isSecondary = false }: PrivateEngineOptions =
     cutPower: () => get().cutPower(),
     fillDisk: (by, freeBytes) => get().fillDisk(by, freeBytes),
     freeDisk: () => get().freeDisk(),
+    inside: (command, options) => get().inside(command, options),
   };
 }
 
@@ -92,9 +96,9 @@ export interface MachineParts {
   /** Shell commands that run in the namespaces before the engine starts. */
   readonly boot: string;
   /** An additional socket of the engine, which is visible only in the namespaces. */
-  readonly socket: string;
+  readonly socket?: string;
   /** Connects the network after the boot and before the engine starts. `init` is the id of the init process. */
-  plug(init: number): Promise<void>;
+  plug?(init: number): Promise<void>;
 }
 
 export class NamespacedEngine {
@@ -156,7 +160,7 @@ export class NamespacedEngine {
   async start(): Promise<void> {
     if (!this.#machine) {
       this.#machine = await this.#bootMachine();
-      await this.parts?.plug(this.#machine.init);
+      await this.parts?.plug?.(this.#machine.init);
     }
     const { init } = this.#machine;
     // The pid files of a killed daemon may now name other processes, which would keep the next daemon from starting.
@@ -166,7 +170,7 @@ export class NamespacedEngine {
     const args = [
       '--host',
       `unix://${this.socket}`,
-      ...(this.parts ? ['--host', `unix://${this.parts.socket}`] : []),
+      ...(this.parts?.socket ? ['--host', `unix://${this.parts.socket}`] : []),
       '--data-root',
       join(this.#disk, 'docker'),
       '--exec-root',

@@ -49,6 +49,7 @@ export const SUBJECTS = [
     tests: e2e('lock/other-user', 'lock/recreated-ensemble', 'znode/request-limits', 'znode/secured'),
     sources: commands('config/'),
   },
+  { tests: e2e('cluster/ci-recipes'), sources: ['src/watchdog.ts', ...commands('znode/', 'config/')] },
   { tests: e2e('cluster/deleted-files'), sources: commands('doctor.ts') },
 
   // Tests of the routes to external servers.

@@ -1,0 +1,14 @@
+# Save as .github/workflows/test.yml
+name: test
+on: [push, pull_request]
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    container:
+      image: node:24
+      options: --dns-option ndots:0 --dns-search .
+    steps:
+      - uses: actions/checkout@v5
+      - run: npm install --no-save ./vendor/zkd.tgz
+      - run: npx --no zkd cluster run --network ${{ job.container.network }} -- make test

@@ -1,0 +1,176 @@
+/** Runs the recipes of docs/ci.md as written, on a runner whose name server is silent: twice at once, and killed. */
+// @module-tag root
+// @module-tag portable-node
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import {
+  JOB_TIMEOUT,
+  KDC,
+  listEnsembleResources,
+  NAME_SERVERS,
+  useCiRunner,
+  type Job,
+  type JobRequest,
+} from '../../support/machines/ci-runner.js';
+import { DEFAULT_SOCKET } from '../../support/machines/machine.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
+import { docker, IMAGE, status, succeed, up } from '../../support/scenario.js';
+
+const runner = useCiRunner();
+const GUIDE = readFileSync(new URL('../../../docs/ci.md', import.meta.url), 'utf8');
+
+/** Returns the first code block of the guide that contains this text. */
+function findBlock(text: string): string {
+  const blocks = Array.from(GUIDE.matchAll(/^```\w+\n(.*?)^```/gms), ([, block = '']) => block);
+  const found = blocks.find((block) => block.includes(text));
+  if (found === undefined) throw new Error(`The guide has no block with "${text}"`);
+  return found;
+}
+
+interface GitHubJob {
+  readonly container?: { readonly options: string };
+  readonly steps: readonly { readonly run?: string }[];
+}
+
+const parseGitHubJob = (text: string): GitHubJob => (parse(findBlock(text)) as { jobs: { test: GitHubJob } }).jobs.test;
+const toScript = ({ steps }: GitHubJob): string =>
+  steps.flatMap(({ run = '' }) => (run.startsWith('npx') ? [run] : [])).join('\n');
+
+type Recipe = Pick<JobRequest, 'script' | 'containerOptions'>;
+
+/** Creates the network and mounts the socket, as GitHub's runner does for a job in a container. */
+async function prepareGitHubContainer(): Promise<Recipe> {
+  const job = parseGitHubJob('job.container.network');
+  const network = `job-${randomBytes(4).toString('hex')}`;
+  await docker('network', 'create', network);
+  const options = job.container?.options.split(' ') ?? [];
+  return {
+    script: toScript(job).replace('${{ job.container.network }}', network),
+    containerOptions: [...options, '--network', network, '--volume', `${DEFAULT_SOCKET}:${DEFAULT_SOCKET}`],
+  };
+}
+
+const RECIPES: Readonly<Record<string, () => Recipe | Promise<Recipe>>> = {
+  'starts the ensemble while it builds': () => ({ script: findBlock('make build') }),
+  ...(isSoak && {
+    'only runs its tests': () => ({ script: findBlock('make test') }),
+    'runs on GitHub Actions': () => ({ script: toScript(parseGitHubJob('upload-artifact')) }),
+    'runs on GitLab': () => ({
+      script: (parse(findBlock('docker:dind')) as { test: { script: string[] } }).test.script.join('\n'),
+    }),
+    'runs in a container on GitHub Actions': prepareGitHubContainer,
+    'runs in a container on Jenkins': () => ({
+      script: findBlock('make test'),
+      containerOptions: findBlock('--group-add').trim().split(' '),
+    }),
+  }),
+};
+
+/** Reports its process id, and waits for the test. Its znode shows whether another job uses or removes the ensemble. */
+const WAITING_TEST = `zkd znode create /mine
+echo $$ >pid; mv pid testing
+until [ -e go ]; do sleep 0.1; done
+zkd znode rm /mine`;
+const PROGRAMS = {
+  make: `[ "$1" = test ] || exit 0\n${WAITING_TEST}\n[ -z "$AFTER_TEST" ] || "$AFTER_TEST"`,
+  './my-test': 'exec zkd lock run /test -- sh -c \'until [ -e "$ZKD_DRILL_HEALED" ]; do sleep 0.1; done\'',
+  // With one member, there is no failover.
+  failover: `case $ZKD_CONNECT in *,*) ;; *) exit 0 ;; esac
+zkd cluster fault kill leader --cluster "$ZKD_CLUSTER"
+zkd znode create /after --timeout 60s`,
+};
+
+/** Waits until the process that the job has reported is gone. It may remain as a zombie if nothing reaps it. */
+async function expectEnded(job: Job, pid: string): Promise<void> {
+  const findProcess = (): Promise<unknown> => job.run('grep', '-qs', '^State:.[^Z]', `/proc/${pid}/status`);
+  await expect.poll(findProcess, { ...JOB_TIMEOUT, timeout: 30_000 }).not.toBe(0);
+}
+
+describe.each(Object.entries(RECIPES))('a job that %s', (_, prepare) => {
+  const start = async (env: JobRequest['env']): Promise<Job> =>
+    runner.startJob({ ...(await prepare()), programs: PROGRAMS, env });
+
+  it('does not meet another job, and needs no name server', async () => {
+    const env: JobRequest['env'] = isSoak ? { AFTER_TEST: 'failover', ZKD_SCENARIO: 'kill-leader' } : { ZKD_SIZE: '1' };
+    const jobs = await Promise.all([start(env), start(env)]);
+    await Promise.all(jobs.map((job) => job.waitForFile('testing')));
+    for (const job of jobs) {
+      await job.createFile('go');
+      const { exitCode, output } = await job.end;
+      expect(exitCode, output).toBe(0);
+    }
+    expect(await listEnsembleResources()).toEqual([]);
+    expect(await runner.listQueries()).toEqual([]);
+  });
+
+  it('leaves neither its tests nor its ensemble when it is killed', async () => {
+    const job = await start({ ZKD_SIZE: '1' });
+    const pid = await job.waitForFile('testing');
+    await job.kill();
+    await expectEnded(job, pid);
+    await expect.poll(listEnsembleResources, JOB_TIMEOUT).toEqual([]);
+  });
+});
+
+describe('an ensemble on a machine with a silent name server', () => {
+  /** Kills a member, and checks that the others elect a leader and serve without any query to the name server. */
+  async function expectFailoverWithoutQueries(name: string, target: string): Promise<void> {
+    await succeed(['cluster', 'fault', 'kill', target, '--cluster', name]);
+    await succeed(['znode', 'set', '/after', target, '--create', '--cluster', name, '--timeout', '60s']);
+    expect(await runner.listQueries()).toEqual([]);
+  }
+  const create = async (...flags: string[]): Promise<string> => {
+    await runner.ensembles.removeAll();
+    const name = runner.ensembles.name();
+    await up(name, '--image', IMAGE, '--heap', '64m', '--tick-time', '500ms', ...flags);
+    return name;
+  };
+
+  it('fails over without a query, and still resolves outside names, also by the search domain', async () => {
+    const name = await create();
+    await expectFailoverWithoutQueries(name, 'leader');
+    const member = `zkd-${name}-${(await status(name)).cluster.leader}`;
+    for (const host of [KDC.name, KDC.shortName])
+      expect(await docker('exec', member, 'getent', 'ahostsv4', host)).toContain(KDC.address);
+    expect(await runner.listQueries()).toContain(KDC.name);
+  });
+
+  async function expectLoopbackServerWorks(containerOptions?: readonly string[]): Promise<void> {
+    await runner.useNameServer(NAME_SERVERS.loopback);
+    await runner.ensembles.removeAll();
+    const name = runner.ensembles.name();
+    const script = `zkd cluster up ${name} --size 1 --no-wait`;
+    const job = await runner.startJob({ script, programs: {}, containerOptions });
+    expect(await job.end).toMatchObject({ exitCode: 0 });
+    expect(await docker('exec', `zkd-${name}-1`, 'getent', 'ahostsv4', KDC.shortName)).toContain(KDC.address);
+  }
+
+  it('resolves outside names through a name server on loopback', () => expectLoopbackServerWorks());
+
+  itInSoak('resolves outside names through a name server on loopback, if zkd runs in a container', () =>
+    expectLoopbackServerWorks(['--volume', `${DEFAULT_SOCKET}:${DEFAULT_SOCKET}`]),
+  );
+
+  itInSoak('fails over without a query if it is secure, has an alias, and is on a network of the user', async () => {
+    await docker('network', 'create', 'own');
+    await expectFailoverWithoutQueries(await create('--secure', '--alias', 'zookeeper', '--network', 'own'), 'leader');
+  });
+
+  itInSoak('fails over without a query for a member that a resize has added', async () => {
+    const name = await create();
+    await up(name, '--size', '5', '--yes');
+    await expectFailoverWithoutQueries(name, '5');
+    await expectFailoverWithoutQueries(name, 'leader');
+  });
+
+  it('does not leave the command of a killed drill running', async () => {
+    const name = await create('--size', '1');
+    const script = `zkd cluster drill ${name} --scenario expire --wait-ready --yes -- make test`;
+    const job = await runner.startJob({ script, programs: PROGRAMS });
+    const pid = await job.waitForFile('testing');
+    await job.kill();
+    await expectEnded(job, pid);
+  });
+});
