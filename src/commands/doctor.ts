@@ -5,7 +5,6 @@ import { adminFlag } from '../cli/flags/target/session.js';
 import { renderMetrics } from '../cli/render/doctor-metrics.js';
 import { renderChecks, renderConclusion, renderOutage, renderSummary } from '../cli/render/doctor.js';
 import { inTimeZone } from '../cli/render/message-groups.js';
-import { trackNodes } from '../cli/terminal/node-progress.js';
 import {
   examine,
   examineSavedLogs,
@@ -121,17 +120,15 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const inspectorOptions = this.inspectorOptions(flags, 'The containers of the servers are not checked');
     const own = await this.findManagedEnsemble(flags);
     const connection = await this.connection(flags);
-    const progress = flags.deep ? trackNodes(await this.output.progress(), 'read the tree') : undefined;
     const request = {
       ...inspectorOptions,
       connection,
       own,
       signal,
       probe: this.context.queryServer,
-      onTreeProgress: progress?.onProgress,
+      treeObserver: flags.deep ? this.walkObserver : undefined,
     };
     const facts = await unlessAborted(examine(request), signal);
-    progress?.done();
     const ensemble = own?.name ?? connection.name;
     if (facts.portDenial) this.setExitCode('denied');
     return { facts, ensemble };

@@ -136,7 +136,7 @@ function filterSession(
     return isSecretUnder(acls.map((acl) => acl ?? undefined)) ? replaceSecret(node) : node;
   };
   const members: Omit<ZooKeeperSession, HarmlessMember> = {
-    get: async (path) => filterData(path, await session.get(path)),
+    get: async (path, options) => filterData(path, await session.get(path, options)),
     async watchNode(path, options) {
       const { node, watch } = await session.watchNode(path, options);
       return { node: node && (await filterData(path, node)), watch };

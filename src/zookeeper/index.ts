@@ -32,6 +32,7 @@ export {
   describeScans,
   estimateHeapBytes,
   findListingWarning,
+  isLargeTree,
   isScanSlow,
   LISTING_WORDS,
   MAX_HEAP_BYTES,
@@ -39,6 +40,7 @@ export {
 } from './job-cost.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
 export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
+export { findWalkObserver, observeWalks, type RunningWalk, type WalkObserver } from './walk-observer.js';
 export { kerberosCredential } from './kerberos-credential.js';
 export { copyData, NULL_DATA } from './null-data.js';
 export {

@@ -1,6 +1,12 @@
 /** Says what a job costs a server, from the sizes that are known before it starts. Pure. */
 import { GIB, MIB } from '../runtime/bytes.js';
 
+/** A walk of this many znodes takes a few seconds, even over a distant link. */
+const MAX_ZNODES_OF_QUICK_WALK = 20_000;
+
+/** Returns whether a tree is too large to be read without a notice, or again and again. */
+export const isLargeTree = (znodes: number): boolean => znodes > MAX_ZNODES_OF_QUICK_WALK;
+
 /** A scan takes about a second for each million znodes, so it pauses a smaller tree for less than 100 ms. */
 const MAX_ZNODES_OF_QUICK_SCAN = 100_000;
 

@@ -64,6 +64,11 @@ export interface NodeAcl {
   readonly stat: Stat;
 }
 
+export interface ReadOptions {
+  /** The size of the reply, if a stat has shown it. Far more reads can be in flight if they are known to be small. */
+  readonly expectedBytes?: number;
+}
+
 export interface CreateOptions {
   readonly mode?: CreateMode;
   /** The time to live, from 1 to 2^31-1. The `ttl` modes require it, and other modes do not allow it. */
@@ -141,10 +146,10 @@ export interface ZooKeeperSession {
   authenticate(scheme: string, credential: string): Promise<void>;
   /** Returns the identities that the server has for this session, or null if it cannot report them. */
   listIdentities(): Promise<readonly Identity[] | null>;
-  get(path: string): Promise<NodeData>;
+  get(path: string, options?: ReadOptions): Promise<NodeData>;
   /** Returns null if the node does not exist. */
   exists(path: string): Promise<Stat | null>;
-  children(path: string): Promise<NodeChildren>;
+  children(path: string, options?: ReadOptions): Promise<NodeChildren>;
   /** Returns the path of the created node. Rejects with `not-found` if the parent does not exist. */
   create(path: string, data: Uint8Array, options?: CreateOptions): Promise<string>;
   /**

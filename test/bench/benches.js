@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { backupBenches } from './backup.js';
 import { configBenches } from './config.js';
 import { deliveryBenches } from './delivery.js';
+import { distantBenches } from './distant.js';
 import { doctorBenches } from './doctor.js';
 import { drillBenches } from './drills.js';
 import { ensembleBenches } from './ensembles.js';
@@ -49,6 +50,7 @@ export function allBenches({ image, ...options }) {
     doctorBenches,
     drillBenches,
     znodeBenches,
+    distantBenches,
     explorationBenches,
     registryBenches,
     lockBenches,

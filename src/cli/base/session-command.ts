@@ -4,6 +4,7 @@
  * modules.
  */
 import {
+  countServerZnodes,
   OpenSessions,
   type ConnectedSession,
   type Connection,
@@ -14,10 +15,12 @@ import { hasCode, messageOf, isUnavailable, type ZkdError } from '../../errors.j
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
 import {
+  observeWalks,
   requiresTls,
   waitForCondition,
   withManagedFipsAdvice,
   type Condition,
+  type WalkObserver,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../target/ensemble-variables.js';
@@ -29,6 +32,7 @@ import type { RegistryIdentity } from '../../services/registry/index.js';
 import { findNamedEnsemble, findServingEnsemble, identifyTarget } from '../target/find-ensemble.js';
 import { FIRST_SIDE } from '../target/side.js';
 import { mayBeOnEngine, type Target } from '../target/target.js';
+import { WalkProgress } from '../terminal/walk-progress.js';
 import { ZkdCommand } from './base-command.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { RetryBackoff } from '../../runtime/async/backoff.js';
@@ -49,6 +53,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   #isEngineUnavailable = false;
   /** The latest session with the command's ensemble, or with the first ensemble if the command uses two. */
   #firstSide: ConnectedSession | undefined;
+  #walkProgress: WalkProgress | undefined;
   /**
    * Whether to exit the process at the end of the command without closing the sessions. The sessions and their
    * ephemeral nodes then remain until the servers expire the sessions.
@@ -160,7 +165,30 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   async #borrow(shell: ShellContext): Promise<ConnectedSession> {
     // From now on, a signal also interrupts output, as it does for a command that opens a session.
     this.interruption();
-    return shell.connect();
+    const connected = await shell.connect();
+    observeWalks(connected.session, this.walkObserver);
+    return connected;
+  }
+
+  /** Shows the progress of a walk, unless the command keeps running, or a child process may own the terminal. */
+  protected readonly walkObserver: WalkObserver = (walk) => {
+    if (this.runsUntilInterrupted || this.exitsAsChild) return () => undefined;
+    this.#walkProgress ??= new WalkProgress({
+      isAnimated: this.output.terminal.animated,
+      openProgress: () => this.output.progress(),
+      printInfo: (text) => this.output.printInfo(text),
+      countTree: () => this.#countTree(),
+      narrowing: 'path' in this.ctor.args ? 'To read only a part of it, pass a path.' : undefined,
+    });
+    return this.#walkProgress.observe(walk);
+  };
+
+  /** Returns the number of znodes in the whole tree, including its root. A chroot has no cheap count. */
+  async #countTree(): Promise<number | null> {
+    const connected = this.#firstSide;
+    if (connected?.session.chroot !== null || this.targets.hasSecondSide) return null;
+    const belowRoot = await countServerZnodes(connected, this.interruption());
+    return belowRoot === null ? null : belowRoot + 1;
   }
 
   /** Returns the connection to the selected ensemble without opening a session. */
@@ -271,6 +299,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
         signal: signal ?? this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
       });
+      observeWalks(connected.session, this.walkObserver);
       if (connected.session.isReadOnly) this.output.printWarning('No server has a quorum: the data may be stale');
       return connected;
     } catch (error) {
@@ -319,6 +348,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   }
 
   override async finally(): Promise<void> {
+    this.#walkProgress?.close();
     // After an interruption, do not wait for the end of stdin.
     this.context.stdin.unref?.();
     // Closing the client would end its session, but an open client keeps the process alive. So exit explicitly.

@@ -193,6 +193,7 @@ export class Output {
 
   /** Writes to stdout and waits for the reader. If a signal arrives meanwhile, rejects with the signal's reason. */
   async #write(data: string | Uint8Array): Promise<boolean> {
+    if (this.#context.stdout.isTTY === true) this.#progress?.hide();
     const pendingWrite = writeAndWait(this.#context.stdout, data);
     const signal = this.#options.getSignal();
     const wasWritten = await (signal ? unlessAborted(pendingWrite, signal) : pendingWrite);

@@ -9,18 +9,27 @@ export const formatNodeCount = (nodes: number): string => formatCount(nodes, 'zn
 const SHOW_AFTER_MS = 1000;
 const STALLED_AFTER_MS = 2000;
 
+interface NodeTracker {
+  /** Reports the number of znodes so far. `activity` replaces the rate during work that does not increase it. */
+  readonly onProgress: (nodes: number, activity?: string) => void;
+  readonly setTotal: (nodes: number | undefined) => void;
+  /** Ends the step. Without this or `remove`, it is shown as stopped. */
+  readonly done: () => void;
+  /** Ends the step, and takes it off the screen. */
+  readonly remove: () => void;
+}
+
 /**
- * Shows a step with its znode count and rate once it has taken longer than a second. Call `onProgress` with the number
- * of znodes so far, and `done` at the end. If `done` is not called, the step is shown as stopped. `total` is the
- * expected number of znodes, if known. `activity` is a text that is shown instead of the rate during work that does not
- * increase the count.
+ * Shows a step with its znode count and rate once it has taken longer than a second. `expectedNodes` is the total, if
+ * it is known.
  */
 export function trackNodes(
   progress: Progress,
   step: string,
-  total?: number,
-): { onProgress: (nodes: number, activity?: string) => void; done: () => void } {
-  const startedAt = performance.now();
+  expectedNodes?: number,
+  startedAt = performance.now(),
+): NodeTracker {
+  let total = expectedNodes;
   let isShown = false;
   let nodes = 0;
   let activity: string | undefined;
@@ -31,7 +40,7 @@ export function trackNodes(
     const rate = `${Math.round(nodes / elapsedSeconds)}/s`;
     const stalledMs = now - progressedAt;
     const stall = stalledMs < STALLED_AFTER_MS ? '' : `, none for ${formatDurationMs(stalledMs)}`;
-    const count = total === undefined ? `${nodes}` : `${nodes} of ${total}`;
+    const count = total === undefined || nodes > total ? `${nodes}` : `${nodes} of ${total}`;
     return `${count} znodes, ${activity ?? rate}${stall}`;
   };
   // Update the rate even while there is no progress.
@@ -49,6 +58,13 @@ export function trackNodes(
         progress.start(step);
       }
       progress.update(step, note());
+    },
+    setTotal(count) {
+      total = count;
+    },
+    remove() {
+      clearInterval(timer);
+      progress.remove(step);
     },
     done() {
       clearInterval(timer);

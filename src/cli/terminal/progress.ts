@@ -12,6 +12,10 @@ import { widthOf } from './terminal.js';
 import { wrapLine } from './wrap.js';
 
 export interface Progress extends Omit<StepObserver, 'warn'> {
+  /** Ends a step without a trace. */
+  remove(step: string): void;
+  /** Erases a live list until its next frame, so that other output can be written to the terminal. */
+  hide(): void;
   /** Prints a permanent line. A live list is redrawn below it. */
   printLine(line: string): void;
   /**
@@ -21,7 +25,15 @@ export interface Progress extends Omit<StepObserver, 'warn'> {
   close(): void;
 }
 
-export const SILENT_PROGRESS: Progress = { start() {}, end() {}, update() {}, printLine() {}, close() {} };
+export const SILENT_PROGRESS: Progress = {
+  start() {},
+  end() {},
+  update() {},
+  remove() {},
+  hide() {},
+  printLine() {},
+  close() {},
+};
 
 interface Step {
   readonly title: string;
@@ -76,6 +88,8 @@ export function createLineProgress(write: (line: string) => void, lines: Progres
       const current = running.get(step);
       if (current) current.note = note;
     },
+    remove: (step) => void running.delete(step),
+    hide() {},
     printLine: write,
     close: () => clearInterval(heartbeat),
   };
@@ -109,6 +123,9 @@ export async function createLiveProgress(stream: OutputStream, style: Style, isV
     const lines = Array.from(steps.values(), (step) => renderStep(step, frame, style));
     if (lines.length > 0) redraw.draw(lines.map((line) => wrapLine(line, widthOf(stream))));
   };
+  const hide = (): void => {
+    if (!isClosed && steps.size > 0) redraw.clear();
+  };
   const timer = setInterval(() => {
     frame += 1;
     render();
@@ -132,8 +149,13 @@ export async function createLiveProgress(stream: OutputStream, style: Style, isV
       const current = steps.get(step);
       if (current) current.note = note;
     },
+    remove(step) {
+      hide();
+      steps.delete(step);
+    },
+    hide,
     printLine(line) {
-      if (!isClosed && steps.size > 0) redraw.clear();
+      hide();
       stream.write(`${asMessage(line)}\n`);
       if (!isClosed) render();
     },

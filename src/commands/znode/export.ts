@@ -3,7 +3,7 @@ import { string } from '@oclif/core/flags';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode/znode.js';
-import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
+import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -82,17 +82,9 @@ An export is not a snapshot: it may or may not include changes that are made whi
     }
     const outputClosed = new AbortController();
     const exportTo: ExportTo = (write) =>
-      this.inSession(flags, async (session, interrupted, connection) => {
-        const { onProgress, done } = trackNodes(await this.output.progress(), `export ${path}`);
+      this.inSession(flags, (session, interrupted, connection) => {
         const signal = AbortSignal.any([interrupted, outputClosed.signal]);
-        const exported = await exportTree(session, path, write, {
-          ephemerals,
-          signal,
-          readZxid: () => connection.readZxid(signal),
-          onProgress: ({ nodes }) => onProgress(nodes),
-        });
-        done();
-        return exported;
+        return exportTree(session, path, write, { ephemerals, signal, readZxid: () => connection.readZxid(signal) });
       });
     if (file === undefined) return this.#exportToStdout(exportTo, outputClosed);
     const result = await this.#exportToFile(file, exportTo);
@@ -109,12 +101,7 @@ An export is not a snapshot: it may or may not include changes that are made whi
         steps: overwrites.map((file) => `overwrite ${file}`),
         questions: overwrites.length > 0 ? [question] : [],
         preview: () => plan.preview(),
-        apply: async () => {
-          const { onProgress, done } = trackNodes(await this.output.progress(), `export ${root}`);
-          const exported = await plan.apply(onProgress);
-          done();
-          return exported;
-        },
+        apply: () => plan.apply(),
       });
     }).catch((error: unknown) => {
       this.#warnOfOtherFailures(error);

@@ -8,11 +8,7 @@ export const wireBytes = (text: string): number => 4 + Buffer.byteLength(text);
 
 const maxPeak = (peak: Peak, path: string, value: number): Peak => (value > peak.value ? { path, value } : peak);
 
-export async function surveyTree(
-  session: ZooKeeperSession,
-  signal: AbortSignal,
-  onProgress: (nodes: number) => void,
-): Promise<TreeFacts> {
+export async function surveyTree(session: ZooKeeperSession, signal: AbortSignal): Promise<TreeFacts> {
   const noPeak: Peak = { path: '/', value: 0 };
   const facts = {
     bytes: 0,
@@ -26,10 +22,7 @@ export async function surveyTree(
   };
   /** The current znode and its ancestors, by depth. */
   const ancestors: { readonly path: string; listBytes: number; nodes: number }[] = [];
-  let nodes = 0;
   for await (const { path, depth, stat, isDenied } of walk(session, '/', { signal })) {
-    nodes += 1;
-    if (nodes % 1000 === 0) onProgress(nodes);
     ancestors[depth] = { path, listBytes: 0, nodes: 0 };
     const parent = ancestors[depth - 1];
     const topLevel = ancestors[1];
@@ -50,6 +43,5 @@ export async function surveyTree(
     facts.highestCounter = maxPeak(facts.highestCounter, path, Math.max(version >>> 0, nextSequenceOf(stat)));
     if (owner) facts.ephemeralBytes.set(owner, (facts.ephemeralBytes.get(owner) ?? 0) + wireBytes(path));
   }
-  onProgress(nodes);
   return facts;
 }

@@ -38,7 +38,7 @@ export const doctor = {
         probe,
         signal,
         connection: await connection(),
-        onTreeProgress: undefined,
+        treeObserver: undefined,
       });
       const { cluster } = await monitor.status.read(signal);
       const { conclusion, checks } = mapAdvice(createReport(facts), renderSuggestions);

@@ -32,7 +32,7 @@ export interface FolderExportPlan {
   /** Returns the expected result, or rejects as the export would. */
   preview(): FolderExportResult;
   /** Reads the tree again and writes it. Znodes that cannot be written are listed at the end in a `partial` error. */
-  apply(onProgress: (nodes: number) => void): Promise<FolderExportResult>;
+  apply(): Promise<FolderExportResult>;
 }
 
 /** Compares a tree with a folder, which need not exist, and changes nothing. */
@@ -52,10 +52,10 @@ export async function planFolderExport(
   return {
     overwrites: [...overwrites],
     preview: () => finish(planned),
-    async apply(onProgress) {
+    async apply() {
       await createFolders(folder).catch(throwUnwritable);
       const mayOverwrite = (file: string): boolean => overwrites.has(file);
-      return finish(await writeFolder(session, resolved, { dryRun: false, mayOverwrite }, onProgress));
+      return finish(await writeFolder(session, resolved, { dryRun: false, mayOverwrite }));
     },
   };
 }
@@ -89,7 +89,6 @@ async function writeFolder(
   session: ZooKeeperSession,
   { root, folder, ephemerals, signal }: FolderExportRequest,
   options: Omit<FolderWriterOptions, 'onFile'>,
-  onProgress?: (nodes: number) => void,
 ): Promise<Outcome> {
   const files = { created: 0, overwritten: 0, unchanged: 0 };
   const result = { root, nodes: 0, bytes: 0, files };
@@ -112,7 +111,6 @@ async function writeFolder(
     }
     result.nodes += 1;
     result.bytes += node.data?.length ?? 0;
-    onProgress?.(result.nodes);
   }
   return { result, failures };
 }

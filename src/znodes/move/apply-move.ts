@@ -7,7 +7,7 @@ import { Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { removeTree } from '../tree/remove-tree.js';
 import { findChange } from '../tree/revision.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import { findMismatches } from './compare-copy.js';
 import { createMarker, markerPathOf } from './marker.js';
 import type { MovePlan } from './plan-move.js';

@@ -4,7 +4,7 @@ import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { joinPath, OPEN_ACL, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly } from '../tree/failures.js';
 import { comparePaths } from '../tree/tree-path.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import { readCurrentNode } from './read-current.js';
 import { allowsEverybody } from './temporary-acl.js';
 

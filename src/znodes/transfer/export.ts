@@ -14,18 +14,13 @@ export interface ExportOptions {
    */
   readonly readZxid?: () => Promise<string | null>;
   readonly signal?: AbortSignal;
-  /** Called for each node. */
-  readonly onProgress?: (done: ExportProgress) => void;
 }
 
-export interface ExportProgress {
+export interface ExportResult {
+  readonly root: string;
   readonly nodes: number;
   /** Bytes of data. */
   readonly bytes: number;
-}
-
-export interface ExportResult extends ExportProgress {
-  readonly root: string;
   readonly firstZxid: string | null;
   readonly lastZxid: string | null;
   /** The zxid of the newest change in the file. */
@@ -43,7 +38,7 @@ export async function exportTree(
   session: ZooKeeperSession,
   root: string,
   write: (text: string) => Promise<void> | void,
-  { ephemerals = false, readZxid = () => Promise.resolve(null), signal, onProgress }: ExportOptions = {},
+  { ephemerals = false, readZxid = () => Promise.resolve(null), signal }: ExportOptions = {},
 ): Promise<ExportResult> {
   const failures = new Failures();
   let nodes = 0;
@@ -66,7 +61,6 @@ export async function exportTree(
     nodes += 1;
     bytes += data?.length ?? 0;
     pending += `${formatRecord(record.value)}\n`;
-    onProgress?.({ nodes, bytes });
     if (pending.length < CHUNK_LENGTH) continue;
     await write(pending);
     pending = '';

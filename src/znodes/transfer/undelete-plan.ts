@@ -2,7 +2,7 @@
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, isWithin } from '../tree/tree-path.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import { findClosedParents, type ClosedParent } from './closed-parents.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import { readCurrentNode } from './read-current.js';

@@ -2,7 +2,7 @@
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, comparePaths } from '../tree/tree-path.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import { pairByPath } from './pair-by-path.js';
 import { readCurrentNode } from './read-current.js';

@@ -26,7 +26,7 @@ import { parentFailedError, reservedPathError, withWrittenCount } from './write-
 import type { NodeAction } from './write-tree-node.js';
 import { MAX_BATCH_NODES, MAX_BATCH_BYTES, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved, isWithin } from '../tree/tree-path.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 

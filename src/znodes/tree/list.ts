@@ -1,7 +1,5 @@
 /** Lists the children of a node with their stats. */
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
-import { joinPath } from '../../zookeeper/index.js';
-import { readStat } from './removal-guard.js';
 import { relativePath } from './tree-path.js';
 import { walk, type WalkOptions } from './walk.js';
 
@@ -18,22 +16,13 @@ export interface NodeList {
   readonly denied: readonly string[];
 }
 
-/** Maximum number of concurrent requests. */
-const STAT_CONCURRENCY = 64;
-
 /** Returns the children with their stats, sorted by name. Omits nodes that disappear meanwhile. */
 export async function listChildren(session: ZooKeeperSession, path: string): Promise<NodeList> {
-  const { children } = await session.children(path);
   const nodes: ListedNode[] = [];
   const denied: string[] = [];
-  for (let offset = 0; offset < children.length; offset += STAT_CONCURRENCY) {
-    const names = children.slice(offset, offset + STAT_CONCURRENCY);
-    const stats = await Promise.all(names.map((name) => readStat(session, joinPath(path, name))));
-    for (const [index, name] of names.entries()) {
-      const stat = stats[index];
-      if (stat === 'denied') denied.push(joinPath(path, name));
-      if (stat) nodes.push({ name, stat: stat === 'denied' ? null : stat });
-    }
+  for await (const child of listTree(session, path, { depth: 1 })) {
+    nodes.push({ name: child.name, stat: child.stat });
+    if (child.isDenied) denied.push(child.path);
   }
   return { nodes, denied };
 }

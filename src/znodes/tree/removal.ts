@@ -1,6 +1,6 @@
 /**
- * Removes trees, the deepest nodes first, with 64 concurrent requests. Nodes that probably have no children are deleted
- * without listing them first: many in one transaction, and individually if that fails. A node is listed only if
+ * Removes trees, the deepest nodes first, as fast as a {@link Pace} allows. Nodes that probably have no children are
+ * deleted without listing them first: many in one transaction, and individually if that fails. A node is listed only if
  * ZooKeeper reports that it has children. The removal is not atomic: other clients can see a partly removed tree.
  */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
@@ -9,7 +9,7 @@ import { concernsNodeOnly, accessDeniedError, type Failures } from './failures.j
 import { MAX_BATCH_NODES, isSessionOver } from './batch-limits.js';
 import type { GuardDecision, RemovalGuard } from './removal-guard.js';
 import { StalePlanError } from './revision.js';
-import { CONCURRENCY } from './walk.js';
+import { Pace } from './pace.js';
 
 interface RemovalOptions {
   readonly signal: AbortSignal | undefined;
@@ -73,7 +73,7 @@ class Removal {
   readonly #levels: Level[] = [];
   /** Nodes whose batch failed, and which must be removed individually. */
   readonly #retries: Candidate[] = [];
-  #inFlight = 0;
+  readonly #pace = new Pace();
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
   #isOver = false;
 
@@ -102,7 +102,7 @@ class Removal {
   }
 
   #fillPipeline(): void {
-    while (!this.#isOver && this.#inFlight < CONCURRENCY) {
+    while (!this.#isOver && this.#pace.room > 0) {
       const retry = this.#retries.pop();
       const level = this.#levels.at(-1);
       if (retry) this.#start(() => this.#removeOne(retry));
@@ -169,10 +169,10 @@ class Removal {
 
   #start(work: () => Promise<void>): void {
     if (this.#isOver) return;
-    this.#inFlight += 1;
+    const finish = this.#pace.start(1);
     work().then(
       () => {
-        this.#inFlight -= 1;
+        finish();
         this.#fillPipeline();
       },
       (error: unknown) => this.#abort(error),

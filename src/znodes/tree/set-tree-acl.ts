@@ -9,7 +9,7 @@ import { concernsNodeOnly, accessDeniedError, Failures } from './failures.js';
 import { keepsAcl, type PlannedAcl, type TreeAclPlan } from './plan-tree-acl.js';
 import { readStat } from './removal-guard.js';
 import { StalePlanError, type ConcurrentChange } from './revision.js';
-import { CONCURRENCY } from './walk.js';
+import { CONCURRENCY } from './pace.js';
 
 export interface TreeAclOptions {
   readonly signal: AbortSignal;

@@ -4,7 +4,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
-import { CONCURRENCY } from '../tree/walk.js';
+import { CONCURRENCY } from '../tree/pace.js';
 import type { ReportedNodes } from './reported-nodes.js';
 import type { WatchContext } from './watch-request.js';
 import { Notifier } from '../../runtime/async/notifier.js';

@@ -1,23 +1,31 @@
 /**
- * Limits the total size of the replies that a session is waiting for, because the server holds them in its heap. The
- * size of a reply is not known in advance. So the number of concurrent reads starts small, grows while replies are
- * small, and shrinks at the first large reply. Further reads wait in order; other requests do not wait.
+ * Limits the total size of the replies that a session is waiting for, because the server holds them in its heap. A read
+ * counts with its real size if the caller knows it. Otherwise it counts with an estimate, which starts large, shrinks
+ * while replies are small, and grows at the first large reply. Further reads wait in order; other requests do not wait.
  */
 import { MIB } from '../../runtime/bytes.js';
 
 const MAX_BYTES_IN_FLIGHT = 4 * MIB;
-/** The maximum number of concurrent reads. It limits the worst case, in which large znodes follow many small ones. */
-const MAX_READS_IN_FLIGHT = 32;
+/** The limit for reads of unknown size. It bounds the worst case, in which large znodes follow many small ones. */
+const MAX_UNKNOWN_READS = 32;
 /** The first estimate of a reply's size: the largest znode that the servers allow by default. */
 const INITIAL_ESTIMATE_BYTES = MIB;
 /** The factor by which the estimated reply size shrinks after a smaller reply. */
 const DECAY = 0.9;
+/** What a reply costs the server besides its data. */
+const REPLY_OVERHEAD_BYTES = 256;
+
+interface WaitingRead {
+  readonly expectedBytes: number | undefined;
+  readonly admit: () => void;
+}
 
 export class ReadWindow {
-  #bytesPerRead = INITIAL_ESTIMATE_BYTES;
-  #inFlight = 0;
+  #estimatedBytes = INITIAL_ESTIMATE_BYTES;
+  #unknownReads = 0;
+  #knownBytes = 0;
   #lastReplyAt = -Infinity;
-  #waiting: (() => void)[] = [];
+  #waiting: WaitingRead[] = [];
   #next = 0;
 
   /** The time of the last reply to a read, by `performance.now()`. */
@@ -26,24 +34,23 @@ export class ReadWindow {
   }
 
   /** Reserves room for a read. Returns undefined if it may start now. Each call must be matched by {@link leave}. */
-  enter(): Promise<void> | undefined {
-    if (!this.#hasRoom) return new Promise((resolve) => this.#waiting.push(resolve));
-    this.#inFlight += 1;
+  enter(expectedBytes?: number): Promise<void> | undefined {
+    if (!this.#hasRoom) return new Promise((admit) => this.#waiting.push({ expectedBytes, admit }));
+    this.#count(1, expectedBytes);
     return undefined;
   }
 
   /** Releases the room of a finished read. `bytes` is the size of its reply, or undefined if there was none. */
-  leave(bytes: number | undefined): void {
-    this.#inFlight -= 1;
+  leave(bytes: number | undefined, expectedBytes?: number): void {
+    this.#count(-1, expectedBytes);
     if (bytes !== undefined) {
-      this.#bytesPerRead = Math.max(bytes, this.#bytesPerRead * DECAY, MAX_BYTES_IN_FLIGHT / MAX_READS_IN_FLIGHT);
+      this.#estimatedBytes = Math.max(bytes, this.#estimatedBytes * DECAY, MAX_BYTES_IN_FLIGHT / MAX_UNKNOWN_READS);
       this.#lastReplyAt = performance.now();
     }
-    while (this.#next < this.#waiting.length && this.#hasRoom) {
-      this.#inFlight += 1;
-      const admit = this.#waiting[this.#next];
+    for (let read = this.#waiting[this.#next]; read && this.#hasRoom; read = this.#waiting[this.#next]) {
+      this.#count(1, read.expectedBytes);
       this.#next += 1;
-      admit?.();
+      read.admit();
     }
     // Removing the first element of a long array is slow, so this is done for many at once.
     if (this.#next > 1024) {
@@ -52,7 +59,12 @@ export class ReadWindow {
     }
   }
 
+  #count(reads: 1 | -1, expectedBytes: number | undefined): void {
+    if (expectedBytes === undefined) this.#unknownReads += reads;
+    else this.#knownBytes += reads * (expectedBytes + REPLY_OVERHEAD_BYTES);
+  }
+
   get #hasRoom(): boolean {
-    return this.#inFlight * this.#bytesPerRead < MAX_BYTES_IN_FLIGHT;
+    return this.#knownBytes + this.#unknownReads * this.#estimatedBytes < MAX_BYTES_IN_FLIGHT;
   }
 }

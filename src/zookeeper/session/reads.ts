@@ -3,7 +3,7 @@ import { toAcl } from '../acl.js';
 import type { RawAcl, RawChildren, RawNode, WithStat } from '../client.js';
 import { codeError, type ZnodeOperation } from '../errors.js';
 import type { Identity, NodeAcl, NodeChange, NodeChildren, NodeData, Stat, TreeWatch, Watch } from '../port.js';
-import type { SessionConnection } from './session-connection.js';
+import type { Send, SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
 import { toStat } from '../stat.js';
 import { watchedState } from '../watches.js';
@@ -29,16 +29,11 @@ export class Reads {
     );
   }
 
-  async exists(operation: ZnodeOperation, deadline: number): Promise<Stat | null> {
-    const { path } = operation;
-    const { code, response } = await this.#requests.send<WithStat>({
-      ...operation,
-      deadline,
-      send: (client, done) => client.exists(path, false, done),
-    });
-    if (code === NO_NODE) return null;
-    if (code !== 0 || !response) throw codeError(code, operation);
-    return toStat(response.stat);
+  exists(operation: ZnodeOperation, deadline: number): Promise<Stat | null> {
+    const { verb, path } = operation;
+    const send: Send<Partial<WithStat>> = (client, done) =>
+      client.exists(path, false, (code, response) => (code === NO_NODE ? done(0, {}) : done(code, response)));
+    return this.#requests.requireResponse({ verb, path, deadline, send }, ({ stat }) => (stat ? toStat(stat) : null));
   }
 
   children(operation: ZnodeOperation, deadline: number): Promise<NodeChildren> {

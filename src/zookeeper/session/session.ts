@@ -12,6 +12,7 @@ import type {
   NodeChange,
   NodeChildren,
   NodeData,
+  ReadOptions,
   SessionState,
   Stat,
   TransactionStep,
@@ -34,6 +35,10 @@ export interface SessionSettings extends WriteOptions {
 }
 
 type Version = { readonly version?: number };
+
+interface ReplySize<Response> extends ReadOptions {
+  readonly bytesOf: (response: Response) => number;
+}
 
 export class Session implements ZooKeeperSession {
   readonly id: string;
@@ -94,16 +99,22 @@ export class Session implements ZooKeeperSession {
     return this.#operate('read', '/', (operation, deadline) => this.#reads.listIdentities(operation, deadline));
   }
 
-  get(path: string): Promise<NodeData> {
-    return this.#read('read', path, dataBytes, (operation, deadline) => this.#reads.get(operation, deadline));
+  get(path: string, options?: ReadOptions): Promise<NodeData> {
+    return this.#read(
+      'read',
+      path,
+      { bytesOf: dataBytes, expectedBytes: options?.expectedBytes },
+      (operation, deadline) => this.#reads.get(operation, deadline),
+    );
   }
 
   exists(path: string): Promise<Stat | null> {
     return this.#operate('read', path, (operation, deadline) => this.#reads.exists(operation, deadline));
   }
 
-  children(path: string): Promise<NodeChildren> {
-    return this.#read('list the children of', path, nameBytes, (operation, deadline) =>
+  children(path: string, options?: ReadOptions): Promise<NodeChildren> {
+    const size = { bytesOf: nameBytes, expectedBytes: options?.expectedBytes };
+    return this.#read('list the children of', path, size, (operation, deadline) =>
       this.#reads.children(operation, deadline),
     );
   }
@@ -121,13 +132,13 @@ export class Session implements ZooKeeperSession {
     { isExpected = false }: { readonly isExpected?: boolean } = {},
   ): Promise<{ readonly node: NodeData | null; readonly watch: Watch }> {
     const bytesOf = ({ node }: { readonly node: NodeData | null }): number => (node ? dataBytes(node) : 0);
-    return this.#read('watch', path, bytesOf, (operation, deadline) =>
+    return this.#read('watch', path, { bytesOf }, (operation, deadline) =>
       this.#reads.watchNode(operation, deadline, isExpected),
     );
   }
 
   watchChildren(path: string): Promise<NodeChildren & { readonly watch: Watch }> {
-    return this.#read('watch', path, nameBytes, (operation, deadline) =>
+    return this.#read('watch', path, { bytesOf: nameBytes }, (operation, deadline) =>
       this.#reads.watchChildren(operation, deadline),
     );
   }
@@ -199,11 +210,11 @@ export class Session implements ZooKeeperSession {
   #read<T>(
     verb: string,
     path: string,
-    bytesOf: (response: NoInfer<T>) => number,
+    { bytesOf, expectedBytes }: ReplySize<NoInfer<T>>,
     work: (operation: ZnodeOperation, deadline: number) => Promise<T>,
   ): Promise<T> {
     return this.#operate(verb, path, async (operation, deadline) => {
-      const turn = this.#window.enter();
+      const turn = this.#window.enter(expectedBytes);
       if (turn) await turn;
       let bytes: number | undefined;
       try {
@@ -217,7 +228,7 @@ export class Session implements ZooKeeperSession {
         if (hasReason(error, 'no-node', 'no-auth')) bytes = 0;
         throw error;
       } finally {
-        this.#window.leave(bytes);
+        this.#window.leave(bytes, expectedBytes);
       }
     });
   }

@@ -71,13 +71,39 @@ def import_(file, root):
         finish(windowed(nodes, create))
 
 
-def rm(root):
+def list_levels(root):
+    """The paths of each level from the root."""
     levels_down = [[root]]
     while levels_down[-1]:
         found = windowed(levels_down[-1], client.get_children_async)
         levels_down.append([join(path, name) for path, names in found for name in names])
-    for level in reversed(levels_down):
+    return levels_down
+
+
+def rm(root):
+    for level in reversed(list_levels(root)):
         finish(windowed(level, client.delete_async))
+
+
+def find(root, text):
+    for level in list_levels(root):
+        for path in level:
+            if text in path.rpartition("/")[2]:
+                print(path)
+
+
+def du(root):
+    total = 0
+    level = [root]
+    while level:
+        parents = []
+        for path, stat in windowed(level, client.exists_async):
+            total += stat.dataLength
+            if stat.numChildren > 0:
+                parents.append(path)
+        listed = windowed(parents, client.get_children_async)
+        level = [join(path, name) for path, names in listed for name in names]
+    print(total)
 
 
 def cp(source, target):
@@ -88,7 +114,7 @@ def cp(source, target):
 
 client.start()
 try:
-    {"export": export, "import": import_, "rm": rm, "cp": cp}[operation](*arguments)
+    {"export": export, "import": import_, "rm": rm, "cp": cp, "find": find, "du": du}[operation](*arguments)
 finally:
     client.stop()
     client.close()

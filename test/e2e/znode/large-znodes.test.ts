@@ -1,7 +1,8 @@
 /** Reading many large znodes does not harm the server. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { isSoak } from '../../support/run/long-forms.js';
+import { openSlowLink } from '../../support/slow-link.js';
 import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -20,5 +21,19 @@ it('a server with the default heap survives a walk through small znodes followed
     const { exitCode, stderr } = await zkd([...command.split(' '), '--cluster', name, '--timeout', '60s']);
     expect(exitCode, `${command}: ${stderr}`).toBe(0);
   }
+  const link = await openSlowLink(parseConnectString(cluster.connect).servers[0]?.port ?? 0, 50);
+  onTestFinished(() => link.close());
+  const distant = await zkd([
+    'znode',
+    'find',
+    '/t',
+    '--data',
+    '^y',
+    '--connect',
+    `127.0.0.1:${link.port}`,
+    '--timeout',
+    '60s',
+  ]);
+  expect([distant.exitCode, distant.stdout.trim().split('\n').length], distant.stderr).toEqual([0, 64]);
   expect(await docker('logs', `zkd-${name}-1`)).not.toContain('OutOfMemoryError');
 });

@@ -3,6 +3,7 @@ import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';
 import { removeTree } from '../../../src/znodes/tree/remove-tree.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
+import { VirtualLink } from '../../support/virtual-link.js';
 
 const READ_ONLY = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }] as const;
 
@@ -17,17 +18,18 @@ test('counts the nodes that would be removed', async () => {
   expect(await planTreeRemoval(session, '/t')).toEqual({ nodes: 5, ephemerals: 1 });
 });
 
-test('removes a tree from the leaves up, in batches, with at most 64 requests in flight', async () => {
+test('removes a tree from the leaves up, in batches, with at most 64 requests in flight next to the server', async () => {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   server.putAll(Array.from({ length: 5000 }, (_, index) => `/t/d${index % 5}/n${index}`));
   server.put('/u');
   const progress: number[] = [];
-  expect(await removeTree(session, '/t', { onProgress: (removed) => progress.push(removed) })).toEqual({
+  const link = new VirtualLink(session, 0);
+  expect(await link.run(removeTree(link.session, '/t', { onProgress: (removed) => progress.push(removed) }))).toEqual({
     removed: 5006,
   });
   expect(left(server)).toEqual(['/u']);
-  expect(server.maxInFlight).toBe(64);
+  expect(link.maxInFlight).toBe(64);
   expect(server.requests.length).toBeLessThan(5000 / 20 + 6 * 4);
   expect([progress[0], progress.at(-1), progress.length]).toEqual([1, 5006, 5006]);
 });

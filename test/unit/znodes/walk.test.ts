@@ -109,25 +109,6 @@ describe('a walk', () => {
 });
 
 describe('reading ahead', () => {
-  const shapes = {
-    flat: Array.from({ length: 2000 }, (_, index) => `/t/n${index}`),
-    'two levels': Array.from({ length: 2000 }, (_, index) => `/t/d${index % 40}/n${index}`),
-    'many small ones': Array.from({ length: 2000 }, (_, index) => `/t/d${Math.floor(index / 2)}/n${index}`),
-    binary: Array.from({ length: 1023 }, (_, index) => `/t/${(index + 1).toString(2).replaceAll(/\B/g, '/')}`),
-  };
-  test.each(Object.entries(shapes))('has exactly 64 requests in flight, in a tree that is %s', async (_, all) => {
-    const server = new FakeZooKeeper();
-    server.putAll(all);
-    let busy = 0;
-    server.onRequest = () => {
-      if (server.inFlight > 16) busy += 1;
-    };
-    const nodes = await walked(server, '/t');
-    expect(nodes).toHaveLength(server.tree.paths.filter((path) => path.startsWith('/t')).length);
-    expect(server.maxInFlight).toBe(64);
-    expect(busy).toBeGreaterThan(nodes.length / 2);
-  });
-
   test('stops at its limit while the consumer takes nothing', async () => {
     const server = new FakeZooKeeper();
     server.putAll(Array.from({ length: 3000 }, (_, index) => `/t/n${index}`));

@@ -11,10 +11,13 @@ import { Unavailable } from '../../../servers/access/index.js';
 import {
   findListingWarning,
   formatServer,
+  observeWalks,
   parseConnectString,
   type Address,
   type ServerAddress,
   type ServerProbe,
+  type WalkObserver,
+  type ZooKeeperSession,
 } from '../../../zookeeper/index.js';
 import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
@@ -35,8 +38,8 @@ export interface DoctorRequest extends InspectorOptions {
   readonly connection: Connection;
   /** Set if zkd manages the ensemble. */
   readonly own: (Pick<ActionContext, 'engine'> & { readonly name: string }) | undefined;
-  /** Reports the progress of reading the whole tree. If it is undefined, the tree is not read. */
-  readonly onTreeProgress: ((nodes: number) => void) | undefined;
+  /** Observes the walk of the whole tree. If it is undefined, the tree is not read. */
+  readonly treeObserver: WalkObserver | undefined;
   readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
@@ -161,11 +164,13 @@ function examineMembers(
 
 /** Reads the whole tree through one server, if that was requested. Warns if it cannot be read. */
 async function examineTree(address: Address | undefined, request: DoctorRequest): Promise<TreeFacts | undefined> {
-  const { connection, signal, onTreeProgress } = request;
-  if (!onTreeProgress) return undefined;
-  const tree =
-    address &&
-    (await connection.withProbeSession(address, { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
+  const { connection, signal, treeObserver } = request;
+  if (!treeObserver) return undefined;
+  const survey = (session: ZooKeeperSession): Promise<TreeFacts> => {
+    observeWalks(session, treeObserver);
+    return surveyTree(session, signal);
+  };
+  const tree = address && (await connection.withProbeSession(address, { signal }, survey));
   if (!tree) request.warn('The tree cannot be read: run "zkd znode du /" to see why');
   return tree;
 }

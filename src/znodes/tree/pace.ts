@@ -1,0 +1,65 @@
+/**
+ * Decides how many requests of a bulk job are in flight. A fixed number of them may wait in the server. Those that are
+ * on the link cost the server nothing, so they come on top.
+ *
+ * The fastest reply so far shows the round-trip time of the link. Multiplied by the rate of the replies, it gives the
+ * number of requests on the link. If the server slows down, that rate falls, and the limit falls with it.
+ */
+
+/** The number of concurrent requests next to a server. A higher number was not faster with ZooKeeper 3.8 and 3.9. */
+export const CONCURRENCY = 64;
+/** The number of requests on the link, at most. It bounds the memory of a job. */
+const MAX_ON_LINK = 2048;
+/** The part of a round trip that is attributed to the server and to zkd, and not to the link. */
+const LOCAL_ROUND_TRIP_MS = 2;
+/** How much slower than the fastest reply the others may be on average, because the delay of a real link varies. */
+const JITTER_FACTOR = 1.25;
+/** With this many requests on the link, filling it matters more than saving requests. */
+const MIN_ON_LONG_LINK = 16;
+
+export class Pace {
+  #inFlight = 0;
+  #onLink = 0;
+  #fastestMs = Infinity;
+  #roundStartedAt = performance.now();
+  #repliesInRound = 0;
+
+  /** The number of requests that may be in flight. */
+  get limit(): number {
+    return CONCURRENCY + this.#onLink;
+  }
+
+  /** The number of requests that may start now. */
+  get room(): number {
+    return this.limit - this.#inFlight;
+  }
+
+  /** Whether the link, and not the server, limits a job with a fixed number of requests. */
+  get isLinkLong(): boolean {
+    return this.#onLink >= MIN_ON_LONG_LINK;
+  }
+
+  /** Records that requests were sent together. Call the returned function when all of them have their replies. */
+  start(requests: number): () => void {
+    const startedAt = performance.now();
+    this.#inFlight += requests;
+    return () => this.#finish(requests, startedAt);
+  }
+
+  #finish(requests: number, startedAt: number): void {
+    const now = performance.now();
+    this.#inFlight -= requests;
+    this.#repliesInRound += requests;
+    this.#fastestMs = Math.min(this.#fastestMs, now - startedAt);
+    // A round ends with the first reply to a request that was sent during it.
+    if (startedAt >= this.#roundStartedAt) this.#endRound(now);
+  }
+
+  #endRound(now: number): void {
+    const linkMs = this.#fastestMs - LOCAL_ROUND_TRIP_MS;
+    const onLink = linkMs > 0 ? (this.#repliesInRound * linkMs) / (now - this.#roundStartedAt) : 0;
+    this.#onLink = Math.min(Math.floor(onLink * JITTER_FACTOR), MAX_ON_LINK);
+    this.#roundStartedAt = now;
+    this.#repliesInRound = 0;
+  }
+}
