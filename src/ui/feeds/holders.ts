@@ -1,10 +1,9 @@
 /** The feeds for locks, elections and sessions. */
 import { loadInspection } from '../../services/recipes/index.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
-import { countServerZnodes, type ConnectedSession } from '../../servers/connection/index.js';
 import { reportSessions } from '../../servers/sessions/index.js';
-import { checkPath, isScanSlow } from '../../zookeeper/index.js';
-import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
+import { poll, type FeedContext } from './feed.js';
+import { countTree, followSearch, rootOf } from './large-tree.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The overview searches for deadlocks by itself only in a tree of at most this many znodes. */
@@ -13,16 +12,9 @@ const MIN_SEARCH_INTERVAL_MS = 15_000;
 /** Limits the searches of the overview to 100 znodes per second on average. */
 const SEARCH_INTERVAL_PER_NODE_MS = 10;
 
-/** Counts the znodes that a search would read. Returns null for a chroot in a tree that takes long to scan. */
-async function countWithoutSlowScan(connected: ConnectedSession, signal: AbortSignal): Promise<number | null> {
-  const serverZnodes = await countServerZnodes(connected, signal);
-  if (connected.session.chroot === null) return serverZnodes;
-  return serverZnodes === null || isScanSlow(serverZnodes) ? null : connected.session.countBelow('/');
-}
-
-async function readLocks(root: string, { openLookup }: FeedContext) {
+async function readLocks(root: string, { openLookup }: FeedContext, onVisit?: () => void) {
   const { reportLocks, buildWaitGraph } = await loadInspection();
-  const found = await reportLocks(await openLookup(), root);
+  const found = await reportLocks(await openLookup(), root, onVisit);
   return { locks: found, deadlocks: buildWaitGraph(found).deadlocks };
 }
 
@@ -33,10 +25,10 @@ async function readLocks(root: string, { openLookup }: FeedContext) {
 export const deadlocks = {
   command: () => cmd`zkd lock graph /`,
   async *follow(argument: string, context: FeedContext) {
-    const { monitor, openLookup, signal } = context;
+    const { monitor, signal } = context;
     await monitor.status.read(signal);
     for (;;) {
-      const nodeCount = await countWithoutSlowScan(await openLookup(), signal);
+      const nodeCount = await countTree(context);
       const isLarge = nodeCount === null || nodeCount > MAX_SEARCHED_NODES;
       if (isLarge && argument !== 'requested') {
         yield { nodeCount, search: null };
@@ -54,19 +46,19 @@ export const deadlocks = {
 };
 
 export const locks = {
-  command: (root: string) => cmd`zkd lock ls ${root}`,
-  follow: (root: string, context: FeedContext) =>
-    pollOnTreeChange(checkPath(root), () => readLocks(root, context), context),
+  command: (argument: string) => cmd`zkd lock ls ${rootOf(argument)}`,
+  follow: (argument: string, context: FeedContext) =>
+    followSearch(argument, (root, onVisit) => readLocks(root, context, onVisit), context),
 };
 
 export const leaders = {
-  command: (root: string) => cmd`zkd leader ls ${root}`,
-  follow(root: string, context: FeedContext) {
-    const read = async () => {
+  command: (argument: string) => cmd`zkd leader ls ${rootOf(argument)}`,
+  follow(argument: string, context: FeedContext) {
+    const read = async (root: string, onVisit: () => void) => {
       const { reportElections } = await loadInspection();
-      return reportElections(await context.openLookup(), root);
+      return reportElections(await context.openLookup(), root, onVisit);
     };
-    return pollOnTreeChange(checkPath(root), read, context);
+    return followSearch(argument, read, context);
   },
 };
 

@@ -4,30 +4,51 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { findNodes, type FindQuery } from '../../znodes/index.js';
 import { parseNameSearch, toPattern } from '../search-text.js';
 import type { FeedContext } from './feed.js';
+import { reportWhile } from './large-tree.js';
 
 const MAX_RESULTS = 200;
 
-async function findPaths(
-  query: FindQuery,
-  isMatch: (path: string) => boolean,
-  context: FeedContext,
-): Promise<string[]> {
-  const { session, warn } = await context.openLookup();
+interface SearchResult {
+  readonly paths: readonly string[];
+  /** How the search differs from the command that is shown with it. */
+  readonly difference: string | null;
+  /** The number of znodes that were read so far, or null if the search has ended. */
+  readonly nodesSoFar: number | null;
+}
+
+interface Search extends Pick<SearchResult, 'difference'> {
+  readonly query: FindQuery;
+  readonly isMatch: (path: string) => boolean;
+}
+
+/** Yields the matches so far while the search runs, and all of them at its end. */
+async function* findPaths(
+  { query, isMatch, difference }: Search,
+  { openLookup, signal }: FeedContext,
+): AsyncGenerator<SearchResult, void, undefined> {
+  const { session, warn } = await openLookup();
   const paths: string[] = [];
-  try {
-    for await (const { path } of findNodes(session, '/', query, { signal: context.signal })) {
-      if (!isMatch(path)) continue;
-      if (paths.length === MAX_RESULTS) {
-        warn(`Only the first ${MAX_RESULTS} matches are shown`);
-        break;
+  let nodesSoFar = 0;
+  const onVisit = (): void => {
+    nodesSoFar += 1;
+  };
+  /** Collects the matches, and returns a warning if there may be more. */
+  const collect = async (): Promise<string | undefined> => {
+    try {
+      for await (const { path } of findNodes(session, '/', query, { signal, onVisit })) {
+        if (!isMatch(path)) continue;
+        if (paths.length === MAX_RESULTS) return `Only the first ${MAX_RESULTS} matches are shown`;
+        paths.push(path);
       }
-      paths.push(path);
+      return undefined;
+    } catch (error) {
+      if (!hasCode(error, 'partial')) throw error;
+      return messageOf(error);
     }
-  } catch (error) {
-    if (!hasCode(error, 'partial')) throw error;
-    warn(messageOf(error));
-  }
-  return paths;
+  };
+  const warning = yield* reportWhile(collect(), () => ({ paths, difference, nodesSoFar }));
+  if (warning !== undefined) warn(warning);
+  yield { paths, difference, nodesSoFar: null };
 }
 
 export const findName = {
@@ -35,21 +56,21 @@ export const findName = {
     const { lastName, decodesNames } = parseNameSearch(text);
     return cmd`zkd znode find / --name ${toPattern(lastName)} ${decodesNames ? ['--decode'] : []}`;
   },
-  async *follow(text: string, context: FeedContext) {
+  follow(text: string, context: FeedContext) {
     const { lastName, decodesNames, isPath, matchesPath } = parseNameSearch(text);
-    const paths = await findPaths({ name: new RegExp(toPattern(lastName), 'u'), decodesNames }, matchesPath, context);
+    const query = { name: new RegExp(toPattern(lastName), 'u'), decodesNames };
     const difference = isPath
       ? `The command cannot match paths, so it lists each name that contains “${lastName}”.`
       : null;
-    yield { paths, difference };
+    return findPaths({ query, isMatch: matchesPath, difference }, context);
   },
 };
 
 export const findData = {
   command: (text: string) => cmd`zkd znode find / --data ${toPattern(text)}`,
-  async *follow(text: string, context: FeedContext) {
-    const paths = await findPaths({ data: new RegExp(toPattern(text), 'u') }, () => true, context);
+  follow(text: string, context: FeedContext) {
+    const query = { data: new RegExp(toPattern(text), 'u') };
     const difference = context.showsSecrets ? null : 'Hidden data is not searched here, but the command searches it.';
-    yield { paths, difference };
+    return findPaths({ query, isMatch: () => true, difference }, context);
   },
 };

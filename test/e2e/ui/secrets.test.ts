@@ -72,20 +72,23 @@ beforeAll(async () => {
   await put('/gone', '');
 });
 
+const isInProgress = (data: unknown): boolean => /"nodesSoFar":\d|"state":"running","nodes"/.test(JSON.stringify(data));
+
 async function serve(...flags: string[]) {
   const args = ['ui', '--cluster', cluster.name, '--registry', '/vault/registry', ...flags];
   const url = await startUi(args, { ZKD_AUTH: `digest:${CREDENTIAL}` });
   const headers = { authorization: url.hash.replace('#token=', 'Bearer ') };
   const post = (action: string, body: object) =>
     fetch(new URL(`/api/${action}`, url), { method: 'POST', headers, body: JSON.stringify(body) });
-  /** Returns the first data of each feed. */
+  /** Returns the first complete data of each feed. */
   const read = async (keys: readonly string[]): Promise<Map<string, Update>> => {
     const input = Readable.from((await post('tab', {})).body ?? []);
     const updates = new Map<string, Update>();
     for await (const line of createInterface({ input })) {
       const message = JSON.parse(line || '{}') as Partial<Greeting & Update>;
       if (message.tab !== undefined) await post('subscribe', { tab: message.tab, keys });
-      if (message.key !== undefined && 'data' in message) updates.set(message.key, message as Update);
+      if (message.key !== undefined && 'data' in message && !isInProgress(message.data))
+        updates.set(message.key, message as Update);
       if (updates.size === keys.length) break;
     }
     input.destroy();

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createNode } from '../../../src/znodes/index.js';
-import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { createNode, removeTree } from '../../../src/znodes/index.js';
+import { OPEN_ACL, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import {
@@ -150,6 +150,32 @@ itInSoak('the overview searches a large tree for deadlocks only on request', asy
   await see(page, /not searched\s+A search reads all 5,\d+ znodes/);
   await press(page, 'Search now');
   await see(page, 'none found');
+});
+
+it('the views of locks and sessions search a large tree only on request, and follow a small part of it', async () => {
+  const other = await connect();
+  const folders = Array.from({ length: 21 }, (_, number) => `/huge/${number}`);
+  onTestFinished(async () => {
+    await other.close();
+    await removeTree(session, '/huge');
+  });
+  for (const folder of folders) {
+    await put(folder);
+    const paths = Array.from({ length: 1000 }, (_, number) => `${folder}/${number}`);
+    await session.transact(paths.map((path) => ({ kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL })));
+  }
+  await joinQueue(other, '/huge/jobs/nightly', 'billing');
+  const page = await open('sessions');
+  await see(page, /has not checked which of these znodes[^]*\/huge\/jobs\/nightly/);
+  await page.getByRole('link', { name: 'locks or leaders' }).click();
+  await see(page, /not searched\s+A search reads all 2\d,\d+ znodes/);
+  await page.getByRole('button', { name: 'Search now' }).first().click();
+  await see(page, /not live[^]*\/huge\/jobs\/nightly/);
+  await expectAccessible(page);
+  await page.evaluate("location.hash = '#/locks?path=/huge/jobs'");
+  await see(page, 'No elections were found');
+  await joinQueue(other, '/huge/jobs/weekly', 'billing');
+  await see(page, '/huge/jobs/weekly');
 });
 
 itInSoak('the overview names the server for which the doctor has skipped checks, until it responds again', async () => {

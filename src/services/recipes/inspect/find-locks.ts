@@ -10,13 +10,15 @@ import { parseContenderName } from './layouts.js';
 import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
 import { compare } from '../../../runtime/compare.js';
 
-/** How many locks to read at once. Reading one lock already sends many parallel requests. */
-const LOCK_CONCURRENCY = 4;
+/** How many locks to read at once. Each takes several round trips, and the session limits the reads in flight. */
+const LOCK_CONCURRENCY = 32;
 const LOCK_RECIPE_PATTERN = /-(lock|mutex|read-write|semaphore)$/;
 
 export interface FindRequest {
   readonly root: string;
   readonly signal: AbortSignal;
+  /** Called for each znode that the search reads. */
+  readonly onVisit?: () => void;
 }
 
 export interface FoundStates<State> {
@@ -59,10 +61,11 @@ function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>
 
 async function findStates<State extends { readonly recipe: string; readonly path: string }>(
   session: ZooKeeperSession,
-  { root, signal }: FindRequest,
+  request: FindRequest,
   inspect: (path: string) => Promise<State[]>,
 ): Promise<FoundStates<State>> {
-  const { paths, denied } = await findPaths(session, root, signal);
+  const { root, signal } = request;
+  const { paths, denied } = await findPaths(session, request);
   const states: State[] = [];
   await forEachConcurrently(paths, LOCK_CONCURRENCY, async (path) => {
     signal.throwIfAborted();
@@ -91,8 +94,7 @@ async function omitConfiguration(session: ZooKeeperSession, start: string, paths
 /** Finds the paths that may be locks or elections, mainly those with a child that is named like a contender. */
 async function findPaths(
   session: ZooKeeperSession,
-  root: string,
-  signal: AbortSignal,
+  { root, signal, onVisit }: FindRequest,
 ): Promise<{ readonly paths: string[]; readonly denied: string[] }> {
   const paths = new Set<string>();
   /** The nodes that have a child `leases`, as Curator's semaphores do. */
@@ -100,6 +102,7 @@ async function findPaths(
   const denied: string[] = [];
   const skip = (path: string): boolean => path === '/zookeeper' || path === '/zkd';
   for await (const { path, isDenied } of walk(session, root, { skip, signal })) {
+    onVisit?.();
     if (isDenied) denied.push(path);
     if (looksLikeLeader(`${session.chroot ?? ''}${path}`)) paths.add(path);
     const contenderName = parseContenderName(nodeName(path));

@@ -33,14 +33,9 @@ function reportDenied({ warn, onPartial }: LookupContext, denied: readonly strin
   if (denied.length > 0) onPartial();
 }
 
-async function findLocksBelow(lookup: LookupContext, root: string) {
-  const { states, denied } = await findLocks(lookup.session, { root, signal: lookup.signal });
+export async function reportLocks(lookup: LookupContext, root: string, onVisit?: () => void) {
+  const { states, denied } = await findLocks(lookup.session, { root, signal: lookup.signal, onVisit });
   reportDenied(lookup, denied, 'locks');
-  return states;
-}
-
-export async function reportLocks(lookup: LookupContext, root: string) {
-  const states = await findLocksBelow(lookup, root);
   const contenders = states.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
   const ownerOf = await lookUpOwners(lookup, contenders);
   return states.map((state) => addLockOwners(state, ownerOf));
@@ -73,8 +68,8 @@ export async function reportGraph(lookup: LookupContext, root: string): Promise<
   return { ...graph, owners };
 }
 
-export async function reportElections(lookup: LookupContext, root: string) {
-  const { states, denied } = await findElections(lookup.session, { root, signal: lookup.signal });
+export async function reportElections(lookup: LookupContext, root: string, onVisit?: () => void) {
+  const { states, denied } = await findElections(lookup.session, { root, signal: lookup.signal, onVisit });
   reportDenied(lookup, denied, 'elections');
   const contenders = states.flatMap(({ leader, candidates }) => [leader, ...candidates]);
   const ownerOf = await lookUpOwners(lookup, contenders);

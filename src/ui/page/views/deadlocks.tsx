@@ -5,6 +5,7 @@ import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';
 import { Badge, Card, formatTime } from '../components.js';
 import { useFeed } from '../live.js';
+import { NotSearched } from './tree-search.js';
 import { DeadlockAlerts } from './wait-graph.js';
 
 function SearchResult({ time, lockCount, locks, deadlocks }: NonNullable<DataOf<'deadlocks'>['search']>) {
@@ -21,16 +22,15 @@ function SearchResult({ time, lockCount, locks, deadlocks }: NonNullable<DataOf<
 
 export function DeadlocksCard() {
   const [isRequested, setRequested] = useState(false);
-  const renderLargeTree = (nodeCount: number | null) => (
-    <p class="summary">
-      <Badge>not searched</Badge> A search reads{' '}
-      {nodeCount === null ? 'the whole tree' : `all ${nodeCount.toLocaleString('en')} znodes`}.{' '}
-      <button onClick={() => setRequested(true)}>Search now</button>
-    </p>
-  );
   return (
     <Card title="Deadlocks" feed={useFeed('deadlocks', isRequested ? 'requested' : '')}>
-      {({ search, nodeCount }) => (search ? <SearchResult {...search} /> : renderLargeTree(nodeCount))}
+      {({ search, nodeCount }) =>
+        search ? (
+          <SearchResult {...search} />
+        ) : (
+          <NotSearched nodeCount={nodeCount} onRequest={() => setRequested(true)} />
+        )
+      }
     </Card>
   );
 }

@@ -3,7 +3,6 @@ import type { Contender, ElectionState, LockState } from '../../../services/reci
 import { describeOwner } from '../../../cli/render/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
-import { useFeed } from '../live.js';
 import {
   Badge,
   Card,
@@ -16,6 +15,7 @@ import {
   useTruncatedList,
 } from '../components.js';
 import type { Column } from '../table.js';
+import { foundIn, SearchOutcome, useTreeSearch } from './tree-search.js';
 import { WaitGraph } from './wait-graph.js';
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {
@@ -78,52 +78,60 @@ const queueColumn = <Row,>(queueOf: (row: Row) => readonly Contender[]): Column<
   render: (row) => <Queue contenders={queueOf(row)} />,
 });
 
+const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (
+  <Table<LockState>
+    rows={locks}
+    empty={<Empty command="zkd lock run /locks/demo -- sleep 60">No locks were found. To acquire one, run:</Empty>}
+    keyOf={({ path, recipe }) => `${path} ${recipe}`}
+    columns={{
+      Lock: PATH_COLUMN,
+      'Held by': holdersColumn(({ holders }) => holders),
+      Waiting: queueColumn(({ waiters }) => waiters),
+    }}
+  />
+);
+
+const ElectionTable = ({ elections }: { readonly elections: readonly ElectionState[] }) => (
+  <Table<ElectionState>
+    rows={elections}
+    empty={
+      <Empty command="zkd leader run /leaders/demo -- sleep 60">No elections were found. To start one, run:</Empty>
+    }
+    keyOf={({ path, recipe }) => `${path} ${recipe}`}
+    columns={{
+      Election: PATH_COLUMN,
+      'Led by': holdersColumn(({ leader }) => (leader ? [leader] : [])),
+      Candidates: queueColumn(({ candidates }) => candidates),
+    }}
+  />
+);
+
 export function Locks({ query: { path } }: { readonly query: Query }) {
-  const locks = useFeed('locks', path ?? '/');
-  const leaders = useFeed('leaders', path ?? '/');
+  const locks = useTreeSearch('locks', path ?? '/');
+  const leaders = useTreeSearch('leaders', path ?? '/');
+  const found = foundIn(locks.feed.data);
+  const graphCommand = locks.feed.command?.replace('lock ls', 'lock graph') ?? '';
+  const isNoLock = (election: ElectionState): boolean => !found?.locks.some((lock) => lock.path === election.path);
   return (
     <div class="stack queues">
       <Filter view="locks" text={path} />
-      {locks.data?.locks.some(({ waiters }) => waiters.length > 0) && (
-        <Card
-          title="Who waits for whom"
-          feed={{ ...locks, warnings: [], command: locks.command?.replace('lock ls', 'lock graph') ?? '' }}
-        >
+      {found?.locks.some(({ waiters }) => waiters.length > 0) && (
+        <Card title="Who waits for whom" feed={{ ...locks.feed, data: found, warnings: [], command: graphCommand }}>
           {(data) => <WaitGraph {...data} />}
         </Card>
       )}
-      <Card title="Locks" feed={locks}>
-        {(data) => (
-          <Table<LockState>
-            rows={data.locks}
-            empty={
-              <Empty command="zkd lock run /locks/demo -- sleep 60">No locks were found. To acquire one, run:</Empty>
-            }
-            keyOf={({ path, recipe }) => `${path} ${recipe}`}
-            columns={{
-              Lock: PATH_COLUMN,
-              'Held by': holdersColumn(({ holders }) => holders),
-              Waiting: queueColumn(({ waiters }) => waiters),
-            }}
-          />
+      <Card title="Locks" feed={locks.feed}>
+        {(search) => (
+          <SearchOutcome search={search} onRequest={locks.request}>
+            {(data) => <LockTable locks={data.locks} />}
+          </SearchOutcome>
         )}
       </Card>
-      <Card title="Leaders" feed={leaders}>
-        {(elections) => (
-          <Table<ElectionState>
-            rows={elections.filter((election) => !locks.data?.locks.some((lock) => lock.path === election.path))}
-            empty={
-              <Empty command="zkd leader run /leaders/demo -- sleep 60">
-                No elections were found. To start one, run:
-              </Empty>
-            }
-            keyOf={({ path, recipe }) => `${path} ${recipe}`}
-            columns={{
-              Election: PATH_COLUMN,
-              'Led by': holdersColumn(({ leader }) => (leader ? [leader] : [])),
-              Candidates: queueColumn(({ candidates }) => candidates),
-            }}
-          />
+      <Card title="Leaders" feed={leaders.feed}>
+        {(search) => (
+          <SearchOutcome search={search} onRequest={leaders.request}>
+            {(elections) => <ElectionTable elections={elections.filter(isNoLock)} />}
+          </SearchOutcome>
         )}
       </Card>
     </div>

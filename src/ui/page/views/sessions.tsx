@@ -1,6 +1,6 @@
 /** The view of sessions, each with its container and its ephemeral znodes. The web UI's own sessions are left out. */
 import { describeOwner } from '../../../cli/render/owner.js';
-import type { Contender } from '../../../services/recipes/index.js';
+import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { urlDecodePath } from '../../../runtime/text/url-decode.js';
 import type { DataOf } from '../../protocol.js';
@@ -19,13 +19,12 @@ import {
   useTruncatedList,
   type Tone,
 } from '../components.js';
+import { foundIn } from './tree-search.js';
 
 /** The role of each contender in its lock or election, by the path of its znode. */
 type Roles = ReadonlyMap<string, { readonly label: string; readonly tone: Tone; readonly path: string }>;
 
-function useRoles(): Roles {
-  const locks = useFeed('locks', '/').data?.locks ?? [];
-  const elections = useFeed('leaders', '/').data ?? [];
+function rolesIn(locks: readonly LockState[], elections: readonly ElectionState[]): Roles {
   const toEntries = (contenders: readonly Contender[], label: string, tone: Tone, path: string) =>
     contenders.map(({ node }) => [node, { label, tone, path }] as const);
   const lockRoles = locks.flatMap(({ path, holders, waiters }) => [
@@ -92,7 +91,9 @@ const renderOwnerCell = ({ owner, containerGone }: Session) => (
 );
 
 export function Sessions({ query: { id, container } }: { readonly query: Query }) {
-  const roles = useRoles();
+  const locks = useFeed('locks', '/').data;
+  const leaders = useFeed('leaders', '/').data;
+  const roles = rolesIn(foundIn(locks)?.locks ?? [], foundIn(leaders) ?? []);
   const isSelected = (session: Session): boolean => {
     const matchesId = id === undefined || id === session.id;
     const matchesContainer = container === undefined || container === session.owner.container?.name;
@@ -101,6 +102,12 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
   return (
     <>
       <Filter view="sessions" text={id ?? container} />
+      {locks?.state === 'skipped' && (
+        <p class="view-filter">
+          The tree is large, so zkd has not checked which of these znodes are{' '}
+          <a href={linkTo('locks')}>locks or leaders</a>.
+        </p>
+      )}
       <Card title="Sessions" feed={useFeed('sessions')}>
         {(all) => (
           <Table<Session>

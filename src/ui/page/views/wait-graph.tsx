@@ -11,7 +11,7 @@ import { linkTo } from '../address.js';
 import { Alert, useTruncatedList } from '../components.js';
 import { groupByHolders, layOutArrows, type Arrow, type GraphRow } from './wait-graph-layout.js';
 
-type Locks = DataOf<'locks'>;
+type Locks = Extract<DataOf<'locks'>, { state: 'found' }>['found'];
 
 const MAX_ROWS = 12;
 const MAX_BOXES = 30;

@@ -4,17 +4,23 @@ import { ErrorBoundary } from '../error-boundary.js';
 import { useFeed } from '../live.js';
 import { Card, Empty, pathColumn, Table } from '../components.js';
 import { Tree } from './tree.js';
+import { Searching } from './tree-search.js';
 import { Znode } from './znode.js';
 
 function SearchResults({ text, inData }: { readonly text: string; readonly inData: boolean }) {
   return (
     <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', text)}>
-      {({ paths, difference }) => (
+      {({ paths, difference, nodesSoFar }) => (
         <>
+          {nodesSoFar !== null && <Searching nodes={nodesSoFar} />}
           <Table<string>
             rows={paths}
             columns={{ Path: pathColumn((path) => path) }}
-            empty={<Empty>Nothing was found. Try a shorter search term.</Empty>}
+            empty={
+              <Empty>
+                {nodesSoFar === null ? 'Nothing was found. Try a shorter search term.' : 'There is no match yet.'}
+              </Empty>
+            }
           />
           {difference && <p class="summary faint">{difference}</p>}
         </>

@@ -1,0 +1,61 @@
+/** Shows a search of the tree, which in a large tree starts only if the user asks. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { TreeSearch } from '../../feeds/large-tree.js';
+import { Badge, formatTime } from '../components.js';
+import { useFeed, type FeedState } from '../live.js';
+
+type SearchFeedName = 'locks' | 'leaders';
+
+/** Subscribes to a search below a path. Each call of `request` starts a new search. */
+export function useTreeSearch<Name extends SearchFeedName>(
+  name: Name,
+  path: string,
+): { readonly feed: FeedState<Name>; readonly request: () => void } {
+  const [requests, setRequests] = useState({ path, count: 0 });
+  const count = requests.path === path ? requests.count : 0;
+  const feed = useFeed(name, count === 0 ? path : `${count} ${path}`);
+  return { feed, request: () => setRequests({ path, count: count + 1 }) };
+}
+
+export const foundIn = <Found,>(search: TreeSearch<Found> | undefined): Found | undefined =>
+  search?.state === 'found' ? search.found : undefined;
+
+interface RequestProps {
+  readonly onRequest: () => void;
+}
+
+export const NotSearched = ({ nodeCount, onRequest }: RequestProps & { readonly nodeCount: number | null }) => (
+  <p class="summary">
+    <Badge>not searched</Badge> A search reads{' '}
+    {nodeCount === null ? 'the whole tree' : `all ${nodeCount.toLocaleString('en')} znodes`}.{' '}
+    <button onClick={onRequest}>Search now</button>
+  </p>
+);
+
+export const Searching = ({ nodes }: { readonly nodes: number }) => (
+  <p class="summary">
+    <Badge>searching</Badge> zkd has read {nodes.toLocaleString('en')} znodes so far.
+  </p>
+);
+
+interface SearchOutcomeProps<Found> extends RequestProps {
+  readonly search: TreeSearch<Found>;
+  readonly children: (found: Found) => ComponentChildren;
+}
+
+export function SearchOutcome<Found>({ search, onRequest, children }: SearchOutcomeProps<Found>) {
+  if (search.state === 'skipped') return <NotSearched nodeCount={search.nodeCount} onRequest={onRequest} />;
+  if (search.state === 'running') return <Searching nodes={search.nodes} />;
+  return (
+    <>
+      {search.endedAt !== null && (
+        <p class="summary">
+          <Badge tone="warn">not live</Badge> The tree is large, so this is the result from {formatTime(search.endedAt)}
+          . <button onClick={onRequest}>Search again</button>
+        </p>
+      )}
+      {children(search.found)}
+    </>
+  );
+}
