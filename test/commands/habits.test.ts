@@ -29,6 +29,34 @@ it.each([
 ])('zkd %s suggests zkd %s', (input, expected) => expect(findSimilarCommands(input, commands)[0]).toBe(expected));
 
 it.each([
+  'lock prune',
+  'lock rm',
+  'lock up',
+  'cluster drop',
+  'cluster cp',
+  'cluster pack',
+  'cluster merge',
+  'config patch',
+  'config unset',
+  'containers prune',
+  'leader prune',
+  'znode start',
+  'znode free',
+  'znode reset',
+  'lokc prune',
+])('zkd %s suggests no command with another purpose', (input) =>
+  expect(findSimilarCommands(input, commands)).toEqual([]),
+);
+
+it('suggests each command after a swapped, doubled or missing letter', () => {
+  // Without its "r", `start` is the name of another command.
+  for (const command of commands.filter((name) => /\w{5}$/.test(name) && name !== 'cluster start')) {
+    const typos = ['$2$1$3', '$1$2$2$3', '$1$3'].map((typo) => command.replace(/(\w)(\w)(\w)$/, typo));
+    for (const typo of typos) expect(findSimilarCommands(typo, commands), typo).toContain(command);
+  }
+});
+
+it.each([
   'cluster down zk',
   'cluster down zk --volumes',
   'cluster rm zk --force --member 2 --volumes',

@@ -2,47 +2,70 @@
 import { distance } from 'fastest-levenshtein';
 import { compare } from '../compare.js';
 
-/**
- * Returns at most three candidates, the most similar first. The maximum edit distance is a third of the word's length,
- * but at least two, and always less than the length of the longer of the two words.
- */
-export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
-  return rankGuesses(candidates.map((candidate) => ({ word, candidate })));
-}
+const MAX_SUGGESTIONS = 3;
+/** A word may have one typo, and a longer word one for every so many letters. More would match unrelated words. */
+const LETTERS_PER_TYPO = 4;
+const MIN_ABBREVIATION_LENGTH = 3;
 
 interface Guess {
-  /** The user's input to compare with the candidate. */
-  readonly word: string;
   readonly candidate: string;
+  /** The number of typos, or Infinity if the input is not a misspelling of the candidate. */
+  readonly typos: number;
 }
 
-const MAX_SUGGESTIONS = 3;
-
-/** Returns the edit distance between the word and the candidate. A prefix of three or more letters has distance 0. */
-function countEdits({ word, candidate }: Guess): number {
-  const isAbbreviation = word.length > 2 && candidate.startsWith(word);
-  return isAbbreviation ? 0 : distance(word, candidate);
+/** Returns at most three candidates that the word abbreviates or misspells, the most similar first. */
+export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
+  return rankGuesses(candidates.map((candidate) => ({ candidate, typos: countTypos(word, candidate) })));
 }
 
-function maxEdits({ word, candidate }: Guess): number {
-  const tolerance = Math.max(2, Math.floor(word.length / 3));
-  const longerLength = Math.max(word.length, candidate.length);
-  return Math.min(tolerance, longerLength - 1);
+const isAbbreviation = (word: string, candidate: string): boolean =>
+  word === candidate || (word.length >= MIN_ABBREVIATION_LENGTH && candidate.startsWith(word));
+
+/** Returns the word with the letter at `index` and the next one exchanged. */
+const swapLetters = (word: string, index: number): string =>
+  word.slice(0, index) + word.charAt(index + 1) + word.charAt(index) + word.slice(index + 2);
+
+/**
+ * Counts the missing, extra, wrong and swapped letters, regardless of case. A word with another first letter is taken
+ * for another word, as `patch` is not `watch`.
+ */
+function countTypos(input: string, known: string): number {
+  const word = input.toLowerCase();
+  const candidate = known.toLowerCase();
+  if (isAbbreviation(word, candidate)) return 0;
+  const maxTypos = Math.max(1, Math.floor(word.length / LETTERS_PER_TYPO));
+  const hasSameStart = word[0] === candidate[0] || swapLetters(word, 0).startsWith(candidate.slice(0, 2));
+  if (!hasSameStart || Math.abs(word.length - candidate.length) > maxTypos) return Infinity;
+  const afterSwap = Array.from(word, (_, index) => 1 + distance(swapLetters(word, index), candidate));
+  const typos = Math.min(distance(word, candidate), ...afterSwap);
+  return typos <= maxTypos ? typos : Infinity;
 }
 
 function rankGuesses(guesses: readonly Guess[]): string[] {
   return guesses
-    .map((guess) => ({ ...guess, edits: countEdits(guess) }))
-    .filter((guess) => guess.edits <= maxEdits(guess))
-    .sort((a, b) => a.edits - b.edits || compare(a.candidate, b.candidate))
+    .filter(({ typos }) => typos !== Infinity)
+    .sort((a, b) => a.typos - b.typos || compare(a.candidate, b.candidate))
     .slice(0, MAX_SUGGESTIONS)
     .map(({ candidate }) => candidate);
 }
 
 /**
+ * Counts the typos in the words that start a command line. A word of another command is not a typo, as `start` is not
+ * `stat`.
+ */
+function countCommandTypos(words: readonly string[], command: string, vocabulary: ReadonlySet<string>): number {
+  if (words.length === 0) return Infinity;
+  const counts = command.split(' ').map((candidate, index) => {
+    const word = words[index] ?? '';
+    return vocabulary.has(word) && !isAbbreviation(word, candidate) ? Infinity : countTypos(word, candidate);
+  });
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/**
  * Returns the commands that are most similar to the input, which may include arguments. Commands are words separated by
- * spaces. Leading words that name an existing topic are correct, so they are not compared. Of the remaining words, only
- * as many are compared as the command has.
+ * spaces. Leading words that name an existing topic are correct, so they are not compared. Each of the remaining words
+ * must resemble the command's word at its position.
  */
 export function findSimilarCommands(input: string, commands: readonly string[]): string[] {
   const words = input.split(' ');
@@ -60,9 +83,13 @@ export function findSimilarCommands(input: string, commands: readonly string[]):
     .map((word) => `${word} `)
     .join('');
   const known = commands.filter((command) => command.startsWith(topic)).map((command) => command.slice(topic.length));
-  const guesses = known.map((candidate) => ({
+  const vocabulary = new Set(commands.flatMap((command) => command.split(' ')));
+  const rest = words.slice(depth);
+  // If the input ends before the command does, its topic is the suggestion.
+  const candidates = new Set(known.map((command) => command.split(' ', rest.length).join(' ')));
+  const guesses = Array.from(candidates, (candidate) => ({
     candidate,
-    word: words.slice(depth, depth + candidate.split(' ').length).join(' '),
+    typos: countCommandTypos(rest, candidate, vocabulary),
   }));
   return rankGuesses(guesses).map((command) => `${topic}${command}`);
 }

@@ -35,6 +35,7 @@ it.each([
   ['cluster stauts', ['cluster status']],
   ['cluster stauts zk', ['cluster status']],
   ['clutser down', ['cluster down']],
+  ['clutser', ['cluster']],
   ['cluster', []],
   ['frobnicate', []],
   ['hlep', ['help']],
