@@ -28,6 +28,7 @@ export function sourcesOf({ keys = {}, denied = [], services = {}, env = {} }: S
         port: Number(port),
         tags: [`t${index + 1}`],
         metadata: { zone: `z${index + 1}` },
+        usable: true,
       };
     });
     return [name, described] as const;

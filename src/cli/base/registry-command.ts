@@ -22,10 +22,15 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
   ): Promise<Registrations> {
     const view = this.engineView(flags);
     const registrations = await listRegistrations(session, query, view);
-    for (const warning of registrations.warnings) this.#warnOnce(warning);
-    for (const path of registrations.denied) this.#warnOnce(`"${path}" is not shown: its ACL denies access`);
-    if (registrations.denied.length > 0) this.setExitCode('partial');
+    this.reportProblems(registrations);
     return registrations;
+  }
+
+  /** Prints the warnings about the records. If some cannot be read, the exit code becomes `partial`. */
+  protected reportProblems({ warnings, denied }: Pick<Registrations, 'warnings' | 'denied'>): void {
+    for (const warning of warnings) this.#warnOnce(warning);
+    for (const path of denied) this.#warnOnce(`"${path}" is not shown: its ACL denies access`);
+    if (denied.length > 0) this.setExitCode('partial');
   }
 
   #warnOnce(text: string): void {

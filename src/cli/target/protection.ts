@@ -7,7 +7,7 @@ import type { CommandContext } from '../command-context.js';
 import type { Output } from '../output/output.js';
 
 /** The arguments that say what a command changes. A prompt never repeats the others, because data may be secret. */
-const SUBJECT_ARGUMENTS = ['path', 'from', 'to', 'key', 'service', 'container'];
+const SUBJECT_ARGUMENTS = ['path', 'from', 'to', 'key', 'service', 'instance'];
 
 interface ProtectedCommand {
   readonly command: string;

@@ -2,6 +2,7 @@ import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { instanceArgument } from '../../cli/flags/services/registry.js';
 import { planDrain, type DrainResult } from '../../services/deployment/index.js';
+import { selectContainer } from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface ContainersDrainResult extends DrainResult {
@@ -26,7 +27,9 @@ The container stays drained until you run "zkd containers undrain", even if it o
 
   async run(): Promise<ContainersDrainResult> {
     const { args, flags } = await this.parse(ContainersDrain);
-    const result = await this.execute(await planDrain(args.container, await this.deploymentContext(flags)));
+    const context = await this.deploymentContext(flags);
+    const containerId = await selectContainer(args.instance, context);
+    const result = await this.execute(await planDrain(containerId, context));
     if (this.isDryRun) {
       this.output.summarize(`${result.container}: ${result.changed ? 'would be drained' : 'already drained'}`);
       return { ...result, dryRun: true };

@@ -1,7 +1,7 @@
-import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import {
   addressFlags,
+  instanceArgument,
   instanceDetailFlags,
   instanceDetailsOf,
   instanceIdFlag,
@@ -17,6 +17,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import {
   waitForContainerExit,
   planRegistration,
+  selectContainer,
   springPayloadWarning,
   type RegisteredInstance,
 } from '../../services/registry/index.js';
@@ -51,9 +52,7 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
         '<%= config.bin %> containers register web-1 --service web --port 80 --persistent --tag blue --metadata zone=a',
     },
   ];
-  static override args = {
-    container: stringArg({ description: 'Name or id of the container.', required: true, ignoreStdin: true }),
-  };
+  static override args = instanceArgument;
   static override flags = {
     ...serviceFlags,
     persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record after the command exits.' }),
@@ -93,7 +92,8 @@ export default class ContainersRegister extends SessionCommand<RegisterResult> {
     };
     if (payload === 'spring') this.output.printWarning(springPayloadWarning(service));
     return this.inSession(flags, async (session, signal) => {
-      const plan = await planRegistration(session, engine, args.container, request);
+      const containerId = await selectContainer(args.instance, { engine, session, root });
+      const plan = await planRegistration(session, engine, containerId, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
       this.output.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);
       if (isPersistent || this.isDryRun) return registered;

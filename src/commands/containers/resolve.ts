@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
-import { rootFlag } from '../../cli/flags/services/registry.js';
+import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { minCountFlag } from '../../cli/flags/common/wait.js';
 import { ZkdError } from '../../errors.js';
@@ -9,6 +9,7 @@ import {
   chooseInstance,
   findShortage,
   STRATEGIES,
+  selectEndpoints,
   selectUsable,
   type AddressedRegistration,
 } from '../../services/registry/index.js';
@@ -55,7 +56,8 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     'denied',
   ];
   static override summary = 'Print the address of an instance of a service.';
-  static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.`;
+  static override description = `Prints HOST:PORT of an instance that is healthy and in service, or exits with 3 if there is none. By default, each call returns the next instance, even across processes and machines. All strategies respect the weights of the instances.
+The address is a TCP port, unless the service has only UDP ports or you pass --tag udp.`;
   static override examples = [
     {
       description: 'Send a request to the next instance',
@@ -83,6 +85,7 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
       'Number of instances',
       'Number of usable instances that the service must have. [default: 1]',
     ),
+    ...tagFilterFlag,
     strategy: option({
       options: STRATEGIES,
       env: 'ZKD_STRATEGY',
@@ -96,16 +99,17 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
   async run(): Promise<ResolveResult> {
     const { args, flags } = await this.parse(ContainersResolve);
     const { service } = args;
-    const { root, strategy, key } = flags;
+    const { root, strategy, key, tag: tags = [] } = flags;
     if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
     const resolve = async (session: ZooKeeperSession): Promise<Resolution> => {
       const { registrations } = await this.registrations(flags, session, { root, service });
-      const shortage = findShortage(service, registrations, flags['min-instances'] ?? 1);
+      const candidates = selectEndpoints(registrations, tags);
+      const shortage = findShortage(service, candidates, flags['min-instances'] ?? 1, tags);
       if (shortage) return shortage;
-      if (flags.all) return selectUsable(registrations);
-      return [await chooseInstance(service, registrations, { strategy, key }, { session, root })];
+      if (flags.all) return selectUsable(candidates);
+      return [await chooseInstance(service, candidates, { strategy, key, tags }, { session, root })];
     };
     const timeoutMs = this.invocation.isExplicit('timeout') ? flags.timeout : undefined;
     const found = flags.wait

@@ -2,6 +2,7 @@ import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { instanceArgument } from '../../cli/flags/services/registry.js';
 import { planUndrain, type DrainResult } from '../../services/deployment/index.js';
+import { selectContainer } from '../../services/registry/index.js';
 
 interface ContainersUndrainResult extends DrainResult {
   readonly dryRun: boolean;
@@ -24,7 +25,9 @@ export default class ContainersUndrain extends DeploymentCommand<ContainersUndra
 
   async run(): Promise<ContainersUndrainResult> {
     const { args, flags } = await this.parse(ContainersUndrain);
-    const result = await this.execute(await planUndrain(args.container, await this.deploymentContext(flags)));
+    const context = await this.deploymentContext(flags);
+    const containerId = await selectContainer(args.instance, context);
+    const result = await this.execute(await planUndrain(containerId, context));
     const prediction = result.changed ? 'would be put into service' : 'not drained';
     this.output.summarize(`${result.container}: ${this.isDryRun ? prediction : 'in service'}`);
     return { ...result, dryRun: this.isDryRun };

@@ -3,7 +3,13 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ServerState } from '../balancer/index.js';
 import { ZkdError } from '../../errors.js';
-import { awaitRegistered, effectiveHealth, readLogTail, isRestartedOnPurpose } from '../registry/index.js';
+import {
+  awaitRegistered,
+  selectEndpoints,
+  effectiveHealth,
+  readLogTail,
+  isRestartedOnPurpose,
+} from '../registry/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -112,9 +118,9 @@ async function runChecks({ instance, queryBalancers, needsPort }: ReadinessCheck
   return problems;
 }
 
-/** Returns whether this machine can connect to the first registered address of the instance within one second. */
+/** Returns whether this machine can connect to the first TCP address of the instance within one second. */
 export async function acceptsConnections({ registrations }: Instance): Promise<boolean> {
-  const [registration] = registrations;
+  const [registration] = selectEndpoints(registrations);
   if (!registration) return false;
   const socket = connect(registration.port, registration.address);
   try {

@@ -39,17 +39,17 @@ async function planMark(
 
 /** Plans a drain. Its verification rejects with `timeout` if connections stay open; the container remains drained. */
 export async function planDrain(
-  name: string,
+  containerId: string,
   context: DeploymentContext,
   kind: 'drained' | 'replaced' = 'drained',
 ): Promise<ChangePlan<DrainResult>> {
-  const instance = await findInstance(name, context);
+  const instance = await findInstance(containerId, context);
   return { ...(await planMark(instance, kind, context)), verify: () => waitUntilIdle(instance, context) };
 }
 
 /** Plans the end of a drain. Its verification waits until the container gets requests. */
-export async function planUndrain(name: string, context: DeploymentContext): Promise<ChangePlan<DrainResult>> {
-  const instance = await findInstance(name, context);
+export async function planUndrain(containerId: string, context: DeploymentContext): Promise<ChangePlan<DrainResult>> {
+  const instance = await findInstance(containerId, context);
   return { ...(await planMark(instance, null, context)), verify: () => awaitServing(instance, context) };
 }
 

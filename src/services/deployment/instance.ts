@@ -38,18 +38,15 @@ export const POLL_INTERVAL_MS = 150;
 const AGENT_GRACE_MS = 2000;
 
 /** Finds a container with its records and services. Rejects with `not-found` if it has no service in this registry. */
-export async function findInstance(name: string, context: DeploymentContext): Promise<Instance> {
+export async function findInstance(id: string, context: DeploymentContext): Promise<Instance> {
   const { engine, session, root } = context;
-  const [container, view] = await Promise.all([
-    name ? engine.findContainer(name) : undefined,
-    viewEngine(engine),
-    session.sync('/'),
-  ]);
+  const [container, view] = await Promise.all([engine.findContainer(id), viewEngine(engine), session.sync('/')]);
   if (!container)
-    throw new ZkdError('not-found', `Container "${name}" does not exist on this engine`, {
+    throw new ZkdError('not-found', `Container "${id}" does not exist on this engine`, {
       suggestions: [cmd`zkd containers ls`],
-      details: { container: name },
+      details: { container: id },
     });
+  const { name } = container;
   const found = await listRegistrations(session, { root }, Promise.resolve(view));
   const registrations = found.registrations.filter(
     (registration): registration is AddressedRegistration =>

@@ -8,6 +8,7 @@ export { describeLostNetwork } from './records/lost-network.js';
 export { awaitRegistered, readLogTail } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
+export { describeTags, selectEndpoints, withTags } from './records/filter-instances.js';
 export { followRegistry } from './records/follow-registry.js';
 export { findRegistryId, identifyRegistry } from './records/identify-registry.js';
 export { joinContainers, type EngineView, type Registration } from './records/join-containers.js';
@@ -48,6 +49,7 @@ export {
   selectUsable,
   type AddressedRegistration,
 } from './records/resolve.js';
+export { selectContainer, selectInstance, selectInstances } from './records/select-instance.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {
   changedSettings,

@@ -161,6 +161,17 @@ describe('config render', () => {
     });
   });
 
+  it('provides the TCP instances of a service, and its UDP instances by their tag', async () => {
+    const record = (port: number, tags: string[]): string =>
+      JSON.stringify({ address: '10.0.0.1', port, registrationTimeUTC: 1, zkd: { version: 1, tags } });
+    world.znodes.put('/docker/dns/tcp', { data: record(53, []) });
+    world.znodes.put('/docker/dns/udp', { data: record(5353, ['udp']) });
+    await writeFile(template, '{{#each (services "dns")}}{{port}} {{/each}}');
+    expect((await render()).stdout).toBe('53 ');
+    await writeFile(template, '{{#each (services "dns" tag="udp")}}{{port}} {{/each}}');
+    expect((await render()).stdout).toBe('5353 ');
+  });
+
   it('provides the usable instances of services, and reads nothing else from the registry', async () => {
     const record = (fields: object) =>
       JSON.stringify({ name: 'web', address: '10.0.0.1', port: 80, registrationTimeUTC: 1, ...fields });

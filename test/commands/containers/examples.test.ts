@@ -17,7 +17,7 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     world.engine.onPull = () => ({});
     world.engine.onStart = ({ name }) => world.register('web', name);
   } else {
-    await world.serve('web', 'web-1');
+    await world.serve('web', 'web-1', text.includes('ls --tag blue') ? { tags: ['blue'] } : {});
   }
   if (text.includes('--min-instances')) await world.serve('web', 'web-2');
   if (id === 'rollout') {

@@ -109,7 +109,7 @@ describe('containers inspect', () => {
       3,
       { error: { code: 'not-found', details: { registered: ['web-1'] } } },
     ]);
-    for (const odd of ['web', 'web/', '/web']) expect((await world.run('inspect', [odd])).exitCode).toBe(2);
+    for (const odd of ['web/', '/web']) expect((await world.run('inspect', [odd])).exitCode).toBe(2);
   });
 
   it('finds services and instances with slashes in their names', async () => {

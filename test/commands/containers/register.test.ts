@@ -146,7 +146,7 @@ describe('containers deregister', () => {
   it('removes all records of a container, or a single one', async () => {
     for (const service of ['web', 'api'])
       await world.run('register', ['app-1', '--service', service, '--port', '80', '--id', 'x', '--persistent']);
-    expect((await world.run('deregister', ['x'])).stderr).toContain('zkd containers deregister web/x');
+    expect((await world.run('deregister', ['x'])).stderr).toContain('web/x');
     expect((await world.json('deregister', ['web/x'])).document).toEqual({ removed: ['/docker/web/x'], dryRun: false });
     expect((await world.run('deregister', [''])).exitCode).toBe(2);
     expect((await world.run('deregister', [id.slice(0, 12)])).stdout).toBe(`/docker/api/x: removed (on ${CONNECT})\n`);

@@ -25,6 +25,14 @@ function swapAddresses(...names: [string, string]): void {
   other.address = address;
 }
 
+describe('a balancer', () => {
+  it('does not send TCP connections to a UDP port of its service', async () => {
+    await world.serve('web', 'web-3', { port: 5353, tags: ['udp'] });
+    await world.run('sync', []);
+    expect((await world.json('ls', [])).document).toMatchObject({ balancers: [{ total: 2 }] });
+  });
+});
+
 describe('lb ls', () => {
   it('shows service, address, mode, servers, state and registry', async () => {
     world.haproxy.down.add(await server('web-2'));

@@ -39,6 +39,16 @@ const tagFlag = {
   }),
 };
 
+/** The flag of commands that read instances. It does not read ZKD_TAG, which sets the tags of new records. */
+export const tagFilterFlag = {
+  tag: string({
+    ...REPEATABLE,
+    helpValue: 'TAG',
+    parse: async (input) => parseTag(input),
+    summary: 'Select only instances with this tag. If repeated, they must have all tags.',
+  }),
+};
+
 function parseRoot(input: string): string {
   const root = parseNodePath(input);
   const [, top] = root.split('/');
@@ -170,5 +180,9 @@ function parseMetadata(pairs: readonly string[]): Record<string, string> {
 }
 
 export const instanceArgument = {
-  container: stringArg({ description: 'Name or id of a container on this engine.', required: true, ignoreStdin: true }),
+  instance: stringArg({
+    description: 'Name or id of a container, or SERVICE/ID, id or address of an instance.',
+    required: true,
+    ignoreStdin: true,
+  }),
 };

@@ -1,6 +1,6 @@
 /** Converts registered instances to servers for HAProxy. Pure. */
 import { isIP } from 'node:net';
-import type { AddressedRegistration, Registration } from '../../registry/index.js';
+import { selectEndpoints, type AddressedRegistration, type Registration } from '../../registry/index.js';
 import { compare } from '../../../runtime/compare.js';
 
 export interface Server {
@@ -34,11 +34,11 @@ export const hostNamesOf = (instances: readonly AddressedRegistration[]): string
 ];
 
 /**
- * Returns the usable instances and the drained ones. Drained instances are included so that the balancer does not
+ * Returns a service's usable and drained endpoints. Drained instances are included so that the balancer does not
  * mistake them for instances that the registry has lost, which it would keep in use for a while.
  */
 export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
-  registrations.filter(
+  selectEndpoints(registrations).filter(
     (registration): registration is AddressedRegistration =>
       (registration.usable || registration.drained) && registration.problem === null,
   );

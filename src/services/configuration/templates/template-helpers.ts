@@ -1,6 +1,6 @@
 /** The helpers for templates. Missing data is an error, unless the template provides a default. */
 import { ZkdError } from '../../../errors.js';
-import { servicePath } from '../../registry/index.js';
+import { describeTags, selectEndpoints, servicePath } from '../../registry/index.js';
 import { bytesOf, textOf } from '../formats/bytes-as-text.js';
 import { isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
 import type { ConfigurationKey } from '../store/read.js';
@@ -15,7 +15,7 @@ export function createHelpers(sources: Sources): Readonly<Record<string, Helper>
     has: { arity: [1, 1], isLookup: true, run: (call) => hasKey(sources, call) },
     ls: { arity: [0, 1], isLookup: true, options: ['min'], run: (call) => listKeys(sources, call) },
     tree: { arity: [0, 1], isLookup: true, options: ['min'], run: (call) => treeOf(keysBelow(sources, call)) },
-    services: { arity: [1, 1], isLookup: true, options: ['min'], run: (call) => listInstances(sources, call) },
+    services: { arity: [1, 1], isLookup: true, options: ['min', 'tag'], run: (call) => listInstances(sources, call) },
     env: { arity: [1, 1], isLookup: true, options: ['default'], run: (call) => getVariable(sources, call) },
     json: {
       arity: [1, 1],
@@ -53,10 +53,15 @@ function listKeys(sources: Sources, call: HelperCall): object[] {
 function listInstances(sources: Sources, { values, named }: HelperCall): object[] {
   const service = requireText(values[0], 'the name of a service');
   checkServiceIsReadable(sources, service);
-  const instances = sources.services.get(service) ?? [];
-  checkCount(instances.length, named, `available instances of service "${service}"`, { service });
-  return instances.map(({ metadata, ...rest }) =>
-    createPlainObject(Object.entries({ ...rest, metadata: createPlainObject(Object.entries(metadata)) })),
+  const selectedTags = 'tag' in named ? [requireText(named['tag'], 'a tag')] : [];
+  const instances = selectEndpoints(sources.services.get(service) ?? [], selectedTags).filter(({ usable }) => usable);
+  checkCount(instances.length, named, `available instances of service "${service}"${describeTags(selectedTags)}`, {
+    service,
+  });
+  return instances.map(({ id, address, port, tags, metadata }) =>
+    createPlainObject(
+      Object.entries({ id, address, port, tags, metadata: createPlainObject(Object.entries(metadata)) }),
+    ),
   );
 }
 

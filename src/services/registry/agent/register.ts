@@ -3,12 +3,12 @@ import { hasReason, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
 import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/index.js';
 import { retryUntilAborted } from '../../../runtime/async/retry-during-outage.js';
 import type { ChangePlan } from '../../../runtime/change.js';
-import { aboutCredentials, cmd } from '../../../runtime/text/suggestion.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { createNode } from '../../../znodes/index.js';
 import type { NodeData, ZooKeeperSession } from '../../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
 import { isDrained, readMarks } from '../records/marks.js';
-import { readRegistry } from '../records/read-registry.js';
+import type { Instance } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import { instancePath } from '../records/registry-paths.js';
 import { defaultInstanceId } from '../records/desired-records.js';
@@ -171,38 +171,9 @@ export async function waitForExitCode(
   return undefined;
 }
 
-/**
- * Plans to delete records. The plan's result is their paths. `target` is the container name or id that is stored in the
- * records, or `SERVICE/ID` for a single record. If no record matches, rejects with `not-found`, or with `denied` if
- * some records cannot be read.
- */
-export async function planDeregistration(
-  session: ZooKeeperSession,
-  root: string,
-  target: string,
-): Promise<ChangePlan<string[]>> {
-  const { instances, denied } = await readRegistry(session, { root });
-  const isSelected = ({ service, id, record }: (typeof instances)[number]): boolean => {
-    if (target.includes('/')) return `${service}/${id}` === target;
-    const matchesId = target.length >= 12 && record.containerId !== null && record.containerId.startsWith(target);
-    return record.container?.name === target || matchesId;
-  };
-  const paths = instances.filter(isSelected).map(({ path }) => path);
-  const [deniedPath] = denied;
-  if (paths.length === 0 && deniedPath !== undefined) {
-    throw new ZkdError('denied', `Cannot find the records of "${target}": no permission to read "${deniedPath}"`, {
-      suggestions: [aboutCredentials('Pass credentials with --auth-file or ZKD_AUTH')],
-      details: { path: deniedPath },
-    });
-  }
-  if (paths.length === 0) {
-    const withThatId = instances.filter(({ id }) => id === target);
-    const commands = withThatId.map(({ service, id }) => cmd`zkd containers deregister ${service}/${id}`);
-    throw new ZkdError('not-found', `Nothing is registered for "${target}"`, {
-      suggestions: [...commands, cmd`zkd containers ls`],
-      details: { instance: target },
-    });
-  }
+/** Plans to delete the records of these instances. The plan's result is their paths. */
+export function planDeregistration(session: ZooKeeperSession, instances: readonly Instance[]): ChangePlan<string[]> {
+  const paths = instances.map(({ path }) => path);
   return { preview: () => paths, apply: () => deleteRecords(session, paths) };
 }
 

@@ -123,8 +123,8 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
   };
 }
 
-/** Minimum length of a container id in a record. */
-const MIN_ID_LENGTH = 12;
+/** Minimum length of a prefix that identifies a container. */
+export const MIN_ID_LENGTH = 12;
 const addressKey = (address: string, port: number): string => `${address} ${port}`;
 
 function describeFromEngine(

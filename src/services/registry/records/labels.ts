@@ -3,6 +3,7 @@
  * reads labels and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and
  * `bridge.go`, v7). Pure.
  */
+import { UDP_TAG } from './filter-instances.js';
 import type { ContainerDetails, ContainerHealth, ExposedPort } from '../../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
 import { isOneOff } from './compose.js';
@@ -108,7 +109,7 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
     if (explicitName === '' && rules.isExplicit) return [];
     const name = explicitName || imageBaseName(container.image);
     const service = ports.length > 1 && !settings.isNamedByPort ? `${name}-${port}` : name;
-    const tags = [...settings.tags, ...zkdLabels.tags, ...rules.tags, ...(protocol === 'udp' ? ['udp'] : [])];
+    const tags = [...settings.tags, ...zkdLabels.tags, ...rules.tags, ...(protocol === 'udp' ? [UDP_TAG] : [])];
     const { weight } = zkdLabels;
     return [
       {

@@ -4,6 +4,7 @@ import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { createNode } from '../../../znodes/index.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { describeTags } from './filter-instances.js';
 import type { Registration } from './join-containers.js';
 import { encodeName, servicePath } from './registry-paths.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
@@ -18,6 +19,8 @@ export interface Choice {
   readonly strategy: Strategy;
   /** The key for `hash`. The same key selects the same instance for as long as that instance exists. */
   readonly key?: string;
+  /** The tags by which the instances were selected. Each set of tags has its own round-robin. */
+  readonly tags?: readonly string[];
 }
 
 /** Returns the usable instances, in their original order. */
@@ -33,12 +36,15 @@ export function findShortage(
   service: string,
   registrations: readonly Registration[],
   minCount: number,
+  tags: readonly string[],
 ): ZkdError | undefined {
   const usableCount = selectUsable(registrations).length;
   const registered = registrations.length;
   if (usableCount >= minCount) return undefined;
   const amount = usableCount === 0 ? 'no usable instance' : `${usableCount} of ${minCount} usable instances`;
-  return new ZkdError('not-found', `Service "${service}" has ${amount}: ${explainShortage(registered, usableCount)}`, {
+  const cause =
+    registered === 0 && tags.length > 0 ? 'no such instance is registered' : explainShortage(registered, usableCount);
+  return new ZkdError('not-found', `Service "${service}" has ${amount}${describeTags(tags)}: ${cause}`, {
     details: { service, registered },
     suggestions: [cmd`zkd containers ls`],
   });
@@ -46,7 +52,7 @@ export function findShortage(
 
 function explainShortage(registered: number, usableCount: number): string {
   if (registered === 0) return 'nothing is registered';
-  if (usableCount === 0) return `none of the registered instances (${registered}) is healthy`;
+  if (usableCount === 0) return `none of the registered instances (${registered}) is healthy and in service`;
   if (usableCount === registered) return 'no others are registered';
   return `the other registered instances (${registered - usableCount}) are not healthy or not in service`;
 }
@@ -58,14 +64,14 @@ function explainShortage(registered: number, usableCount: number): string {
 export async function chooseInstance(
   service: string,
   registrations: readonly Registration[],
-  { strategy, key }: Choice,
+  { strategy, key, tags = [] }: Choice,
   {
     session,
     root,
     random = Math.random,
   }: { readonly session: ZooKeeperSession; readonly root: string; readonly random?: () => number },
 ): Promise<AddressedRegistration> {
-  const shortage = findShortage(service, registrations, 1);
+  const shortage = findShortage(service, registrations, 1, tags);
   if (shortage) throw shortage;
   const usable = selectUsable(registrations);
   switch (strategy) {
@@ -74,7 +80,7 @@ export async function chooseInstance(
     case 'hash':
       return pickByHash(usable, key ?? '');
     case 'round-robin':
-      return pickByPosition(usable, await nextPosition(session, root, service));
+      return pickByPosition(usable, await nextPosition(session, counterPath(root, service, tags)));
   }
 }
 
@@ -115,12 +121,17 @@ function pickByHash(usable: readonly AddressedRegistration[], key: string): Addr
   return usable.reduce((best, instance) => (score(instance) > score(best) ? instance : best));
 }
 
+/** Returns the znode of a round-robin counter. A shared counter would let the calls for one tag skip instances. */
+function counterPath(root: string, service: string, tags: readonly string[]): string {
+  const parts = [servicePath(root, service), ...new Set(tags.map(encodeName).sort())];
+  return joinPath('/zkd/round-robin', encodeName(parts.join('/')));
+}
+
 /**
- * Returns the next value of a counter below `/zkd`. The counter is the version of a node that each call writes, so that
+ * Returns the next value of a counter. The counter is the version of a node that each call writes, so that
  * one request both increments and reads it.
  */
-async function nextPosition(session: ZooKeeperSession, root: string, service: string): Promise<number> {
-  const path = joinPath('/zkd/round-robin', encodeName(servicePath(root, service)));
+async function nextPosition(session: ZooKeeperSession, path: string): Promise<number> {
   const emptyData = Buffer.alloc(0);
   const increment = async (): Promise<number> => {
     const { version } = await session.set(path, emptyData);
