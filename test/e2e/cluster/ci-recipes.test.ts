@@ -56,6 +56,7 @@ const RECIPES: Readonly<Record<string, () => Recipe | Promise<Recipe>>> = {
   'starts the ensemble while it builds': () => ({ script: findBlock('make build') }),
   ...(isSoak && {
     'only runs its tests': () => ({ script: findBlock('make test') }),
+    'waits for brokers and a service': () => ({ script: 'zkd cluster run --size 1 -- wait-and-test' }),
     'runs on GitHub Actions': () => ({ script: toScript(parseGitHubJob('upload-artifact')) }),
     'runs on GitLab': () => ({
       script: (parse(findBlock('docker:dind')) as { test: { script: string[] } }).test.script.join('\n'),
@@ -76,6 +77,11 @@ zkd znode rm /mine`;
 const PROGRAMS = {
   make: `[ "$1" = test ] || exit 0\n${WAITING_TEST}\n[ -z "$AFTER_TEST" ] || "$AFTER_TEST"`,
   './my-test': 'exec zkd lock run /test -- sh -c \'until [ -e "$ZKD_DRILL_HEALED" ]; do sleep 0.1; done\'',
+  'wait-and-test': `start-services &\n${findBlock('znode wait')}[ "$pool_size" = 5 ]\nexec make test`,
+  'start-services': `for id in 1 2 3; do zkd znode set /brokers/ids/$id up --parents; done
+for id in 1 2; do
+  zkd znode set /docker/web/$id '{"address":"192.0.2.'$id'","port":80,"serviceType":"STATIC"}' --parents
+done`,
   // With one member, there is no failover.
   failover: `case $ZKD_CONNECT in *,*) ;; *) exit 0 ;; esac
 zkd cluster fault kill leader --cluster "$ZKD_CLUSTER"
