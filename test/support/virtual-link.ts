@@ -4,7 +4,7 @@ import { onTestFinished, vi } from 'vitest';
 import type { ReadOptions, ZooKeeperSession } from '../../src/zookeeper/index.js';
 
 const REQUESTS = ['get', 'exists', 'children', 'getAcl', 'delete', 'transact'];
-const STEP_MS = 2;
+const STEP_MS = 1;
 /** The turns of the event loop in which the code under test reacts to the replies of one step. */
 const TURNS_PER_STEP = 3;
 
@@ -12,6 +12,8 @@ export class VirtualLink {
   nowMs = 0;
   /** How long the server takes for a request. */
   serviceMs = 0.01;
+  /** The link holds replies back, and delivers them together at this interval. */
+  deliveryIntervalMs = STEP_MS;
   inFlight = 0;
   maxInFlight = 0;
   /** The number of requests that were waiting in the server when the latest one arrived. */
@@ -25,10 +27,8 @@ export class VirtualLink {
 
   constructor(session: ZooKeeperSession, roundTripMs: number) {
     this.#roundTripMs = roundTripMs;
-    const clock = vi.spyOn(performance, 'now');
-    const now = (): number => this.nowMs;
-    clock.mockImplementation(now);
-    onTestFinished(() => clock.mockRestore());
+    vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
     this.session = new Proxy(session, {
       get: (_, name: keyof ZooKeeperSession) => {
         const member = session[name];
@@ -52,7 +52,8 @@ export class VirtualLink {
     work.then(onEnd, onEnd);
     while (!state.hasEnded) {
       for (let turn = 0; turn < TURNS_PER_STEP; turn += 1) await nextTurn();
-      this.nowMs = Math.max(this.nowMs + STEP_MS, this.#replies[0]?.atMs ?? 0);
+      this.nowMs += STEP_MS;
+      vi.advanceTimersByTime(STEP_MS);
       while ((this.#replies[0]?.atMs ?? Infinity) <= this.nowMs) this.#replies.shift()?.deliver();
     }
     return work;
@@ -64,7 +65,8 @@ export class VirtualLink {
     this.#serverIdleAtMs = Math.max(this.#serverIdleAtMs, arrivalMs) + this.serviceMs;
     this.inFlight += 1;
     this.maxInFlight = Math.max(this.maxInFlight, this.inFlight);
-    const atMs = this.#serverIdleAtMs + this.#roundTripMs / 2;
+    const dueAtMs = this.#serverIdleAtMs + this.#roundTripMs / 2;
+    const atMs = Math.ceil(dueAtMs / this.deliveryIntervalMs) * this.deliveryIntervalMs;
     await new Promise<void>((deliver) => this.#replies.push({ atMs, deliver }));
     this.inFlight -= 1;
   }

@@ -4,6 +4,8 @@
  *
  * The fastest reply so far shows the round-trip time of the link. Multiplied by the rate of the replies, it gives the
  * number of requests on the link. If the server slows down, that rate falls, and the limit falls with it.
+ *
+ * On a long link, the requests are spread over the round trip. Other clients would have to wait behind a burst.
  */
 
 /** The number of concurrent requests next to a server. A higher number was not faster with ZooKeeper 3.8 and 3.9. */
@@ -16,22 +18,28 @@ const LOCAL_ROUND_TRIP_MS = 2;
 const JITTER_FACTOR = 1.25;
 /** With this many requests on the link, filling it matters more than saving requests. */
 const MIN_ON_LONG_LINK = 16;
+/** The number of requests that may start at once on a long link. */
+const MAX_BURST = 32;
 
 export class Pace {
+  readonly #onRoom: () => void;
   #inFlight = 0;
   #onLink = 0;
   #fastestMs = Infinity;
   #roundStartedAt = performance.now();
   #repliesInRound = 0;
+  /** When the latest request would have started, had all requests been evenly spaced. */
+  #scheduledAt = -Infinity;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `onRoom` is called when requests that had to wait for their time may start. */
+  constructor(onRoom: () => void) {
+    this.#onRoom = onRoom;
+  }
 
   /** The number of requests that may be in flight. */
   get limit(): number {
     return CONCURRENCY + this.#onLink;
-  }
-
-  /** The number of requests that may start now. */
-  get room(): number {
-    return this.limit - this.#inFlight;
   }
 
   /** Whether the link, and not the server, limits a job with a fixed number of requests. */
@@ -39,11 +47,37 @@ export class Pace {
     return this.#onLink >= MIN_ON_LONG_LINK;
   }
 
+  /** Returns whether this many requests may start now. If not, either a reply or a call of `onRoom` will follow. */
+  hasRoom(requests = 1): boolean {
+    if (this.#inFlight + requests > this.limit) return false;
+    if (!this.isLinkLong) return true;
+    const waitMs = this.#scheduledAt + requests * this.#intervalMs - performance.now();
+    if (waitMs <= 0) return true;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#onRoom();
+    }, Math.ceil(waitMs));
+    return false;
+  }
+
+  /** Returns whether enough requests may start now to send them together, which costs less. */
+  hasRoomForBatch(): boolean {
+    return this.hasRoom((this.isLinkLong ? MAX_BURST : CONCURRENCY) / 2);
+  }
+
   /** Records that requests were sent together. Call the returned function when all of them have their replies. */
   start(requests: number): () => void {
     const startedAt = performance.now();
     this.#inFlight += requests;
+    if (this.isLinkLong) {
+      const earliest = startedAt - MAX_BURST * this.#intervalMs;
+      this.#scheduledAt = Math.max(this.#scheduledAt, earliest) + requests * this.#intervalMs;
+    }
     return () => this.#finish(requests, startedAt);
+  }
+
+  get #intervalMs(): number {
+    return this.#fastestMs / this.limit;
   }
 
   #finish(requests: number, startedAt: number): void {

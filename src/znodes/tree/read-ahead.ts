@@ -6,7 +6,7 @@ import { Notifier } from '../../runtime/async/notifier.js';
 import { MIB } from '../../runtime/bytes.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { NodeReader, type NodeDraft, type ReadParts, type WalkedNode } from './node-reader.js';
-import { CONCURRENCY, Pace } from './pace.js';
+import { Pace } from './pace.js';
 
 export interface WalkOptions extends ReadParts {
   /** Maximum number of levels below the root; unlimited by default. */
@@ -22,8 +22,6 @@ export interface WalkOptions extends ReadParts {
 const NODES_PER_REQUEST = 8;
 const MAX_BYTES_AHEAD = 16 * MIB;
 const MAX_NAMES_AHEAD = 65_536;
-/** Requests start only when there is room for this many, because batches cost less. */
-const MIN_BATCH = CONCURRENCY / 2;
 
 /** How much more may be read ahead: nodes, bytes of their data, and names of their children. */
 interface Space {
@@ -63,7 +61,7 @@ type Item = Entry | Range | Sentinel;
 export class ReadAhead {
   readonly #reader: NodeReader;
   readonly #options: WalkOptions;
-  readonly #pace = new Pace();
+  readonly #pace = new Pace(() => this.#scheduleRequests());
   readonly #sentinel: Sentinel = createSentinel();
   readonly #notifier = new Notifier();
   readonly #onAbort = (): void => this.#notifier.notify();
@@ -101,7 +99,7 @@ export class ReadAhead {
 
   /** Starts requests once all replies that have arrived together are handled, because that passes over the list. */
   #scheduleRequests(): void {
-    if (this.#isScheduled || this.#pace.room < MIN_BATCH) return;
+    if (this.#isScheduled || !this.#pace.hasRoomForBatch()) return;
     this.#isScheduled = true;
     process.nextTick(() => {
       this.#isScheduled = false;
@@ -120,14 +118,16 @@ export class ReadAhead {
       names: MAX_NAMES_AHEAD,
     };
     for (let item = this.#sentinel.next; item.kind !== 'end'; item = item.next) {
-      if (this.#pace.room <= 0 || space.nodes <= 0 || space.bytes <= 0) return;
+      if (space.nodes <= 0 || space.bytes <= 0) return;
+      const needsRequest = item.kind === 'range' || item.state === 'needs-data' || item.state === 'needs-children';
+      if (needsRequest && !this.#pace.hasRoom()) return;
       if (item.kind === 'range') this.#startChildren(item, space);
       else this.#continueNode(item, space);
     }
   }
 
   #startChildren(range: Range, space: Space): void {
-    while (range.nextIndex < range.names.length && this.#pace.room > 0 && space.nodes > 0) {
+    while (range.nextIndex < range.names.length && space.nodes > 0 && this.#pace.hasRoom()) {
       this.#startNode(joinPath(range.parent, range.names[range.nextIndex] ?? ''), range.depth, range);
       range.nextIndex += 1;
       space.nodes -= 1;

@@ -73,7 +73,7 @@ class Removal {
   readonly #levels: Level[] = [];
   /** Nodes whose batch failed, and which must be removed individually. */
   readonly #retries: Candidate[] = [];
-  readonly #pace = new Pace();
+  readonly #pace = new Pace(() => this.#fillPipeline());
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
   #isOver = false;
 
@@ -102,7 +102,7 @@ class Removal {
   }
 
   #fillPipeline(): void {
-    while (!this.#isOver && this.#pace.room > 0) {
+    while (!this.#isOver && this.#pace.hasRoom()) {
       const retry = this.#retries.pop();
       const level = this.#levels.at(-1);
       if (retry) this.#start(() => this.#removeOne(retry));

@@ -60,6 +60,15 @@ describe('over a distant link', () => {
     expect(Math.max(...queues.slice(7000))).toBeLessThan(100);
   });
 
+  test('a walk spreads its requests, even if the replies arrive in bursts', async () => {
+    const { link } = await serve(times(8000, (index) => `/t/n${index}`));
+    link.deliveryIntervalMs = 10;
+    const queues: number[] = [];
+    await walkOver(link, {}, () => queues.push(link.queuedInServer));
+    expect(link.maxInFlight).toBeGreaterThan(500);
+    expect(Math.max(...queues.slice(1000))).toBeLessThan(64);
+  });
+
   test('a walk learns the size of a znode before it reads the data', async () => {
     const { link } = await serve(times(3000, (index) => `/t/n${index}`));
     await walkOver(link, { withData: true });

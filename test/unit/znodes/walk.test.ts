@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { walk, type WalkedNode, type WalkOptions } from '../../../src/znodes/tree/walk.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
@@ -110,6 +110,9 @@ describe('a walk', () => {
 
 describe('reading ahead', () => {
   test('stops at its limit while the consumer takes nothing', async () => {
+    // A busy machine must not pass for a distant link.
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
     const server = new FakeZooKeeper();
     server.putAll(Array.from({ length: 3000 }, (_, index) => `/t/n${index}`));
     const nodes = walk(await openFakeSession(server), '/t', { withData: true });
