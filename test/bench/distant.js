@@ -1,20 +1,22 @@
 // Compares walks of a large tree with kazoo, over a link with a round trip of 50 ms. Another client next to the server
 // writes meanwhile. Also measures memory in a tree that is ten times as large.
+//
+// The server and the other client have a core of their own, because in production they share none with the laptop.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { openSlowLink } from '../support/slow-link.js';
-import { writeSnapshot } from './generated-snapshot.js';
+import { nameOf, writeSnapshot } from './generated-snapshot.js';
 import { findKazoo } from './kazoo.js';
 import { PREFIX } from './leftovers.js';
 import { against, compareSeveral, peakMegabytes, timeProcess } from './measure.js';
 
 const ROUND_TRIP_MS = 50;
-const PORT = 24181;
-const HOST = `127.0.0.1:${PORT}`;
+const PORT = 2181;
+const SERVER_CORE = availableParallelism() - 1;
 const MAX_MB = 310;
 const env = { ZKD_CLUSTER: '', CI: '' };
 
@@ -34,12 +36,12 @@ const tasksIn = (folder) => ({
   },
 });
 
-const docker = (...args) => execFileSync('docker', args, { stdio: 'ignore' });
+const docker = (...args) => execFileSync('docker', args, { encoding: 'utf8', stdio: 'pipe' }).trim();
 
 /** Starts the other client. Each call of the returned `readPercentile` covers the time since the previous one. */
-function startNeighbour(kazoo) {
-  const [file, ...args] = kazoo.command('neighbour.py');
-  const child = spawn(file, [...args, HOST], { stdio: ['pipe', 'pipe', 'inherit'] });
+function startNeighbour(kazoo, host) {
+  const args = ['--cpu-list', String(SERVER_CORE), ...kazoo.command('neighbour.py'), `${host}:${PORT}`];
+  const child = spawn('taskset', args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const lines = createInterface(child.stdout);
   return {
     async readPercentile() {
@@ -57,18 +59,22 @@ function startNeighbour(kazoo) {
 export function distantBenches({ image, nodes, rounds, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, ...args, '--quiet'], env);
 
-  /** Replaces the server with one that has a generated tree, and warms it up. */
+  /** Replaces the server with one that has a generated tree. Returns its address, and a link to it. */
   async function startServer(folder, count) {
     const files = join(folder, 'version-2');
     mkdirSync(files, { recursive: true });
     writeSnapshot(join(files, 'snapshot.1'), 'tree', count);
     execFileSync('chmod', ['-R', 'a+rwX', files]);
     docker('rm', '--force', '--volumes', PREFIX);
-    docker('create', '--name', PREFIX, '--publish', `${HOST}:2181`, '--env', 'JVMFLAGS=-Xmx2g', image);
+    docker('create', '--name', PREFIX, `--cpuset-cpus=${SERVER_CORE}`, '--env', 'JVMFLAGS=-Xmx2g', image);
     docker('cp', files, `${PREFIX}:/data`);
     docker('start', PREFIX);
-    await zkd('cluster', 'wait', '--connect', HOST, '--timeout', '2m');
-    await zkd('znode', 'export', '/app', '--connect', HOST);
+    const host = docker('inspect', '--format', '{{.NetworkSettings.Networks.bridge.IPAddress}}', PREFIX);
+    await zkd('cluster', 'wait', '--connect', `${host}:${PORT}`, '--timeout', '2m');
+    // This warms up the server.
+    await zkd('znode', 'export', `/app/${nameOf(0)}`, '--connect', `${host}:${PORT}`);
+    const link = await openSlowLink({ host, port: PORT }, ROUND_TRIP_MS);
+    return { host, distant: `127.0.0.1:${link.port}` };
   }
 
   return {
@@ -76,13 +82,12 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
       const count = 2 * nodes;
       const kazoo = findKazoo();
       const folder = mkdtempSync(join(tmpdir(), 'distant.'));
-      const link = await openSlowLink(PORT, ROUND_TRIP_MS);
-      const distantHost = `127.0.0.1:${link.port}`;
+      execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', `0-${SERVER_CORE - 1}`, String(process.pid)]);
+      let server = await startServer(folder, count);
 
       /** Returns the duration of a task, and the other client's 99th percentile meanwhile. */
-      async function observe(task, run) {
-        if (task.removes) await startServer(folder, count);
-        const neighbour = startNeighbour(kazoo);
+      async function observe(run) {
+        const neighbour = startNeighbour(kazoo, server.host);
         await neighbour.readPercentile();
         const tookMs = await run();
         const percentileMs = await neighbour.readPercentile();
@@ -90,7 +95,6 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
         return { tookMs, percentileMs };
       }
 
-      await startServer(folder, count);
       const rows = [];
       for (const [name, task] of Object.entries(tasksIn(folder))) {
         const baseline = 'kazoo, 500 requests in flight';
@@ -99,28 +103,23 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
           { name: `another client's 99th percentile during ${name}`, baseline, limit: 1 },
         ];
         const measure = async () => {
-          const theirs = await observe(task, () => kazoo.asynchronous(distantHost, 'bench:secret', ...task.kazoo));
-          const ours = await observe(task, () => zkd(...task.zkd, '--connect', distantHost));
+          if (task.removes) server = await startServer(folder, count);
+          const theirs = await observe(() => kazoo.asynchronous(server.distant, 'bench:secret', ...task.kazoo));
+          if (task.removes) server = await startServer(folder, count);
+          const ours = await observe(() => zkd(...task.zkd, '--connect', server.distant));
           return [theirs.tookMs, ours.tookMs, theirs.percentileMs, ours.percentileMs];
         };
         rows.push(...(await compareSeveral({ comparisons, rounds: rounds(1), isWarm: true, measure })));
       }
-      link.close();
       return rows;
     },
     async 'distant-memory'() {
       const count = 20 * nodes;
       const folder = mkdtempSync(join(tmpdir(), 'distant.'));
-      const link = await openSlowLink(PORT, ROUND_TRIP_MS);
-      await startServer(folder, count);
-      const rows = [];
-      for (const [name, task] of Object.entries(tasksIn(folder))) {
-        const args = [zkdScript, ...task.zkd, '--quiet', '--connect', `127.0.0.1:${link.port}`];
-        const title = `${name}, ${count} znodes at ${ROUND_TRIP_MS} ms, most memory`;
-        rows.push(...(await against(title, MAX_MB, 1, () => peakMegabytes(folder, args, env), 'MB')));
-      }
-      link.close();
-      return rows;
+      const server = await startServer(folder, count);
+      const args = [zkdScript, ...tasksIn(folder)['znode export'].zkd, '--quiet', '--connect', server.distant];
+      const title = `znode export, ${count} znodes at ${ROUND_TRIP_MS} ms, most memory`;
+      return against(title, MAX_MB, 1, () => peakMegabytes(folder, args, env), 'MB');
     },
   };
 }

@@ -8,12 +8,12 @@ function forward(source, target, delayMs) {
   source.on('error', () => target.destroy());
 }
 
-/** Opens a link to a port on loopback with this round-trip time. Returns its own port, and `close`. */
-export async function openSlowLink(serverPort, roundTripMs) {
+/** Opens a link to a server's `host` and `port` with this round-trip time. Returns its own port, and `close`. */
+export async function openSlowLink(address, roundTripMs) {
   const socketOptions = { allowHalfOpen: true, noDelay: true };
   const sockets = new Set();
   const proxy = createServer(socketOptions, (client) => {
-    const server = connect({ host: '127.0.0.1', port: serverPort, ...socketOptions });
+    const server = connect({ ...address, ...socketOptions });
     sockets.add(client).add(server);
     forward(client, server, roundTripMs / 2);
     forward(server, client, roundTripMs / 2);

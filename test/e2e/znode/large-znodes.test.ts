@@ -21,7 +21,7 @@ it('a server with the default heap survives a walk through small znodes followed
     const { exitCode, stderr } = await zkd([...command.split(' '), '--cluster', name, '--timeout', '60s']);
     expect(exitCode, `${command}: ${stderr}`).toBe(0);
   }
-  const link = await openSlowLink(parseConnectString(cluster.connect).servers[0]?.port ?? 0, 50);
+  const link = await openSlowLink(parseConnectString(cluster.connect).servers[0], 50);
   onTestFinished(() => link.close());
   const distant = await zkd([
     'znode',
