@@ -3,6 +3,7 @@ import type { ConnectedSession } from '../servers/connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
+import { isProgressReport } from './feeds/large-tree.js';
 import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -24,6 +25,8 @@ const SLOW_READ: Problem = {
   message: 'ZooKeeper or the container engine is slow to respond. zkd is still waiting.',
   suggestions: [],
 };
+
+const NOT_REPEATED = 'To spare the servers, zkd does not update this data. Reload the page to read it again';
 
 export class Tab {
   readonly #context: ServerContext;
@@ -65,7 +68,12 @@ export class Tab {
     const context = this.#context;
     const warnings = new Set<string>();
     const inspectorOptions = { ...context.inspectorOptions, warn: (text: string) => void warnings.add(text) };
-    const openLookup = async () => ({ ...(await this.#connect(signal)), ...inspectorOptions, signal, onPartial() {} });
+    const load = { isBlocking: false };
+    const onBlockingRequest = (): void => {
+      load.isBlocking = true;
+    };
+    const lookupOptions = { ...inspectorOptions, signal, onPartial() {}, onBlockingRequest };
+    const openLookup = async () => ({ ...(await this.#connect(signal)), ...lookupOptions });
     let command = '';
     let lastLine = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
@@ -86,7 +94,13 @@ export class Tab {
         onSlowRead,
       })) {
         recovered();
+        if (isProgressReport(data)) {
+          await send({ data, warnings: [...warnings], problem: null });
+          continue;
+        }
+        if (load.isBlocking) warnings.add(NOT_REPEATED);
         await send({ data, warnings: [...warnings], problem: null });
+        if (load.isBlocking) return;
         warnings.clear();
       }
     };

@@ -124,7 +124,7 @@ export type SessionState = 'connected' | 'disconnected' | 'expired' | 'closed';
  * timeout. If the reply to a conditional write or a create is lost, the session reads the node to find out whether it
  * was applied. If that remains unclear, the error's details contain `outcome: "unknown"`. Any number of requests may be
  * pending. If many reads of data or children are pending, they queue in the client, and other requests may overtake
- * them.
+ * them. The timeout of a request does not run out while replies to earlier ones arrive.
  */
 export interface ZooKeeperSession {
   /** The session id, as lower-case hex with `0x`. */

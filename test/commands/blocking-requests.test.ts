@@ -124,6 +124,11 @@ describe('a count of znodes in a large tree', () => {
     expect(messagesBeforeScan).toMatch(WARNING);
   });
 
+  it('reports in the shell that a znode does not exist, without a scan', async () => {
+    const { exitCode, stderr } = await world.run('znode:shell', [], { input: 'getAllChildrenNumber /nope\n' });
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('does not exist')]);
+  });
+
   it('needs no scan in the shell for the root or for a small subtree', async () => {
     const input = 'getAllChildrenNumber /\ngetAllChildrenNumber /app/small\n';
     expect(await run('znode:shell', [], input)).toBe(`${MILLION}\n3\n`);

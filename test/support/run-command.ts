@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly platform?: NodeJS.Platform;
   /** Whether the streams are terminals. Default: false. Live redrawing is off anyway, because these runs set `CI`. */
   readonly tty?: boolean;
+  /** Whether stdout is a pipe, although the other streams are terminals. */
+  readonly isPiped?: boolean;
   /** The width that the streams report. Default: 120. */
   readonly columns?: number;
   /** The number of writes after which stdout fails like a closed pipe. */
@@ -175,7 +177,7 @@ function inputOf({ tty = false, input = '', onRawMode }: RunOptions): CommandCon
 export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
   const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite, answer } = options;
   const notify = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
-  const stdout = sink(tty, { columns, notify, leavesAfter: readerLeavesAfter, onWrite });
+  const stdout = sink(tty && !options.isPiped, { columns, notify, leavesAfter: readerLeavesAfter, onWrite });
   const stderr = sink(tty, { columns, notify });
   const openings: EndpointOptions[] = [];
   const sessions: SessionOptions[] = [];

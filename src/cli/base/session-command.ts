@@ -174,14 +174,19 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   protected readonly walkObserver: WalkObserver = (walk) => {
     if (this.runsUntilInterrupted || this.exitsAsChild) return () => undefined;
     this.#walkProgress ??= new WalkProgress({
-      isAnimated: this.output.terminal.animated,
-      openProgress: () => this.output.progress(),
+      isOnTerminal: this.output.terminal.animated,
+      openProgress: () => this.output.progressBesideResults(),
       printInfo: (text) => this.output.printInfo(text),
       countTree: () => this.#countTree(),
-      narrowing: 'path' in this.ctor.args ? 'To read only a part of it, pass a path.' : undefined,
+      narrowing: this.narrowing,
     });
     return this.#walkProgress.observe(walk);
   };
+
+  /** How to make the command read only a part of the tree, if it can. */
+  protected get narrowing(): string | undefined {
+    return 'path' in this.ctor.args ? 'pass a path' : undefined;
+  }
 
   /** Returns the number of znodes in the whole tree, including its root. A chroot has no cheap count. */
   async #countTree(): Promise<number | null> {

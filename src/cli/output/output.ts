@@ -293,11 +293,19 @@ export class Output {
       setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 
-  async progress(): Promise<Progress> {
+  /**
+   * Returns the progress display for work whose results may be printed meanwhile. If they go to a pipe, the display is
+   * not redrawn, because that would erase what the next program has printed.
+   */
+  progressBesideResults(): Promise<Progress> {
+    return this.progress(this.terminal.animated && this.#context.stdout.isTTY === true);
+  }
+
+  async progress(isAnimated = this.terminal.animated): Promise<Progress> {
     if (this.#quiet) return SILENT_PROGRESS;
     const isVerbose = this.#options.invocation.isExplicit('verbose');
     const lines = isVerbose ? VERBOSE_LINES : summaryLines();
-    this.#progress ??= this.terminal.animated
+    this.#progress ??= isAnimated
       ? await createLiveProgress(this.#context.stderr, this.style.stderr, isVerbose)
       : createLineProgress((line) => void this.#context.stderr.write(`${asMessage(line)}\n`), lines);
     return this.#progress;

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { countServerZnodes, type Connection } from '../../servers/connection/index.js';
-import { countDescendants } from '../../znodes/index.js';
+import { checkExists, countDescendants } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { resolveNodePath, resolvePath } from './paths.js';
 import type { ShellSession } from './shell-session.js';
@@ -111,6 +111,7 @@ async function sync([input = '.']: readonly string[], context: BuiltinContext): 
 async function countBelow([input = '.']: readonly string[], context: BuiltinContext): Promise<BuiltinResult> {
   const path = pathOf(input, context);
   const count = await context.inSession(async (session, signal, connection) => {
+    await checkExists(session, path);
     const serverZnodes = await countServerZnodes({ session, connection }, signal);
     return countDescendants(session, path, { serverZnodes, warn: context.warn, signal });
   });

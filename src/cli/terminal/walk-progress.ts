@@ -10,7 +10,7 @@ const SHOW_AFTER_MS = { terminal: 1000, log: 10_000 };
 const UPDATE_INTERVAL_MS = 250;
 
 export interface WalkProgressOptions {
-  readonly isAnimated: boolean;
+  readonly isOnTerminal: boolean;
   readonly openProgress: () => Promise<Progress>;
   readonly printInfo: (text: string) => void;
   /** Returns the number of znodes in the whole tree, or null if it is unknown. */
@@ -57,7 +57,7 @@ export class WalkProgress {
   }
 
   #startGroup(first: RunningWalk): Group {
-    const delayMs = this.#options.isAnimated ? SHOW_AFTER_MS.terminal : SHOW_AFTER_MS.log;
+    const delayMs = this.#options.isOnTerminal ? SHOW_AFTER_MS.terminal : SHOW_AFTER_MS.log;
     const timer = setTimeout(() => void this.#show(group), delayMs).unref();
     const stop = (): void => clearTimeout(timer);
     const group: Group = { first, startedAt: performance.now(), running: new Set(), endedNodes: 0, stop };
@@ -94,6 +94,6 @@ export class WalkProgress {
     if (narrowing === undefined || this.#hasAdvised || (total !== null && !isLargeTree(total))) return;
     this.#hasAdvised = true;
     const size = total === null ? '' : `, which has ${formatCount(total, 'znode')}`;
-    printInfo(`This command reads the whole tree${size}. ${narrowing}`);
+    printInfo(`This command reads the whole tree${size}. To read only a part, ${narrowing}.`);
   }
 }

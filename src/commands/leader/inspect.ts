@@ -33,6 +33,10 @@ Without PATH, it searches the whole tree and shows all elections.`;
   static override args = optionalPathArgument;
   static override flags = adminFlag;
 
+  protected override get narrowing(): string {
+    return 'use "zkd leader ls PATH"';
+  }
+
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LeaderInspect);
     const result = await this.withLookup(flags, async (lookup): Promise<InspectResult> => {

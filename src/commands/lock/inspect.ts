@@ -48,6 +48,10 @@ Without PATH, it searches the whole tree and shows all locks.`;
     'missing-ok': boolean({ summary: 'Report the lock as free if PATH does not exist, instead of exiting with 3.' }),
   };
 
+  protected override get narrowing(): string {
+    return 'use "zkd lock ls PATH"';
+  }
+
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LockInspect);
     const result = await this.withLookup(flags, async (lookup): Promise<InspectResult> => {

@@ -204,9 +204,9 @@ export class VerificationServer {
     const log = await this.#readLog();
     const container = await this.#engine.findContainer(this.#id);
     const heap = `a heap of ${formatBytes(heapBytes)}`;
-    if (log.some((line) => OUT_OF_MEMORY.test(line))) return outOfMemoryError(`ran out of memory with ${heap}`, cause);
+    if (log.some((line) => OUT_OF_MEMORY.test(line))) return outOfMemoryError(`ran out of memory with ${heap}`);
     if (container?.outOfMemory || container?.exitCode === KILLED_EXIT_CODE)
-      return outOfMemoryError(`was killed, probably because the engine has too little memory for ${heap}`, cause);
+      return outOfMemoryError(`was killed, probably because the engine has too little memory for ${heap}`);
     const lastError = log.findLast((line) => /exception|error/i.test(line));
     return unloadableError(lastError ?? log.at(-1) ?? 'the server exited', cause);
   }
@@ -228,8 +228,7 @@ export const unloadableError = (reason: string, cause?: unknown): ZkdError =>
     details: { reason: 'unloadable' },
   });
 
-const outOfMemoryError = (outcome: string, cause: unknown): ZkdError =>
+const outOfMemoryError = (outcome: string): ZkdError =>
   new ZkdError('failure', `The temporary server ${outcome}`, {
-    cause,
     details: { reason: 'out-of-memory', isOutOfMemory: true },
   });

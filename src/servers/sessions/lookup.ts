@@ -33,6 +33,8 @@ export interface LookupContext extends ConnectedSession, InspectorOptions {
   readonly signal: AbortSignal;
   /** Called if the result is incomplete, because something could not be read. */
   readonly onPartial: () => void;
+  /** Called, besides a warning, before a request that can block a server. */
+  readonly onBlockingRequest?: () => void;
 }
 
 /** The part of a lookup context that is available without a session. */
@@ -77,7 +79,7 @@ export async function readOwners(
 async function warnAboutDump(
   servers: readonly DistinctServer[],
   probe: FourLetterProbe,
-  { signal, warn }: SessionlessLookupContext,
+  { signal, warn, onBlockingRequest }: SessionlessLookupContext,
 ): Promise<void> {
   const server = servers.find(({ znodes = null }) => canDumpBeSlow(znodes));
   if (!server) return;
@@ -85,7 +87,9 @@ async function warnAboutDump(
     probe(server.address, 'mntr', { timeoutMs: PROBE_TIMEOUT_MS, signal }),
   ).catch(ignoreError('The number of ephemeral znodes is needed only for a warning'));
   const warning = findListingWarning('dump', [metrics]);
-  if (warning !== undefined) warn(warning);
+  if (warning === undefined) return;
+  warn(warning);
+  onBlockingRequest?.();
 }
 
 function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {

@@ -1,23 +1,31 @@
 /** A request that has no reply yet. */
 export interface PendingRequest {
-  /** The time at which the request is abandoned, by `performance.now()`. */
+  /** The time at which the request is abandoned unless other replies arrive, by `performance.now()`. */
   readonly deadline: number;
   readonly abandon: () => void;
 }
 
-/** Abandons requests that get no reply in time. They share one timer, because nearly all have the same timeout. */
+/**
+ * Abandons requests that get no reply in time. They share one timer, because nearly all have the same timeout.
+ *
+ * Replies arrive in order, and on a narrow link the earlier ones can take long. So each reply restarts the time of the
+ * requests behind it.
+ */
 export class PendingRequests {
-  readonly #all = new Set<PendingRequest>();
+  /** Each request with the time that it may wait. */
+  readonly #all = new Map<PendingRequest, number>();
+  #lastReplyAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
   #timerEndsAt = Infinity;
 
   add(request: PendingRequest): void {
-    this.#all.add(request);
+    this.#all.set(request, request.deadline - performance.now());
     if (request.deadline < this.#timerEndsAt) this.#wakeAt(request.deadline);
   }
 
-  /** Removes a request. Returns false if it has already been abandoned. */
+  /** Removes a request that has got its reply. Returns false if it has already been abandoned. */
   delete(request: PendingRequest): boolean {
+    this.#lastReplyAt = performance.now();
     return this.#all.delete(request);
   }
 
@@ -27,8 +35,9 @@ export class PendingRequests {
 
   #abandonUntil(time: number): void {
     let next = Infinity;
-    for (const request of this.#all) {
-      if (request.deadline > time) next = Math.min(next, request.deadline);
+    for (const [request, timeoutMs] of this.#all) {
+      const deadline = Math.max(request.deadline, this.#lastReplyAt + timeoutMs);
+      if (deadline > time) next = Math.min(next, deadline);
       else {
         this.#all.delete(request);
         request.abandon();

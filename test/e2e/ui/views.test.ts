@@ -166,7 +166,7 @@ it('the views of locks and sessions search a large tree only on request, and fol
   }
   await joinQueue(other, '/huge/jobs/nightly', 'billing');
   const page = await open('sessions');
-  await see(page, /has not checked which of these znodes[^]*\/huge\/jobs\/nightly/);
+  await see(page, /does not show which of these znodes[^]*\/huge\/jobs\/nightly/);
   await page.getByRole('link', { name: 'locks or leaders' }).click();
   await see(page, /not searched\s+A search reads all 2\d,\d+ znodes/);
   await page.getByRole('button', { name: 'Search now' }).first().click();

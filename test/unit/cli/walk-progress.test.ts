@@ -17,11 +17,11 @@ function display(options: Partial<WalkProgressOptions> = {}) {
     remove: (step: string) => void steps.delete(step),
   };
   const walks = new WalkProgress({
-    isAnimated: true,
+    isOnTerminal: true,
     openProgress: () => Promise.resolve(progress),
     printInfo: (text) => messages.push(text),
     countTree: () => Promise.resolve(2_000_000),
-    narrowing: 'Pass a path.',
+    narrowing: 'pass a path',
     ...options,
   });
   return { walks, steps, messages };
@@ -49,7 +49,9 @@ describe('the progress of a walk', () => {
     walks.observe(walkOf('/'));
     await vi.advanceTimersByTimeAsync(2100);
     expect(steps.get('read /')).toMatch(/^0 of 2000000 znodes/);
-    expect(messages).toEqual(['This command reads the whole tree, which has 2000000 znodes. Pass a path.']);
+    expect(messages).toEqual([
+      'This command reads the whole tree, which has 2000000 znodes. To read only a part, pass a path.',
+    ]);
   });
 
   it.each([
@@ -64,7 +66,7 @@ describe('the progress of a walk', () => {
   });
 
   it('reaches a log only after ten seconds, and never after the end of the command', async () => {
-    const { walks, steps } = display({ isAnimated: false });
+    const { walks, steps } = display({ isOnTerminal: false });
     walks.observe(walkOf('/app'));
     await vi.advanceTimersByTimeAsync(9000);
     expect(steps.size).toBe(0);

@@ -22,6 +22,19 @@ describe('a request without a reply', () => {
     }
   });
 
+  it('gets its full time again with each reply to an earlier request, as on a narrow link', async () => {
+    const pending = new PendingRequests();
+    const startedAt = performance.now();
+    const earlier = [80, 160, 240].map((replyAfterMs) => {
+      const request = { deadline: startedAt + 100, abandon: () => undefined };
+      pending.add(request);
+      return new Promise((resolve) => setTimeout(() => resolve(pending.delete(request)), replyAfterMs));
+    });
+    await new Promise<void>((abandon) => pending.add({ deadline: startedAt + 100, abandon }));
+    expect(performance.now() - startedAt).toBeCloseTo(340, -1);
+    expect(await Promise.all(earlier)).toEqual([true, true, true]);
+  });
+
   it('ends immediately if all are abandoned, and a late reply is ignored', () => {
     const pending = new PendingRequests();
     const ended: string[] = [];

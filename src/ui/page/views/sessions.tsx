@@ -104,7 +104,7 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
       <Filter view="sessions" text={id ?? container} />
       {locks?.state === 'skipped' && (
         <p class="view-filter">
-          The tree is large, so zkd has not checked which of these znodes are{' '}
+          The tree is large, so this view does not show which of these znodes are{' '}
           <a href={linkTo('locks')}>locks or leaders</a>.
         </p>
       )}
