@@ -48,6 +48,18 @@ it.each([
   expect(findSimilarCommands(input, commands)).toEqual([]),
 );
 
+it.each([
+  ['vluster up', 'cluster up'],
+  ['luster up', 'cluster up'],
+  ['xnode ls', 'znode ls'],
+  ['cluster atatus', 'cluster status'],
+  ['cluster yp', 'cluster up'],
+  ['config fet', 'config get'],
+  ['lock tun', 'lock run'],
+])('zkd %s, whose first letter is missing or next to the right key, suggests only zkd %s', (input, expected) =>
+  expect(findSimilarCommands(input, commands)).toEqual([expected]),
+);
+
 it('suggests each command after a swapped, doubled or missing letter', () => {
   // Without its "r", `start` is the name of another command.
   for (const command of commands.filter((name) => /\w{5}$/.test(name) && name !== 'cluster start')) {

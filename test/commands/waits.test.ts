@@ -129,7 +129,27 @@ describe('znode wait', () => {
   });
 });
 
+it.each(['znode:wait /x --gone', 'config:get a/b --default 5'])(
+  '%s warns if the chroot does not exist',
+  async (line) => {
+    const { exitCode, stderr } = await run(`${line} --connect ${CONNECT}/typo`);
+    expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/Warning: The chroot "\/typo"/)]);
+    expect((await run(`${line} --connect ${CONNECT}/brokers`)).stderr).not.toContain('Warning');
+  },
+);
+
 describe('containers resolve --min-instances', () => {
+  it('does not claim that nothing is registered if it may not read the service', async () => {
+    world.znodes.put('/docker/hidden', { acl: parseAcl(`digest:${digestId('alice:pass')}:cdrwa`) });
+    const { stderr } = await run('containers:resolve hidden --wait --timeout 2s');
+    expect(stderr).toMatch(/^Error: .*no permission to read/m);
+  });
+
+  it('says that UDP instances do not count', async () => {
+    await world.serve('web', 'web-2', { port: 53, tags: ['udp'] });
+    expect((await run('containers:resolve web --min-instances 2')).stderr).toContain('UDP');
+  });
+
   it('exits with 3 without --wait if too few instances are usable', async () => {
     await world.serve('web', 'web-2', { isDrained: true });
     expect(await run('containers:resolve web --min-instances 2')).toMatchObject({ exitCode: 3, stdout: '' });

@@ -82,11 +82,23 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   protected waitFor<T>(flags: Flags, condition: Condition<T>, timeoutMs: number | undefined): Promise<T> {
     const attemptFlags = { ...flags, timeout: Math.min(flags.timeout, MAX_WAIT_ATTEMPT_MS) };
     return waitForCondition(condition, {
-      open: async (signal) => (await this.connect(attemptFlags, signal)).session,
+      open: async (signal) => {
+        const { session } = await this.connect(attemptFlags, signal);
+        await this.warnIfChrootIsMissing(session);
+        return session;
+      },
       signal: this.interruption(),
       timeoutMs,
       onWaiting: (reason) => this.output.printInfo(`${reason}; waiting`),
     });
+  }
+
+  /** Warns about a chroot that does not exist. Use it if a missing znode is no error, which would hide a typo. */
+  protected async warnIfChrootIsMissing(session: ZooKeeperSession): Promise<void> {
+    if (session.chroot === null) return;
+    const root = await session.exists('/').catch(ignoreError('The next request reports the error'));
+    if (root === null)
+      this.output.printWarning(`The chroot "${session.chroot}" of the connection string does not exist`);
   }
 
   /**

@@ -23,6 +23,10 @@ function withCommonFirst<Flags extends Readonly<Record<string, object>>>(flags: 
 }
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
+const keepOnFailure = {
+  ...UpCommand.flags['keep-on-failure'],
+  summary: 'Keep the ensemble if it does not become ready, if the COMMAND fails, or if zkd is killed.',
+};
 
 export default class ClusterRun extends UpCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
@@ -46,6 +50,7 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
   static override flags = withCommonFirst({
     ...UpCommand.flags,
     'replace-host': replaceHost,
+    'keep-on-failure': keepOnFailure,
     logs: string({
       env: 'ZKD_LOGS',
       helpValue: 'DIR',

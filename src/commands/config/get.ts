@@ -55,7 +55,10 @@ export default class ConfigGet extends SessionCommand<GetResult | DefaultValue> 
     const { args, flags } = await this.parse(ConfigGet);
     const { root } = flags;
     try {
-      const found = await this.inSession(flags, (session, signal) => getKey(session, { root, key: args.key, signal }));
+      const found = await this.inSession(flags, async (session, signal) => {
+        if (flags.default !== undefined) await this.warnIfChrootIsMissing(session);
+        return getKey(session, { root, key: args.key, signal });
+      });
       const { key, value, version, mtime } = found;
       await this.#printValue(value);
       const { data, base64 } = dataDocument(value);

@@ -26,12 +26,13 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
     const { args, flags } = await this.parse(ContainersInspect);
     const registration = await this.inSession(flags, async (session) => {
       const view = markHandled(this.engineView(flags));
+      // A failure waits for the view, too. Closing the engine during the query would look like an outage.
       const instance = await selectInstance(args.instance, {
         session,
         root: flags.root,
         view: () => view,
         onRead: (registry) => this.reportProblems(registry),
-      });
+      }).finally(() => view);
       return joinContainers([instance], await view)[0] as Registration;
     });
     const { renderRegistration } = await import('../../cli/render/registration.js');

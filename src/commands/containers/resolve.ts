@@ -8,6 +8,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import {
   chooseInstance,
   findShortage,
+  withTags,
   STRATEGIES,
   selectEndpoints,
   selectUsable,
@@ -104,9 +105,13 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
     const resolve = async (session: ZooKeeperSession): Promise<Resolution> => {
-      const { registrations } = await this.registrations(flags, session, { root, service });
+      const { registrations, denied } = await this.registrations(flags, session, { root, service });
       const candidates = selectEndpoints(registrations, tags);
-      const shortage = findShortage(service, candidates, flags['min-instances'] ?? 1, tags);
+      const omissions = {
+        hasDenied: denied.length > 0,
+        hasUdp: candidates.length < withTags(registrations, tags).length,
+      };
+      const shortage = findShortage(service, candidates, flags['min-instances'] ?? 1, tags, omissions);
       if (shortage) return shortage;
       if (flags.all) return selectUsable(candidates);
       return [await chooseInstance(service, candidates, { strategy, key, tags }, { session, root })];

@@ -6,6 +6,7 @@ const MAX_SUGGESTIONS = 3;
 /** A word may have one typo, and a longer word one for every so many letters. More would match unrelated words. */
 const LETTERS_PER_TYPO = 4;
 const MIN_ABBREVIATION_LENGTH = 3;
+const KEYBOARD_ROWS = 'qwertyuiop asdfghjkl zxcvbnm';
 
 interface Guess {
   readonly candidate: string;
@@ -25,17 +26,22 @@ const isAbbreviation = (word: string, candidate: string): boolean =>
 const swapLetters = (word: string, index: number): string =>
   word.slice(0, index) + word.charAt(index + 1) + word.charAt(index) + word.slice(index + 2);
 
-/**
- * Counts the missing, extra, wrong and swapped letters, regardless of case. A word with another first letter is taken
- * for another word, as `patch` is not `watch`.
- */
+/** Returns whether the first letter is right, or a likely slip. `patch` is another word, and no typo of `watch`. */
+function hasSimilarStart(word: string, candidate: string): boolean {
+  if (word[0] === candidate[0] || word === candidate.slice(1)) return true;
+  if (swapLetters(word, 0).startsWith(candidate.slice(0, 2))) return true;
+  const keys = word.charAt(0) + candidate.charAt(0);
+  const areNeighbours = KEYBOARD_ROWS.includes(keys) || KEYBOARD_ROWS.includes(swapLetters(keys, 0));
+  return areNeighbours && word.slice(1) === candidate.slice(1);
+}
+
+/** Counts the missing, extra, wrong and swapped letters, regardless of case. */
 function countTypos(input: string, known: string): number {
   const word = input.toLowerCase();
   const candidate = known.toLowerCase();
   if (isAbbreviation(word, candidate)) return 0;
   const maxTypos = Math.max(1, Math.floor(word.length / LETTERS_PER_TYPO));
-  const hasSameStart = word[0] === candidate[0] || swapLetters(word, 0).startsWith(candidate.slice(0, 2));
-  if (!hasSameStart || Math.abs(word.length - candidate.length) > maxTypos) return Infinity;
+  if (!hasSimilarStart(word, candidate) || Math.abs(word.length - candidate.length) > maxTypos) return Infinity;
   const afterSwap = Array.from(word, (_, index) => 1 + distance(swapLetters(word, index), candidate));
   const typos = Math.min(distance(word, candidate), ...afterSwap);
   return typos <= maxTypos ? typos : Infinity;

@@ -1,5 +1,5 @@
 /** Runs a user's command in the foreground, guarded by the watchdog. */
-import { forwardSignals } from '../process/forward-signals.js';
+import { forwardSignals, isShutdownSignal } from '../process/forward-signals.js';
 import { signalCommand } from '../process/process-group.js';
 import type { ChildExit, ChildOptions } from '../process/run-child.js';
 import { startGuardedChild } from './guarded-child.js';
@@ -16,11 +16,13 @@ export async function runInForeground(
   const { hasOwnGroup } = options;
   const send = (signal: NodeJS.Signals): boolean =>
     child.pid === undefined || signalCommand({ pid: child.pid, hasOwnGroup }, signal);
+  let isCancelled = false;
   const signals = forwardSignals((signal) => {
+    isCancelled ||= isShutdownSignal(signal);
     const isSentByTerminal = !hasOwnGroup && (signal === 'SIGINT' || signal === 'SIGQUIT');
     return isSentByTerminal || send(signal);
   });
-  const { process: child, end } = startGuardedChild(options, watchdog);
+  const { process: child, end } = startGuardedChild({ ...options, isCancelled: () => isCancelled }, watchdog);
   try {
     return await Promise.race([end, signals.exhausted]);
   } catch (error) {

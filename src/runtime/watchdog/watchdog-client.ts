@@ -1,6 +1,7 @@
 /** Starts the watchdog process of src/watchdog.ts and exchanges messages with it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ZkdError } from '../../errors.js';
@@ -26,6 +27,19 @@ export interface Watchdog {
   close(): void;
 }
 
+/** The variables with the folders of the engine's contexts and keys. */
+const FOLDER_VARIABLES = ['DOCKER_CONFIG', 'DOCKER_CERT_PATH'];
+
+/** Returns these variables with absolute paths, because the watchdog runs in another folder. */
+function resolveFolders(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const folders: NodeJS.ProcessEnv = {};
+  for (const name of FOLDER_VARIABLES) {
+    const folder = env[name];
+    if (folder) folders[name] = resolve(folder);
+  }
+  return folders;
+}
+
 /**
  * Starts a watchdog process that outlives this one. The watchdog has its own process session, so that it survives when
  * the processes of a terminal or job are killed. It is marked as belonging to no process tree, so that no other
@@ -34,7 +48,7 @@ export interface Watchdog {
 export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const child = spawn(process.execPath, [PROGRAM], {
     stdio: ['pipe', 'pipe', 'ignore', ...getExtraStdio()],
-    env: { ...env, [MARK_VARIABLE]: INDEPENDENT_MARK },
+    env: { ...env, ...resolveFolders(env), [MARK_VARIABLE]: INDEPENDENT_MARK },
     cwd: '/',
     detached: true,
   });

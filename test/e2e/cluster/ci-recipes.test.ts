@@ -171,6 +171,14 @@ describe('an ensemble on a machine with a silent name server', () => {
     await expectFailoverWithoutQueries(name, 'leader');
   });
 
+  it('stops tests that ignore the cancellation of their job, after their shell has exited', async () => {
+    const script = `export JOB_PID=$$; exec zkd cluster run --size 1 --no-wait -- sh -c 'stubborn && echo passed'`;
+    const stubborn = 'trap "" TERM; echo $$ >pid; mv pid testing; kill -TERM $JOB_PID; exec sleep 600';
+    const job = await runner.startJob({ script, programs: { stubborn } });
+    await expectEnded(job, await job.waitForFile('testing'));
+    expect(await job.end).toMatchObject({ exitCode: 143 });
+  });
+
   it('does not leave the command of a killed drill running', async () => {
     const name = await create('--size', '1');
     const script = `zkd cluster drill ${name} --scenario expire --wait-ready --yes -- make test`;

@@ -31,20 +31,29 @@ export function selectUsable(registrations: readonly Registration[]): AddressedR
   );
 }
 
+/** What a service may have besides the registrations that are counted. */
+interface Omissions {
+  readonly hasDenied?: boolean;
+  readonly hasUdp?: boolean;
+}
+
 /** Returns the error for a service with fewer than `minCount` usable instances, or undefined if it has enough. */
 export function findShortage(
   service: string,
   registrations: readonly Registration[],
   minCount: number,
   tags: readonly string[],
+  { hasDenied = false, hasUdp = false }: Omissions = {},
 ): ZkdError | undefined {
   const usableCount = selectUsable(registrations).length;
   const registered = registrations.length;
   if (usableCount >= minCount) return undefined;
   const amount = usableCount === 0 ? 'no usable instance' : `${usableCount} of ${minCount} usable instances`;
-  const cause =
+  const knownCause =
     registered === 0 && tags.length > 0 ? 'no such instance is registered' : explainShortage(registered, usableCount);
-  return new ZkdError('not-found', `Service "${service}" has ${amount}${describeTags(tags)}: ${cause}`, {
+  const cause = hasDenied ? 'there is no permission to read some of its records' : knownCause;
+  const udpNote = hasUdp ? '. Its UDP ports count only with --tag udp' : '';
+  return new ZkdError('not-found', `Service "${service}" has ${amount}${describeTags(tags)}: ${cause}${udpNote}`, {
     details: { service, registered },
     suggestions: [cmd`zkd containers ls`],
   });
