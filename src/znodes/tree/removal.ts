@@ -123,8 +123,9 @@ class Removal {
       mayBeGone: false,
     }));
     const [first] = candidates;
-    if (first)
-      this.#start(() => (candidates.length === 1 ? this.#removeOne(first) : this.#removeBatch(level, candidates)));
+    if (!first) return;
+    if (candidates.length === 1) this.#start(() => this.#removeOne(first));
+    else this.#start(() => this.#removeBatch(level, candidates), candidates.length);
   }
 
   /** Returns the nodes that the guard allows to be deleted, and marks the others as finished. */
@@ -167,9 +168,10 @@ class Removal {
     else await this.#removeLeaf(node);
   }
 
-  #start(work: () => Promise<void>): void {
+  #start(work: () => Promise<void>, nodes = 1): void {
     if (this.#isOver) return;
-    const finish = this.#pace.start(1);
+    // On a long link, each node counts. Whole transactions would arrive in bursts that delay other clients' writes.
+    const finish = this.#pace.start(this.#pace.isLinkLong ? nodes : 1);
     work().then(
       () => {
         finish();
