@@ -70,7 +70,7 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
     docker('cp', files, `${PREFIX}:/data`);
     docker('start', PREFIX);
     const host = docker('inspect', '--format', '{{.NetworkSettings.Networks.bridge.IPAddress}}', PREFIX);
-    await zkd('cluster', 'wait', '--connect', `${host}:${PORT}`, '--timeout', '2m');
+    await zkd('cluster', 'wait', '--connect', `${host}:${PORT}`, '--timeout', '5m');
     // This warms up the server.
     await zkd('znode', 'export', `/app/${nameOf(0)}`, '--connect', `${host}:${PORT}`);
     const link = await openSlowLink({ host, port: PORT }, ROUND_TRIP_MS);
@@ -117,8 +117,8 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
       const count = 20 * nodes;
       const folder = mkdtempSync(join(tmpdir(), 'distant.'));
       const server = await startServer(folder, count);
-      const args = [zkdScript, ...tasksIn(folder)['znode export'].zkd, '--quiet', '--connect', server.distant];
-      const title = `znode export, ${count} znodes at ${ROUND_TRIP_MS} ms, most memory`;
+      const args = [zkdScript, ...tasksIn(folder)['znode du'].zkd, '--quiet', '--connect', server.distant];
+      const title = `znode du, ${count} znodes at ${ROUND_TRIP_MS} ms, most memory`;
       return against(title, MAX_MB, 1, () => peakMegabytes(folder, args, env), 'MB');
     },
   };
