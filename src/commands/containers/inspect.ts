@@ -32,7 +32,10 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
         root: flags.root,
         view: () => view,
         onRead: (registry) => this.reportProblems(registry),
-      }).finally(() => view);
+      }).catch(async (error: unknown) => {
+        await view;
+        throw error;
+      });
       return joinContainers([instance], await view)[0] as Registration;
     });
     const { renderRegistration } = await import('../../cli/render/registration.js');

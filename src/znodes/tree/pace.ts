@@ -30,7 +30,7 @@ export class Pace {
   #repliesInRound = 0;
   /** When the latest request would have started, had all requests been evenly spaced. */
   #scheduledAt = -Infinity;
-  #timer: NodeJS.Timeout | undefined;
+  #isWaiting = false;
 
   /** `onRoom` is called when requests that had to wait for their time may start. */
   constructor(onRoom: () => void) {
@@ -53,10 +53,7 @@ export class Pace {
     if (!this.isLinkLong) return true;
     const waitMs = this.#scheduledAt + requests * this.#intervalMs - performance.now();
     if (waitMs <= 0) return true;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
-      this.#onRoom();
-    }, Math.ceil(waitMs));
+    this.#notifyAfter(waitMs);
     return false;
   }
 
@@ -74,6 +71,15 @@ export class Pace {
       this.#scheduledAt = Math.max(this.#scheduledAt, earliest) + requests * this.#intervalMs;
     }
     return () => this.#finish(requests, startedAt);
+  }
+
+  #notifyAfter(waitMs: number): void {
+    if (this.#isWaiting) return;
+    this.#isWaiting = true;
+    setTimeout(() => {
+      this.#isWaiting = false;
+      this.#onRoom();
+    }, Math.ceil(waitMs));
   }
 
   get #intervalMs(): number {
