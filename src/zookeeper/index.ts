@@ -40,7 +40,13 @@ export {
 } from './job-cost.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
 export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
-export { findWalkObserver, observeWalks, type RunningWalk, type WalkObserver } from './walk-observer.js';
+export {
+  findWalkObserver,
+  observeWalks,
+  type RunningWalk,
+  type WalkListener,
+  type WalkObserver,
+} from './walk-observer.js';
 export { kerberosCredential } from './kerberos-credential.js';
 export { copyData, NULL_DATA } from './null-data.js';
 export {

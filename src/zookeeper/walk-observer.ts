@@ -12,8 +12,15 @@ export interface RunningWalk {
   readonly nodes: number;
 }
 
-/** Called when a walk starts. The returned function is called when the walk ends, for whatever reason. */
-export type WalkObserver = (walk: RunningWalk) => () => void;
+export interface WalkListener {
+  /** Called once, when the walk has read a thousand znodes. */
+  readonly onLarge: () => void;
+  /** Called when the walk ends, for whatever reason. */
+  readonly onEnd: () => void;
+}
+
+/** Called when a walk starts. */
+export type WalkObserver = (walk: RunningWalk) => WalkListener | undefined;
 
 const observers = new WeakMap<ZooKeeperSession, WalkObserver>();
 

@@ -184,7 +184,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   /** Shows the progress of a walk, unless the command keeps running, or a child process may own the terminal. */
   protected readonly walkObserver: WalkObserver = (walk) => {
-    if (this.runsUntilInterrupted || this.exitsAsChild) return () => undefined;
+    if (this.runsUntilInterrupted || this.exitsAsChild) return undefined;
     this.#walkProgress ??= new WalkProgress({
       isOnTerminal: this.output.terminal.animated,
       openProgress: () => this.output.progressBesideResults(),

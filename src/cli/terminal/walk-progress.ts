@@ -1,11 +1,11 @@
 /** Shows the progress of a command's walks as one step, which disappears when they end. */
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
-import { isLargeTree, type RunningWalk } from '../../zookeeper/index.js';
+import { isLargeTree, type RunningWalk, type WalkListener } from '../../zookeeper/index.js';
 import { trackNodes } from './node-progress.js';
 import type { Progress } from './progress.js';
 
-/** A log gets a line only for a walk that is much longer than one that a terminal shows. */
+/** A log gets a line only for a long walk of a large tree, so that a slow server adds none to a small command. */
 const SHOW_AFTER_MS = { terminal: 1000, log: 10_000 };
 const UPDATE_INTERVAL_MS = 250;
 
@@ -26,7 +26,7 @@ interface Group {
   readonly running: Set<RunningWalk>;
   endedNodes: number;
   /** Ends the wait before the step is shown, or removes the step. */
-  stop: () => void;
+  stop?: () => void;
 }
 
 export class WalkProgress {
@@ -38,30 +38,34 @@ export class WalkProgress {
     this.#options = options;
   }
 
-  readonly observe = (walk: RunningWalk): (() => void) => {
-    this.#group ??= this.#startGroup(walk);
+  readonly observe = (walk: RunningWalk): WalkListener => {
+    this.#group ??= { first: walk, startedAt: performance.now(), running: new Set(), endedNodes: 0 };
     const group = this.#group;
     group.running.add(walk);
-    return () => {
-      group.running.delete(walk);
-      group.endedNodes += walk.nodes;
-      if (group.running.size === 0 && group === this.#group) this.close();
+    if (this.#options.isOnTerminal) this.#showAfter(SHOW_AFTER_MS.terminal, group);
+    return {
+      onLarge: () => this.#showAfter(SHOW_AFTER_MS.log, group),
+      onEnd: () => {
+        group.running.delete(walk);
+        group.endedNodes += walk.nodes;
+        if (group.running.size === 0 && group === this.#group) this.close();
+      },
     };
   };
 
   /** Stops showing the current walks. A command that fails may leave a walk unfinished. */
   close(): void {
-    this.#group?.stop();
+    this.#group?.stop?.();
     this.#group?.running.clear();
     this.#group = undefined;
   }
 
-  #startGroup(first: RunningWalk): Group {
-    const delayMs = this.#options.isOnTerminal ? SHOW_AFTER_MS.terminal : SHOW_AFTER_MS.log;
+  /** Shows the step once its group has run for this long, unless that is already scheduled. */
+  #showAfter(durationMs: number, group: Group): void {
+    if (group.stop) return;
+    const delayMs = Math.max(0, group.startedAt + durationMs - performance.now());
     const timer = setTimeout(() => void this.#show(group), delayMs).unref();
-    const stop = (): void => clearTimeout(timer);
-    const group: Group = { first, startedAt: performance.now(), running: new Set(), endedNodes: 0, stop };
-    return group;
+    group.stop = () => clearTimeout(timer);
   }
 
   async #show(group: Group): Promise<void> {

@@ -18,13 +18,13 @@ export interface ExportOptions {
 
 export interface ExportResult {
   readonly root: string;
-  readonly nodes: number;
-  /** Bytes of data. */
-  readonly bytes: number;
   readonly firstZxid: string | null;
   readonly lastZxid: string | null;
   /** The zxid of the newest change in the file. */
   readonly newestZxid: string | null;
+  readonly nodes: number;
+  /** Bytes of data. */
+  readonly bytes: number;
 }
 
 const CHUNK_LENGTH = 64 * 1024;

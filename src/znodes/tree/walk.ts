@@ -5,6 +5,8 @@ import { ReadAhead, type WalkOptions } from './read-ahead.js';
 
 export type { WalkedNode, WalkOptions };
 
+const LARGE_WALK_NODES = 1000;
+
 /**
  * Yields every node of a tree, the root first. Omits nodes that disappear meanwhile. A node that may not be read has
  * `isDenied` set, and its subtree is skipped. Rejects if the root does not exist or may not be read, if the signal
@@ -17,14 +19,15 @@ export async function* walk(
 ): AsyncGenerator<WalkedNode, void, undefined> {
   const reader = new ReadAhead(session, root, options);
   const progress = { root, isLimited: options.depth !== undefined || options.width !== undefined, nodes: 0 };
-  const onEnd = findWalkObserver(session)?.(progress);
+  const listener = findWalkObserver(session)?.(progress);
   try {
     for (let node = await reader.next(); node; node = await reader.next()) {
       progress.nodes += 1;
+      if (progress.nodes === LARGE_WALK_NODES) listener?.onLarge();
       yield node;
     }
   } finally {
     reader.stop();
-    onEnd?.();
+    listener?.onEnd();
   }
 }

@@ -37,10 +37,10 @@ describe('the progress of a walk', () => {
     expect(steps.size).toBe(0);
     await vi.advanceTimersByTimeAsync(200);
     expect(steps.get('read /app')).toMatch(/^0 znodes/);
-    walks.observe({ ...walkOf('/app/b'), nodes: 7 })();
+    walks.observe({ ...walkOf('/app/b'), nodes: 7 }).onEnd();
     await vi.advanceTimersByTimeAsync(300);
     expect(steps.get('read /app')).toMatch(/^7 znodes/);
-    for (const end of ends) end();
+    for (const { onEnd } of ends) onEnd();
     expect([steps.size, messages, vi.getTimerCount()]).toEqual([0, [], 0]);
   });
 
@@ -65,10 +65,13 @@ describe('the progress of a walk', () => {
     expect([steps.size, messages]).toEqual([1, []]);
   });
 
-  it('reaches a log only after ten seconds, and never after the end of the command', async () => {
+  it('reaches a log only for a large walk after ten seconds, and never after the end of the command', async () => {
     const { walks, steps } = display({ isOnTerminal: false });
-    walks.observe(walkOf('/app'));
-    await vi.advanceTimersByTimeAsync(9000);
+    const { onLarge } = walks.observe(walkOf('/app'));
+    expect(vi.getTimerCount()).toBe(0);
+    await vi.advanceTimersByTimeAsync(4000);
+    onLarge();
+    await vi.advanceTimersByTimeAsync(5000);
     expect(steps.size).toBe(0);
     await vi.advanceTimersByTimeAsync(1100);
     expect(steps.size).toBe(1);
