@@ -12,6 +12,8 @@ const STALLED_AFTER_MS = 2000;
 interface NodeTracker {
   /** Reports the number of znodes so far. `activity` replaces the rate during work that does not increase it. */
   readonly onProgress: (nodes: number, activity?: string) => void;
+  /** Shows the step now, for a caller that has already waited. */
+  readonly show: () => void;
   readonly setTotal: (nodes: number | undefined) => void;
   /** Ends the step. Without this or `remove`, it is shown as stopped. */
   readonly done: () => void;
@@ -43,21 +45,22 @@ export function trackNodes(
     const count = total === undefined || nodes > total ? `${nodes}` : `${nodes} of ${total}`;
     return `${count} znodes, ${activity ?? rate}${stall}`;
   };
+  const show = (): void => {
+    if (!isShown) progress.start(step);
+    isShown = true;
+    progress.update(step, note());
+  };
   // Update the rate even while there is no progress.
   const timer = setInterval(() => {
-    if (isShown) progress.update(step, note());
+    if (isShown) show();
   }, 1000).unref();
   return {
+    show,
     onProgress(count, current) {
       activity = current;
       nodes = count;
       progressedAt = performance.now();
-      if (!isShown) {
-        if (performance.now() - startedAt < SHOW_AFTER_MS) return;
-        isShown = true;
-        progress.start(step);
-      }
-      progress.update(step, note());
+      if (isShown || progressedAt - startedAt >= SHOW_AFTER_MS) show();
     },
     setTotal(count) {
       total = count;

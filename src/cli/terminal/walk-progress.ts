@@ -86,6 +86,7 @@ export class WalkProgress {
       tracker.remove();
     };
     update();
+    tracker.show();
     if (first.root !== '/' || first.isLimited || running.size > 1) return;
     const total = await this.#options.countTree().catch(ignoreError('The total is optional', { fallback: null }));
     if (running.size === 0) return;

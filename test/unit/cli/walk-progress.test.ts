@@ -30,6 +30,16 @@ function display(options: Partial<WalkProgressOptions> = {}) {
 const walkOf = (root: string, isLimited = false) => ({ root, isLimited, nodes: 0 });
 
 describe('the progress of a walk', () => {
+  it('appears for a stalled walk even if its timer fires a little early', async () => {
+    const { walks, steps } = display();
+    walks.observe(walkOf('/app'));
+    const laggingClock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 999);
+    await vi.advanceTimersByTimeAsync(1000);
+    laggingClock.mockRestore();
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(steps.get('read /app')).toMatch(/^0 znodes/);
+  });
+
   it('appears after a second even without a znode, counts overlapping walks together, and disappears', async () => {
     const { walks, steps, messages } = display();
     const ends = [walks.observe(walkOf('/app')), walks.observe(walkOf('/app/a'))];
