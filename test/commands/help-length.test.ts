@@ -9,7 +9,7 @@ import { loadStyle } from '../../src/cli/terminal/style.js';
 import { loadConfig } from '../support/run-command.js';
 
 const USUAL_LINES = 40;
-const MAX_LINES = 55;
+const MAX_LINES = 57;
 const MAX_LINES_OF_UP = 80;
 const MAX_LINES_OF_PARAGRAPH = 4;
 

@@ -53,6 +53,35 @@ it('of zkd starts with commands to try', async () => {
   expect((await helped()).stdout).toMatch(/^.*\n\nTRY FIRST\n {2}zkd cluster up /);
 });
 
+it('of zkd mentions Kubernetes, backups and undo', async () => {
+  expect((await helped()).stdout).toMatch(/Kubernetes.*backup.*Undo/s);
+});
+
+it.each([
+  ['cluster', 'up'],
+  ['znode', 'ls'],
+])('of the topic %s lists each command once under its task, and starts with %s', async (topic, first) => {
+  const { stdout } = await helped(topic);
+  const listed = Array.from(stdout.matchAll(new RegExp(`^ {2}(${topic}(?: [a-z]+)+) {2}`, 'gm')), ([, name]) => name);
+  const commands = [...(await loadCommands())].filter(([id, { hidden }]) => id.startsWith(`${topic}:`) && !hidden);
+  expect(listed.toSorted()).toEqual(commands.map(([id]) => id.replaceAll(':', ' ')).toSorted());
+  expect(listed[0]).toBe(`${topic} ${first}`);
+  expect(stdout, 'a command has no task').not.toMatch(/^COMMANDS$/m);
+});
+
+it.each([
+  ['kube', ['containers:run', 'lb:up']],
+  ['runbook', []],
+])('of each command that works with --%s has an example of it', async (flag, rejecting) => {
+  const withoutExample = [];
+  for (const [id, command] of await loadCommands()) {
+    if (!(flag in flagsOf(command))) continue;
+    const { stdout } = await shown(id, '--help');
+    if (!new RegExp(`^ {2}(\\S+ )?zkd .*--${flag} `, 'm').test(stdout)) withoutExample.push(id);
+  }
+  expect(withoutExample.toSorted()).toEqual(rejecting);
+});
+
 const headingsOf = (help: string) => help.match(/^[A-Z][A-Z ]{4,}$/gm);
 
 it('of a command has its examples and its own flags, and only names the shared ones', async () => {

@@ -4,6 +4,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { compare } from '../../runtime/compare.js';
 import { topicVariableOf } from '../input/topic-variables.js';
 import { guideOf } from './guides.js';
+import { withKubeExample, type Example } from './kube-example.js';
 
 /** The values of `helpGroup` for flags that `zkd help connection` and the help of zkd itself explain. */
 const SHARED_GROUPS = ['ZOOKEEPER', 'ENGINE', 'GLOBAL'];
@@ -26,7 +27,7 @@ export interface CommandHelp {
   readonly usage: string;
   readonly paragraphs: readonly string[];
   readonly args: readonly { readonly label: string; readonly summary: string }[];
-  readonly examples: readonly { readonly description: string; readonly command: string }[];
+  readonly examples: readonly Example[];
   readonly ownFlags: readonly FlagHelp[];
   readonly sharedFlags: readonly FlagHelp[];
   /** The exit codes besides those of all commands. */
@@ -107,6 +108,12 @@ function describeArguments({ args }: ManifestCommand): CommandHelp['args'] {
   });
 }
 
+function describeExamples({ id, examples = [], flags }: ManifestCommand): readonly Example[] {
+  const described = examples.filter((example) => typeof example !== 'string');
+  const expanded = described.map((example) => ({ ...example, command: expandTemplate(example.command) }));
+  return 'kube' in flags ? withKubeExample(withSpaces(id), expanded) : expanded;
+}
+
 function describeCommand(command: ManifestCommand, shared: readonly FlagHelp[]): CommandHelp {
   const name = withSpaces(command.id);
   const args = describeArguments(command);
@@ -115,7 +122,6 @@ function describeCommand(command: ManifestCommand, shared: readonly FlagHelp[]):
   const isShared = (flag: FlagHelp): boolean =>
     isInSharedGroup(flag) &&
     shared.some((other) => other.name === flag.name && (flag.name === 'cluster' || other.summary === flag.summary));
-  const examples = (command.examples ?? []).filter((example) => typeof example !== 'string');
   return {
     name,
     isHidden: command.hidden,
@@ -123,7 +129,7 @@ function describeCommand(command: ManifestCommand, shared: readonly FlagHelp[]):
     usage: `zkd ${String(command.usage ?? [name, ...args.map(({ label }) => label)].join(' '))}`,
     paragraphs: expandTemplate(command.description).split('\n').filter(Boolean),
     args,
-    examples: examples.map((example) => ({ ...example, command: expandTemplate(example.command) })),
+    examples: describeExamples(command),
     ownFlags: flags.filter((flag) => !isShared(flag)),
     sharedFlags: flags.filter(isShared),
     exits: command.exits ?? [],

@@ -1,9 +1,10 @@
 /** The help of zkd itself, and of a topic such as `cluster`. Pure. */
 import { join } from 'node:path';
-import { commandsBelow, type Catalogue, type TopicHelp } from './catalogue.js';
+import type { Catalogue, TopicHelp } from './catalogue.js';
 import { guideOf } from './guides.js';
 import type { Page, Row } from './page.js';
 import { flagRows } from './rows.js';
+import { groupByTask } from './task-groups.js';
 import { HELP_TOPICS } from './topics.js';
 
 const FIRST_COMMANDS: readonly Row[] = [
@@ -11,7 +12,16 @@ const FIRST_COMMANDS: readonly Row[] = [
   ['zkd cluster status', 'Show its leader and its health'],
   ['zkd znode shell', 'Explore its data'],
   ['zkd ui', 'Open the web UI'],
-  ['zkd doctor --connect HOST', 'Check a ZooKeeper that runs elsewhere'],
+];
+
+const PRODUCTION_COMMANDS: readonly string[] = [
+  '# Diagnose a ZooKeeper on Kubernetes, or at any address',
+  'zkd doctor --kube prod/zk',
+  'zkd doctor --connect HOST',
+  '# Take a backup',
+  'zkd cluster backup prod.tar.gz --kube prod/zk',
+  '# Undo a delete',
+  'zkd znode restore /app --deleted --kube prod/zk',
 ];
 
 const toRow = ({ name, summary }: TopicHelp): Row => [name, summary.replace(/\.$/, '')];
@@ -22,6 +32,7 @@ export function rootPage({ commands, topics, sharedFlags, manual }: Catalogue): 
   return [
     { text: 'Run ZooKeeper in Docker, inspect any ZooKeeper, and coordinate containers.' },
     { title: 'TRY FIRST', rows: FIRST_COMMANDS },
+    { title: 'IN PRODUCTION', lines: PRODUCTION_COMMANDS },
     { title: 'USAGE', lines: ['zkd COMMAND [SUBCOMMAND] [FLAGS]'] },
     { title: 'COMMANDS', rows: [...topics, ...commands].filter(isTopLevel).map(toRow) },
     { title: 'HELP TOPICS', rows: HELP_TOPICS.map(toRow) },
@@ -38,10 +49,11 @@ export function rootPage({ commands, topics, sharedFlags, manual }: Catalogue): 
 
 export function topicPage({ name, summary }: TopicHelp, catalogue: Catalogue): Page {
   const guide = guideOf(name);
+  const groups = groupByTask(catalogue, name);
   return [
     { text: `${summary}.` },
     { title: 'USAGE', lines: [`zkd ${name} COMMAND`] },
-    { title: 'COMMANDS', rows: commandsBelow(catalogue, name).map(toRow) },
+    ...groups.map(({ title, commands }) => ({ title: title.toUpperCase(), rows: commands.map(toRow) })),
     {
       title: 'LEARN MORE',
       lines: [`Run "zkd help ${name} COMMAND".`, ...(guide ? [`Guide: ${join(catalogue.manual, guide)}`] : [])],

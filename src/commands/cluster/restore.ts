@@ -91,6 +91,10 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       description: 'Replace the data of the ensemble zk',
       command: '<%= config.bin %> cluster restore zk.tar.gz zk --replace',
     },
+    {
+      description: 'Write a script that restores a ZooKeeper on Kubernetes',
+      command: '<%= config.bin %> cluster restore zk.tar.gz --kube prod/zk --runbook recover.sh',
+    },
   ];
   static override args = {
     file: stringArg({
