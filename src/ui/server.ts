@@ -1,4 +1,4 @@
-/** Serves the web UI and its data on 127.0.0.1 (docs/details/ui.md#safety). */
+/** Serves the web UI and its data on 127.0.0.1 (docs/ui.md#safety). */
 import { randomBytes, randomUUID, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

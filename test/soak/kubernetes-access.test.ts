@@ -191,7 +191,7 @@ describe('the Role of the manual', () => {
   }
 
   beforeAll(async () => {
-    const page = await readFile(new URL('../../docs/kubernetes.md', import.meta.url), 'utf8');
+    const page = await readFile(new URL('../../docs/production.md', import.meta.url), 'utf8');
     ({ rules } = parse(/```yaml\n([^`]*)/.exec(page)?.[1] ?? '') as { rules: RoleRule[] });
     await deployZooKeeper(node, { namespace: 'roles', size: 1 });
     await succeed('znode create /app --kube roles');

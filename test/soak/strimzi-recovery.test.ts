@@ -1,4 +1,4 @@
-/** Runs the shell blocks of docs/details/strimzi.md on a real Kubernetes, with a stand-in for the operator. */
+/** Runs the shell blocks of docs/strimzi.md on a real Kubernetes, with a stand-in for the operator. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { KAFKA, POD_SET, startStrimziOperator } from '../support/machines/strimz
 import { IMAGE, useEnsembles } from '../support/scenario.js';
 import { damageLogsIn, Ledger, Operator } from '../support/scenarios/outage.js';
 
-const PAGE = readFileSync(new URL('../../docs/details/strimzi.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../docs/strimzi.md', import.meta.url), 'utf8');
 const RUN = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 const BLOCKS = Array.from(PAGE.matchAll(/^```sh\n([^]*?)^```$/gm), ([, block = '']) => block);
 const BLOCK_NAMES = [

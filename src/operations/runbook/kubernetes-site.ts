@@ -97,7 +97,7 @@ async function findReplicas(names: readonly string[], kubectl: Reader): Promise<
   const reason = 'the pods are not the replicas of one StatefulSet, so it cannot stop them by scaling';
   const isStrimzi = pods.some(({ metadata }) => metadata.labels?.['strimzi.io/name'] !== undefined);
   throw isStrimzi
-    ? noRunbookError(reason, ['For the commands that recover Strimzi, see docs/details/strimzi.md'])
+    ? noRunbookError(reason, ['For the commands that recover Strimzi, see docs/strimzi.md'])
     : manualRecoveryError(reason);
 }
 

@@ -72,7 +72,7 @@ export const REJECTED = scripts`
 
 type Difference = readonly [script: string, zkCli: string, zkd: string];
 
-/** The intended differences, with the outcome in each shell. docs/details/shell.md explains them. */
+/** The intended differences, with the outcome in each shell. docs/znodes.md explains them. */
 export const DIFFERENCES: readonly Difference[] = [
   // zkd stops at the first error.
   ['get @/missing; delete @/t', 'error, removed @/t', 'error'],

@@ -5,7 +5,7 @@ import { execa } from 'execa';
 import { freePort } from '../free-port.js';
 import { docker, type Ensembles } from '../scenario.js';
 
-const MANUAL = new URL('../../../docs/details/security.md', import.meta.url);
+const MANUAL = new URL('../../../docs/security.md', import.meta.url);
 const ZKD = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
 
 export interface SidecarRequest {

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 
 export const readTraefikGuide = (): Promise<string> =>
-  readFile(new URL('../../../docs/traefik.md', import.meta.url), 'utf8');
+  readFile(new URL('../../../docs/registry.md', import.meta.url), 'utf8');
 
 /** Returns the content of the code block whose first line is a comment with this file name. */
 export function findFile(guide: string, name: string): string {
