@@ -5,12 +5,14 @@ import { expect, it } from 'vitest';
 import { httpServerImage } from '../support/http-server.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
 import { useZkdImage } from '../support/machines/zkd-image.js';
+import { sectionOf } from '../support/scenarios/manual-section.js';
 import { readSteps } from '../support/scenarios/manual-steps.js';
 
 const hosts = useSwarmHosts(['host1']);
 const zkdImage = useZkdImage();
 const { succeed, see } = commandsOn(hosts);
 const GUIDE = new URL('../../docs/deploy.md', import.meta.url);
+const REGISTRY = new URL('../../docs/registry.md', import.meta.url);
 const REQUEST = `node -e 'fetch("http://127.0.0.1:8080/").then(({ status }) => console.log("status " + status))'`;
 
 it('the service of the guide serves again after a power loss, and the rest of the guide works', async () => {
@@ -22,7 +24,8 @@ it('the service of the guide serves again after a power loss, and the rest of th
   );
   await succeed(`docker commit "$(docker create ${server})" nginx:1.28`);
   await succeed('zkd cluster up zk');
-  const commands = readSteps(await readFile(GUIDE, 'utf8')).map(({ command }) => command);
+  const agent = sectionOf(await readFile(REGISTRY, 'utf8'), 'Run the agent in a container');
+  const commands = readSteps(agent + (await readFile(GUIDE, 'utf8'))).map(({ command }) => command);
   const firstRollout = commands.findIndex((command) => command.includes('rollout'));
   for (const command of commands.slice(0, firstRollout)) await succeed(command);
   await see(REQUEST, 'status 200');
