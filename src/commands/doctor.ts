@@ -44,8 +44,8 @@ export default class Doctor extends SessionCommand<DoctorResult> {
     'refused',
   ];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
-  static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and reports the state, the cause and the next step. It changes no znode, and queries only the servers that you name. Exits with 10 if a check fails.
-A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect or --cluster.`;
+  static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and reports the state, the cause and the next step. It changes no znode. Through a tunnel or --kube, it also finds the members that you have not named. Exits with 10 if a check fails.
+A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect, --cluster or --kube.`;
   static override examples = [
     {
       description: 'Check the only ensemble on this engine, or the one in ZKD_CONNECT',
@@ -112,7 +112,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
 
   #rejectServerFlags(): void {
     const name = ['deep', 'admin-url'].find((flag) => this.invocation.isExplicit(flag));
-    if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect or --cluster`);
+    if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect, --cluster or --kube`);
   }
 
   async #examineServers(flags: DoctorFlags): Promise<Examination> {

@@ -40,10 +40,19 @@ const anchorsOf = (page: string): string[] =>
       .replaceAll(' ', '-'),
   );
 
-it('the index of the manual links to every page', () => {
+it('the index of the manual links to every page for users', () => {
   const linked = found(read('docs/README.md'), /\]\(([^)]+)\)/g).map((link) => `docs/${link}`);
-  const topLevel = pages.filter((page) => dirname(page) === 'docs' && page !== 'docs/README.md');
-  expect(topLevel.filter((page) => !linked.includes(page))).toEqual([]);
+  const forUsers = pages.filter((page) => /^docs\/(?!README|development\/|reference\/|examples\/)/.test(page));
+  expect(forUsers.filter((page) => !linked.includes(page))).toEqual([]);
+});
+
+it('the pages that the source names in messages and comments exist', () => {
+  const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /\.(tsx?|sh)$/.test(file),
+  );
+  const named = sources.flatMap((file) => found(read(`src/${file}`), /\b(docs\/[\w/-]+\.md)/g));
+  expect(named).toContain('docs/strimzi.md');
+  expect(named.filter((page) => !pages.includes(page))).toEqual([]);
 });
 
 describe.each(pages)('%s', (page) => {

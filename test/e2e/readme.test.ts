@@ -1,10 +1,10 @@
-/** The README's tour and the tutorial work as written, and print what they show. */
+/** The README's commands and the tutorial work as written, and print what they show. */
 // @module-tag script
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { removeContainers } from '../support/app-containers.js';
-import { isSoak, itInSoak } from '../support/run/long-forms.js';
 import { expectNothingLeft, IMAGE, useEnsembles } from '../support/scenario.js';
+import { sectionOf } from '../support/scenarios/manual-section.js';
 import { followSteps, readSteps } from '../support/scenarios/manual-steps.js';
 
 const ensembles = useEnsembles();
@@ -13,18 +13,33 @@ const SETTINGS = { ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto' };
 
 const readPage = (path: string): Promise<string> => readFile(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-async function followTour(settings: Readonly<Record<string, string>>): Promise<void> {
+/** Creates the containers and the lock that the README shows, as the tutorial does. */
+const PREPARATION = `\`\`\`sh
+zkd containers agent --explicit >/dev/null 2>&1 &
+zkd containers run --service shop --port 8080 --replicas 2 --wait ${IMAGE} -- sleep 3600
+zkd lock run /locks/migrate --quiet -- sleep 3600 </dev/null &
+zkd lock run /locks/migrate --quiet -- sleep 3600 </dev/null &
+zkd znode wait /locks/migrate --children 2
+\`\`\``;
+const CLEAN_UP = `\`\`\`sh
+kill %1 %2 %3
+wait
+docker rm --force shop-1 shop-2
+zkd cluster down zk --volumes
+\`\`\``;
+
+it("the README's three commands work as written, and print what they show", async () => {
   const name = ensembles.name();
-  const [, tour = ''] = /^## A short tour\n(.*?)^## /ms.exec(await readPage('README.md')) ?? [];
-  const steps = readSteps(tour.replaceAll(/\bzk\b/g, name));
-  expect(steps.length).toBeGreaterThan(5);
-  expect(await followSteps(steps, { ...SETTINGS, ...settings, ZKD_CLUSTER: name })).toEqual([]);
+  const service = `${name}-shop`;
+  ensembles.defer(() => removeContainers(`${service}-`));
+  const stepsOf = (text: string) => readSteps(text.replaceAll(/\bzk\b/g, name).replaceAll(/\bshop\b/g, service));
+  const section = sectionOf(await readPage('README.md'), 'Three commands');
+  const shown = stepsOf(section.replaceAll('zkd/zookeeper:3.9', IMAGE));
+  expect(shown).toHaveLength(3);
+  const steps = [...shown.toSpliced(1, 0, ...stepsOf(PREPARATION)), ...stepsOf(CLEAN_UP)];
+  expect(await followSteps(steps, { ...SETTINGS, ZKD_CLUSTER: name })).toEqual([]);
   await expectNothingLeft(name);
-}
-
-it("the README's tour works as written", () => followTour(isSoak ? {} : { ZKD_SIZE: '1' }));
-
-itInSoak('the tour works on a secure ensemble', () => followTour({ ZKD_SECURE: 'true', ZKD_SIZE: '1' }));
+});
 
 it('the tutorial works as written, and prints what it shows', async () => {
   const name = ensembles.name();

@@ -30,7 +30,7 @@ const READERS = [
   { files: /\.md$/, tests: ['test/commands/manual'] },
   { files: /^docs\/(ci\.md|examples\/ci\/)/, tests: ['test/commands/ci-examples'] },
   { files: /^\.github\//, tests: ['test/unit/workflows', 'test/e2e/archive'] },
-  { files: /^docs\/(details\/)?security\.md$/, tests: ['test/e2e/cluster/secure'] },
+  { files: /^docs\/security\.md$/, tests: ['test/e2e/cluster/secure'] },
 ];
 /** Matches imports, and the URLs by which zkd refers to the helper programs that it starts. */
 const IMPORT = /(?:from|import\(?|URL\() ?'(\.[^']+)'/g;
