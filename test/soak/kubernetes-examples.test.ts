@@ -30,8 +30,15 @@ it('each example is accepted, and reaches the ZooKeeper', { timeout: 1_200_000 }
   await writeFile('shop.hbs', 'pool={{get "shop/pool.size"}}\n');
   await writeFile('server.js', '');
   const onChart = (line: string): string => line.replace('prod/zk', 'prod/zk-zookeeper');
-  for (const line of ['config apply config.yaml', 'znode create /app/config --parents', 'znode export /app app.jsonl'])
-    expect(await typing.type(onChart(`zkd ${line} --kube prod/zk`))).toMatchObject({ exitCode: 0 });
+  const preparation = [
+    'config apply config.yaml --yes',
+    'znode create /app/config --parents',
+    'znode export /app app.jsonl',
+  ];
+  for (const line of preparation) {
+    const { exitCode, output } = await typing.type(onChart(`zkd ${line} --kube prod/zk`));
+    expect(exitCode, output).toBe(0);
+  }
 
   const failures = [];
   for (const example of examples) {
