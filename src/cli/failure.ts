@@ -153,8 +153,10 @@ function suggestSimilarFlags(unknownFlags: readonly string[], knownNames: readon
 const withoutEngineDetails = (text: string): string =>
   text.replace(/^HTTP \d+: /, '').replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 
+/** Matches a flag and its value, which may be in shell quotes. */
+const FLAG_AND_VALUE = /--[\w-]+( (?!-)('[^']*'|\\'|[^\s'\\])+)?/;
 /** Matches a suggestion that consists of flags and their values. A comma may add an explanation. */
-const BARE_FLAGS = /^--[\w-]+( [^ -]\S*)?( --[\w-]+( [^ -]\S*)?)*(,|$)/;
+const BARE_FLAGS = new RegExp(`^${FLAG_AND_VALUE.source}( ${FLAG_AND_VALUE.source})*(,|$)`);
 
 const asInstruction = (suggestion: string): string =>
   BARE_FLAGS.test(suggestion) ? `Run the same command with ${suggestion}` : suggestion;

@@ -23,13 +23,13 @@ import {
   type Interpretations,
 } from '../../services/configuration/index.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { declareSelf } from '../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readInput } from '../flags/znode/znode.js';
 import { renderDifference, renderKey } from '../render/configuration.js';
 import { SessionCommand } from './session-command.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** The JSON document with the outcome for each key. */
 export interface ChangeDocument {
@@ -121,7 +121,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     if (app === undefined && apps.has('spring')) {
       const name = values.get('spring/application.name')?.toString() ?? 'NAME';
       this.output.printWarning(
-        `The file looks like Spring's application.yml, whose top-level keys are not applications: use --app ${asShellWord(name)}`,
+        advice`The file looks like Spring's application.yml, whose top-level keys are not applications: use ${cmd`--app ${name}`}`,
       );
     }
     for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))

@@ -69,7 +69,8 @@ function withDefault(summary: string, value: unknown): string {
 function labelOf(flag: Command.Flag.Cached): string {
   const shortName = flag.char === undefined ? '' : `-${flag.char}, `;
   if (flag.type === 'boolean') return `${shortName}--${flag.allowNo ? '[no-]' : ''}${flag.name}`;
-  return `${shortName}--${flag.name} ${String(flag.helpValue ?? flag.options?.join('|') ?? 'VALUE')}`;
+  const longName = `--${flag.name}`;
+  return `${shortName}${longName} ${String(flag.helpValue ?? flag.options?.join('|') ?? 'VALUE')}`;
 }
 
 function describeFlags({ id, flags }: ManifestCommand): FlagHelp[] {

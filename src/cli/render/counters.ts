@@ -1,6 +1,7 @@
 /** Describes what has happened to the sequence counters of a written tree. */
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { CounterOutcome, CounterReport, LowCounter } from '../../znodes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 const MAX_LISTED_COUNTERS = 3;
 
@@ -33,7 +34,7 @@ export function counterWarnings(report: CounterReport): string[] {
     const cost = describeCost(logBytes.overLimit + logBytes.skipped);
     warnings.push(
       `${describeReuse('overLimit')}. The gap exceeds the counter limit; to raise the counters, ` +
-        `use --keep-counters --counter-limit ${neededLimit}. That also writes ${cost}`,
+        `use ${String(cmd`--keep-counters --counter-limit ${neededLimit}`)}. That also writes ${cost}`,
     );
   }
   const [failed] = withOutcome(report, 'failed');

@@ -8,6 +8,7 @@ import type { Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { renderTable, type Column } from './list.js';
 import { pluralize } from '../../runtime/text/plural.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export function renderFault({ cluster, fault, members, sessions, until }: FaultResult): string {
   if (fault === 'expire') return `${cluster}: expired ${pluralize(sessions.length, 'session')} ${sessions.join(', ')}`;
@@ -109,7 +110,7 @@ export function renderJunit(
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<testsuites>',
-    `  <testsuite name="zkd cluster drill ${cluster}" tests="${tests}" failures="${count('failed')}" errors="${errors}" skipped="${skipped}" time="${tookMs / 1000}">`,
+    `  <testsuite name="${String(cmd`zkd cluster drill ${cluster}`)}" tests="${tests}" failures="${count('failed')}" errors="${errors}" skipped="${skipped}" time="${tookMs / 1000}">`,
     ...scenarios.flatMap(renderScenarioCase),
     ...(unfinished ? renderUnfinishedCases(unfinished) : []),
     '  </testsuite>',

@@ -1,7 +1,7 @@
 /** Formats the data that `cluster unpack` has prepared. Pure. */
 import type { DataSummary } from '../../operations/backup/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { formatCount } from '../../runtime/text/plural.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export function renderDataSummary(summary: DataSummary): string[] {
   const { source, logsFrom, zxid, lastChangeAt, epoch, closedSessions, copies, losses, omitted } = summary;
@@ -25,5 +25,5 @@ export function renderDataSummary(summary: DataSummary): string[] {
 
 const renderNextSteps = (writes: DataSummary['omitted'][number] | undefined): string[] => [
   ...(writes?.listCommand ? [`to list them: ${writes.listCommand}`] : []),
-  ...(writes?.choice ? [`to continue from them instead: --choose ${asShellWord(writes.choice)}`] : []),
+  ...(writes?.choice ? [`to continue from them instead: ${String(cmd`--choose ${writes.choice}`)}`] : []),
 ];

@@ -12,6 +12,7 @@ import type { AccessSettings } from '../../servers/remotes/index.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { decodeLines } from '../../runtime/text/decode-text.js';
 import { kerberosCredential, type TlsOptions } from '../../zookeeper/index.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ClientConfigSource, Warn } from './client-config.js';
 import type { Side } from './side.js';
 
@@ -98,7 +99,8 @@ export async function loadTls(source: TlsSource, env: NodeJS.ProcessEnv): Promis
     const bundle = findSystemBundle();
     const flag = `--${side}${findTlsSetting(files)}`;
     throw new ZkdError('usage', `${flag} requires --${prefix}-ca, with the CAs that signed the servers' certificates`, {
-      suggestions: bundle === undefined ? [] : [`--${prefix}-ca ${bundle}, for the CAs that this system trusts`],
+      suggestions:
+        bundle === undefined ? [] : [advice`${cmd`--${prefix}-ca ${bundle}`}, for the CAs that this system trusts`],
     });
   }
   if (cert === undefined && key !== undefined) throw new ZkdError('usage', `--${prefix}-key requires --${prefix}-cert`);

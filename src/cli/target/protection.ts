@@ -2,9 +2,9 @@
 import { ZkdError } from '../../errors.js';
 import type { Remote } from '../../servers/remotes/index.js';
 import { requireConsent, USE_YES } from '../../runtime/consent.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { CommandContext } from '../command-context.js';
 import type { Output } from '../output/output.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The arguments that say what a command changes. A prompt never repeats the others, because data may be secret. */
 const SUBJECT_ARGUMENTS = ['path', 'from', 'to', 'key', 'service', 'instance'];
@@ -51,7 +51,7 @@ export class Protection {
     if (this.#isConfirmed) return;
     const { command, args } = this.#command;
     const subjects = SUBJECT_ARGUMENTS.map((name) => args[name]).filter((value) => typeof value === 'string');
-    const line = [command, ...subjects.map(asShellWord)].join(' ');
-    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "zkd ${line}"?` });
+    const line = cmd`zkd ${command.split(' ')} ${subjects}`;
+    await requireConsent({ yes: false, confirm: this.confirm }, { text: `Run "${String(line)}"?` });
   };
 }

@@ -102,7 +102,7 @@ export async function chooseEnsemble(
     const isNamed = (argument ?? cluster) !== undefined;
     if (isNamed || !logsIn || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
     // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
-    const remotes = listRemoteNames(env).map((name) => `--${side}cluster ${name}`);
+    const remotes = listRemoteNames(env).map((name) => cmd`--${side}cluster ${name}`);
     throw error.suggesting([...remotes, ...error.suggestions, `--${side}connect HOST:PORT`]);
   }
 }

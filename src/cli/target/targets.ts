@@ -11,6 +11,7 @@ import type { Invocation } from '../input/invocation.js';
 import { rejectOnWindows } from '../native-windows.js';
 import type { Output } from '../output/output.js';
 import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
 import { findKubeServers } from './kube.js';
 import { chooseEnsemble, rejectRemote, resolveTarget, type TargetContext } from './resolve-target.js';
@@ -117,7 +118,7 @@ export class Targets {
     if (name === undefined || !isFromVariable || !listRemoteNames(context.env).includes(name)) return;
     throw new ZkdError('usage', `--context selects a Docker context, not the remote "${name}"`, {
       suggestions: [
-        `To work on the remote, use --cluster ${name} instead`,
+        advice`To work on the remote, use ${cmd`--cluster ${name}`} instead`,
         'If you mean a Docker context, also pass --connect or --cluster',
       ],
       details: { remote: name },

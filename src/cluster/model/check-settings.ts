@@ -2,6 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { formatBytes } from '../../runtime/text/quantities.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { ADMIN_ZOO_CFG } from './admin-server.js';
 import { assertNoTlsSettings } from './custom-settings.js';
 import type { Settings } from './settings.js';
@@ -60,7 +61,7 @@ function checkAdminServer({ adminPort, secure, swarm, set }: Settings): void {
   for (const [key, value] of Object.entries(ADMIN_ZOO_CFG)) {
     if ((set[key] ?? value) === value) continue;
     throw new ZkdError('usage', `Setting "${key}" cannot be used with --admin-port, which sets it to ${value}`, {
-      suggestions: [`To remove it from an existing ensemble, pass --set ${key}=`],
+      suggestions: [advice`To remove it from an existing ensemble, pass ${cmd`--set ${key}=`}`],
     });
   }
 }

@@ -2,6 +2,7 @@
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
 import { isJavaProperty, findValueProblem } from './server-settings.js';
 import { SECRET_KEY } from '../../runtime/text/redact.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
 const MANAGED_KEYS: readonly (readonly [RegExp, string])[] = [
@@ -77,6 +78,6 @@ export function assertNoTlsSettings(set: Readonly<Record<string, string>>, javaO
   const key = [...Object.keys(set), ...properties].find((name) => TLS_KEY.test(name));
   if (key === undefined) return;
   throw new ZkdError('usage', `Setting "${key}" cannot be used with --secure: zkd manages the ports and TLS itself`, {
-    suggestions: key in set ? [`To remove it from an existing ensemble, pass --set ${key}=`] : [],
+    suggestions: key in set ? [advice`To remove it from an existing ensemble, pass ${cmd`--set ${key}=`}`] : [],
   });
 }

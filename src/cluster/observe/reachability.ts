@@ -7,7 +7,7 @@
  */
 import type { ContainerDetails } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
@@ -84,11 +84,12 @@ export function unreachableNewEnsembleError(
     return new ZkdError('usage', message, { suggestions: ['--bind ADDRESS'], details });
   }
   // `run` has to reach the members anyway to pass their addresses to a command.
+  const useHostNetwork = "Or run zkd's container with --network host";
   const withoutWaiting = mode === 'up' ? ", or use --no-wait and connect it to the ensemble's network afterwards" : '';
   const suggestions = [
     ...suggestSharedNetwork(name, ownContainer),
     ...suggestGateway({ endpoint, ownContainer }),
-    `Or run zkd's container with --network host${withoutWaiting}`,
+    `${useHostNetwork}${withoutWaiting}`,
   ];
   return new ZkdError('usage', `Ensemble "${name}" would not be reachable from here: ${reason}`, {
     suggestions,
@@ -99,17 +100,17 @@ export function unreachableNewEnsembleError(
 /** Suggests a network of zkd's container, or a new one. The default bridge does not resolve the members' names. */
 function suggestSharedNetwork(name: string, ownContainer: ContainerDetails): Suggestion[] {
   const ownNetwork = ownContainer.networks.find((network) => network.address !== '' && network.name !== 'bridge');
-  if (ownNetwork) return [`Run the same command with --network ${ownNetwork.name}`];
+  if (ownNetwork) return [advice`Run the same command with ${cmd`--network ${ownNetwork.name}`}`];
   const network = `${name}-net`;
   return [
     cmd`docker network create ${network}`,
     cmd`docker network connect ${network} ${ownContainer.name}`,
-    `Then run the same command with --network ${network}`,
+    advice`Then run the same command with ${cmd`--network ${network}`}`,
   ];
 }
 
 /** Suggests publishing the ports on the address at which zkd's container reaches the engine's host. */
 function suggestGateway(location: ClientLocation): Suggestion[] {
   const gateway = findGateway(location);
-  return gateway === undefined ? [] : [`Or run the same command with --bind ${gateway}`];
+  return gateway === undefined ? [] : [advice`Or run the same command with ${cmd`--bind ${gateway}`}`];
 }

@@ -33,7 +33,7 @@ export function explicitName({
   if (argument !== undefined && flag !== undefined && isFlagExplicit && argument !== flag) {
     throw new ZkdError(
       'usage',
-      `Two different ensembles were specified: "${maskValue(argument)}" and --cluster "${maskValue(flag)}"`,
+      `Two different ensembles were specified: "${maskValue(argument)}", and "${maskValue(flag)}" with --cluster`,
     );
   }
   const explicit = argument ?? flag;

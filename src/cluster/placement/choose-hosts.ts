@@ -1,7 +1,7 @@
 /** Chooses a separate swarm host for each new member, so that the loss of a host takes down only one member. Pure. */
 import { isHostUnavailable, type SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { compare } from '../../runtime/compare.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
 import { formatCount, pluralize } from '../../runtime/text/plural.js';
@@ -121,7 +121,9 @@ function notEnoughHostsError(
     {
       suggestions: [
         cmd`docker node ls`,
-        isNew ? `Run the same command with --size ${size} --observers 0` : cmd`docker swarm join-token worker`,
+        isNew
+          ? advice`Run the same command with ${cmd`--size ${size} --observers 0`}`
+          : cmd`docker swarm join-token worker`,
       ],
       details: { cluster: name, needed: count, free: free.map((host) => host.name) },
     },

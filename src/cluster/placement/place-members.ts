@@ -11,6 +11,7 @@ import { chooseHostPort, chooseHosts, checkManagerCount, type PlacedEnsemble } f
 import type { NewEnsemble, InitialPlacement } from './placement.js';
 import { pluralize } from '../../runtime/text/plural.js';
 import type { Consequence } from '../model/consequence.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** A swarm publishes ports on all addresses of its hosts. */
 const ALL_ADDRESSES = '0.0.0.0';
@@ -20,7 +21,7 @@ export function settingsOnSwarm(explicitSettings: ExplicitSettings): ExplicitSet
   if (explicitSettings.bind !== undefined && explicitSettings.bind !== ALL_ADDRESSES)
     throw new ZkdError(
       'usage',
-      `--bind ${explicitSettings.bind} cannot be used with --swarm: a swarm publishes ports on all addresses of its hosts`,
+      `${String(cmd`--bind ${explicitSettings.bind}`)} cannot be used with --swarm: a swarm publishes ports on all addresses of its hosts`,
       { suggestions: ['--bind 0.0.0.0', 'Protect the ports with a firewall on each host'] },
     );
   return { ...explicitSettings, bind: ALL_ADDRESSES };

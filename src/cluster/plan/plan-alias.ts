@@ -6,6 +6,7 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from './operations.js';
 import type { Consequence } from '../model/consequence.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** Returns what the user has to confirm before an existing ensemble gets its first alias. Pure. */
 export function describeAliasConsequences(before: EnsembleRecord | undefined, after: EnsembleRecord): Consequence[] {
@@ -25,7 +26,7 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
   throw new ZkdError(
     'refused',
     `The last alias of ensemble "${cluster}" cannot be removed, because its members keep listening on port ${ALIAS_PORT}. To free the name, replace it with another alias`,
-    { suggestions: [`Run the same command with --alias ${cluster}.zkd`], details: { cluster } },
+    { suggestions: [advice`Run the same command with ${cmd`--alias ${cluster}.zkd`}`], details: { cluster } },
   );
 }
 

@@ -117,7 +117,7 @@ export function refuseConflicts(
     throw new ZkdError('conflict', `Network "${networkName(name)}" exists and does not belong to ensemble "${name}"`, {
       suggestions: [
         cmd`docker network inspect ${networkName(name)}`,
-        `Run the same command with --network ${networkName(name)}`,
+        advice`Run the same command with ${cmd`--network ${networkName(name)}`}`,
       ],
       details: { networks: observed.conflicts.networks },
     });

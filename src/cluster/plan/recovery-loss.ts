@@ -95,7 +95,8 @@ export function describeOtherWrites(
   const omissions = listOmissions(members, kept?.state, [copy]).map(({ kind, writes }) => {
     if (kind === 'lost') return `${describeWrites(writes)} that the ensemble will not have`;
     const [branch] = chooseCopy(members, { named: { server: copy, selector: writes.last } });
-    const choice = branch ? ` (--from-member ${formatBranchName(copy.id, branch.selector)} selects that branch)` : '';
+    const flag = branch && cmd`--from-member ${formatBranchName(copy.id, branch.selector)}`;
+    const choice = flag ? ` (${String(flag)} selects that branch)` : '';
     return `${describeWrites(writes)} that a failover has dropped${choice}`;
   });
   if (omissions.length > 0) return omissions.join(', and ');
@@ -116,7 +117,7 @@ export function suggestOpening(
 ): Suggestion {
   const { to, host } = location;
   if (host !== undefined)
-    return `They stay on ${host}, in the volumes that "docker config inspect ${to}-data ${to}-datalog" names`;
+    return advice`They stay on ${host}, in the volumes that "${cmd`docker config inspect ${to}-data ${to}-datalog`}" names`;
   if (!stock || !copy) return suggestRestoring(record, location, undefined);
   const omissions = listOmissions(stock.members, kept, [copy]);
   const suggestListing = (period: readonly string[]): Suggestion =>

@@ -41,7 +41,7 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
     if (target.kind !== 'ensemble' && state !== 'ready')
       throw new ZkdError(
         'usage',
-        `--for ${state} cannot be used with --connect, because it checks the containers of an ensemble`,
+        `${String(cmd`--for ${state}`)} cannot be used with --connect, because it checks the containers of an ensemble`,
       );
     let result: WaitResult;
     if (target.kind !== 'ensemble') {

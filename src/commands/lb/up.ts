@@ -21,7 +21,7 @@ import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderApplied, renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 
 interface LbUpResult extends UpResult {
@@ -171,7 +171,7 @@ Run the command again to change a setting; those that you omit keep their values
 
   #warnAboutNetwork(network: string): void {
     this.output.printWarning(
-      `The servers are on network "${network}", but the balancer is not: run the command again with --network ${network}`,
+      advice`The servers are on network "${network}", but the balancer is not: run the command again with ${cmd`--network ${network}`}`,
     );
   }
 

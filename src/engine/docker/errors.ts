@@ -230,9 +230,9 @@ function errorCode(error: unknown): string | undefined {
 }
 
 /** Returns ssh(1) arguments such as `-p 2222 user@host`. ssh does not accept a URL that contains the socket's path. */
-function sshLogin(url: string): string {
+function sshLogin(url: string): string[] {
   const [, login = '', port] = /^ssh:\/\/([^/]*?)(?::(\d+))?(?:\/.*)?$/.exec(url) ?? [];
-  return `${port === undefined ? '' : `-p ${port} `}${login}`;
+  return port === undefined ? [login] : ['-p', port, login];
 }
 
 function suggestFixes(
@@ -250,7 +250,7 @@ function suggestFixes(
         ];
       if (endpoint.kind === 'ssh')
         return [
-          `ssh ${sshLogin(endpoint.url)} docker version`,
+          cmd`ssh ${sshLogin(endpoint.url)} docker version`,
           'Select another engine with --docker-host or --context',
         ];
       return [

@@ -1,5 +1,4 @@
 /** Suggests commands for the machine that zkd runs on. They depend on its system and on the kind of engine. Pure. */
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 /** Engines that can be recognized by the path of their socket, on any system. */
@@ -28,7 +27,7 @@ export function suggestEngineStart(url: string, platform: NodeJS.Platform): stri
 }
 
 function colimaStart(profile = 'default'): string {
-  return profile === 'default' ? 'colima start' : `colima start --profile ${asShellWord(profile)}`;
+  return profile === 'default' ? 'colima start' : String(cmd`colima start --profile ${profile}`);
 }
 
 /** Returns how to get permission for the engine's local socket. Only Linux has a group for it. */

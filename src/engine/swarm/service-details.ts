@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { toUtc, parseEnvEntry } from '../docker/containers.js';
 import type { ContainerDetails, ContainerState } from '../engine.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { SwarmHost } from './placement.js';
 import { SERVICE_LABEL } from './service-body.js';
 import type { ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
@@ -140,7 +141,7 @@ export const onAnotherHostError = (name: string, host: SwarmHost | undefined): Z
     'refused',
     `Cannot access container "${name}": it is on host ${host?.name}, and only the engine on that host can access it`,
     {
-      suggestions: [`On ${host?.name}: docker exec -it $(docker ps -q -f name=${name}) bash`],
+      suggestions: [advice`On ${String(host?.name)}: docker exec -it $(docker ps -q ${cmd`-f name=${name}`}) bash`],
       details: { reason: 'on-another-host', host: host?.name },
     },
   );

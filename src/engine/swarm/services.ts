@@ -11,6 +11,7 @@ import type { FindCredentials } from '../docker/images.js';
 import type { SidecarExecOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
 import { Jobs } from './jobs.js';
 import { compare } from '../../runtime/compare.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { SwarmVolumes } from './swarm-volumes.js';
 import { SwarmFiles } from './swarm-files.js';
 import { isHostUnavailable, type SwarmHost } from './placement.js';
@@ -85,7 +86,7 @@ export class Services {
     if (managers.length === 0) throw error;
     throw new ZkdError(error.code, error.message, {
       cause: error.cause,
-      suggestions: [`--docker-host ${managers.map((address) => `ssh://${address}`).join(',')}`],
+      suggestions: [cmd`--docker-host ${managers.map((address) => `ssh://${address}`).join(',')}`],
       details: { ...error.details, managers },
     });
   }

@@ -41,6 +41,7 @@ import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
 import { DEFAULT_IMAGE } from '../../engine/images/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 export interface RestorePlan {
   readonly data: DataSource;
@@ -191,7 +192,7 @@ function withHeap(
   if (currentBytes >= requiredBytes) return explicitSettings;
   const heap = formatBytes(requiredBytes);
   observer.warn(
-    `The data may not fit into a heap of ${formatBytes(currentBytes)}, so the ensemble gets --heap ${heap}`,
+    advice`The data may not fit into a heap of ${formatBytes(currentBytes)}, so the ensemble gets ${cmd`--heap ${heap}`}`,
   );
   return { ...explicitSettings, heapBytes: requiredBytes };
 }
@@ -265,8 +266,10 @@ async function verifyInServer(
 function warnAboutHostFiles({ settings }: EnsembleFacts, observer: ActionContext['observer']): void {
   const { volume } = settings;
   if (volume.length === 0) return;
-  const flags = volume.map((file) => `--volume ${formatHostFile(file)}`).join(' ');
-  observer.warn(`A restore takes no host paths from a backup. If the servers need their files, add: ${flags}`);
+  const flags = volume.flatMap((file) => ['--volume', formatHostFile(file)]);
+  observer.warn(
+    advice`A restore takes no host paths from a backup. If the servers need their files, add: ${cmd`${flags}`}`,
+  );
 }
 
 /**

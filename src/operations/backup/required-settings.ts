@@ -5,6 +5,7 @@ import { compareVersions } from '../../runtime/text/versions.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
 import type { DataVisitor, LoadedState } from '../data/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { isSolrPath } from './solr.js';
 import { TreeSize } from './tree-size.js';
 
@@ -73,7 +74,7 @@ export function requireSettings(
   if (!conflict) return required;
   const { key, value, reason } = conflict;
   throw new ZkdError('refused', `The data contains ${reason}, and requires a different value for ${key}`, {
-    suggestions: [`--set ${key}=${value}`],
+    suggestions: [cmd`--set ${key}=${value}`],
     details: { setting: `${key}=${value}` },
   });
 }

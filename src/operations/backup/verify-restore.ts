@@ -22,6 +22,7 @@ import {
 import { estimateHeapOfState } from './required-heap.js';
 import type { DataRequirements } from './required-settings.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { VerificationServer, type LoadedData } from './verification-server.js';
 
 /** The charsets that are tried for names that are not ASCII. Java before 18 uses the first if no locale is set. */
@@ -88,7 +89,7 @@ async function tryOtherCharsets(
   }
   throw new ZkdError('refused', message, {
     suggestions: [
-      `If you know the server's charset, pass --java-options=-D${CHARSET_PROPERTY}=CHARSET`,
+      advice`If you know the server's charset, pass ${cmd`--java-options=-D${CHARSET_PROPERTY}=CHARSET`}`,
       'To use the data without this check, run the same command with --accept-data-loss',
     ],
     details: { override: '--accept-data-loss' },
@@ -118,10 +119,10 @@ async function loadWithCharset(
 }
 
 /** The temporary server has the heap of the members, so they would run out of memory too. */
-function suggestLargerHeap({ state, target }: RestoredData): string {
+function suggestLargerHeap({ state, target }: RestoredData): Suggestion {
   const heapBytes = Math.min(Math.max(estimateHeapOfState(state), 2 * target.heapBytes), MAX_HEAP_BYTES);
-  const flags = `--heap ${formatBytes(heapBytes)}${target.memoryBytes === null ? '' : ' --memory none'}`;
-  return `Run the same command with ${flags}, on an engine that has this much memory for each member`;
+  const flags = cmd`--heap ${formatBytes(heapBytes)} ${target.memoryBytes === null ? [] : ['--memory', 'none']}`;
+  return advice`Run the same command with ${flags}, on an engine that has this much memory for each member`;
 }
 
 /** Returns the settings of the target, except for those that decide how the digests in the files are read. */

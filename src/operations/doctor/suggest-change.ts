@@ -43,7 +43,9 @@ export function suggestChange(
   // The current value is not shown, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && runtime.env[name])
     return withEffect(`Add ${value} to the container's ${name}, and recreate the container with the same volumes`);
-  return withEffect(`Recreate the container with the same volumes and options, and with -e ${variants.variable}`);
+  return withEffect(
+    advice`Recreate the container with the same volumes and options, and with ${cmd`-e ${variants.variable}`}`,
+  );
 }
 
 /** Suggests new limits for a container. `docker update` alone would last only until the container is recreated. */

@@ -1,6 +1,7 @@
 /** The runbook for servers in plain containers. */
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { ifAvailable } from '../../servers/access/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { manualRecoveryError, noRunbookError } from './no-runbook.js';
 import FUNCTIONS from './script/containers.sh';
 import { assign, checkMounts, type Site } from './site.js';
@@ -40,7 +41,7 @@ export async function describeContainers(
       openFiles: [],
       shell: 'docker run --rm --volumes-from=SERVER',
       start: ['docker start SERVER'],
-      notes: docker.length > 1 ? [`docker always gets ${docker.slice(1).join(' ')}`] : [],
+      notes: docker.length > 1 ? [`docker always gets ${String(cmd`${docker.slice(1)}`)}`] : [],
     },
     variables: [
       assign('DOCKER', docker),

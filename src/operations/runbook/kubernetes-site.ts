@@ -1,5 +1,5 @@
 /** The runbook for the pods of a StatefulSet. */
-import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import {
   firstOrdinalOf,
   getByNames,
@@ -75,12 +75,12 @@ const describeResumption = ({ name, resume }: Controller): Suggestion =>
 function listCommands(set: StatefulSet, { scope }: Reader): Site['commands'] {
   const { name } = set.metadata;
   const count = listPodNames(set).length;
-  const scale = `kubectl scale statefulset ${name} --replicas=${count}`;
-  const lastFirst = `kubectl patch statefulset ${name}: raises replicas to ${count} while it lowers ordinals.start, or else`;
+  const scale = String(cmd`kubectl scale statefulset ${name} --replicas=${count}`);
+  const lastFirst = `${String(cmd`kubectl patch statefulset ${name}`)}: raises replicas to ${count} while it lowers ordinals.start, or else`;
   return {
-    notes: [`kubectl always gets ${scopeOptions(scope).join(' ')}`, PAUSE_ANY],
+    notes: [`kubectl always gets ${String(cmd`${scopeOptions(scope)}`)}`, PAUSE_ANY],
     rehearse: ['kubectl create, kubectl delete: the pods SERVER-rehearsal and SERVER-recovery, if a quorum serves'],
-    stop: [`kubectl scale statefulset ${name} --replicas=0`, 'kubectl delete pod SERVER'],
+    stop: [String(cmd`kubectl scale statefulset ${name} --replicas=0`), 'kubectl delete pod SERVER'],
     openFiles: ['kubectl create: the pod SERVER-recovery, which mounts the claims of SERVER'],
     shell: 'kubectl exec SERVER-recovery --',
     start: ['kubectl delete pod SERVER-recovery', ...(isOrdered(set) && count > 1 ? [lastFirst] : []), scale],

@@ -4,7 +4,7 @@
  */
 import { asShellWord } from './encode-text.js';
 
-/** A program and its arguments, unquoted. */
+/** A program and its arguments, or only arguments, unquoted. */
 export type CommandLine = readonly string[];
 
 /** What a suggestion is about. Code that knows a better one uses this to find it. */
@@ -41,15 +41,16 @@ export class Advice {
 }
 
 /**
- * A hint on what the user can do next. A plain string is a sentence or a flag; text with a command must be an Advice.
+ * A hint on what the user can do next. A plain string is a sentence or a flag. Text with a command, or with a flag
+ * whose value is not constant, must be built with {@link cmd}. The style check enforces that.
  */
 export type Suggestion = string | Advice;
 
 type Argument = string | number;
 
 /**
- * Builds a command: cmd`zkd znode rm ${path}`. Only the spaces of the template separate arguments, so a value is never
- * split. A list adds one argument for each of its items.
+ * Builds a command or a part of one: cmd`zkd znode rm ${path}`, or cmd`--network ${name}`. Only the spaces of the
+ * template separate arguments, so a value is never split. A list adds one argument for each of its items.
  */
 export function cmd(template: TemplateStringsArray, ...values: readonly (Argument | readonly Argument[])[]): Advice {
   const words: string[] = [];
@@ -92,17 +93,25 @@ export function advice(template: TemplateStringsArray, ...values: readonly (Sugg
 export const effectOf = (suggestion: Suggestion | number): AdviceEffect | undefined =>
   suggestion instanceof Advice ? suggestion.effect : undefined;
 
+const partsOf = (text: Suggestion): Advice['parts'] => (typeof text === 'string' ? [text] : text.parts);
+
 /** Marks a change of variables or options, which a container gets only at its creation. */
-export const inNewContainer = (text: string): Advice => new Advice([text], undefined, 'replaces-container');
+export const inNewContainer = (text: Suggestion): Advice => new Advice(partsOf(text), undefined, 'replaces-container');
 
 /** Like {@link inNewContainer}, for a change that all servers need. */
-export const inNewContainers = (text: string): Advice => new Advice([text], undefined, 'replaces-all-containers');
+export const inNewContainers = (text: Suggestion): Advice =>
+  new Advice(partsOf(text), undefined, 'replaces-all-containers');
 
 /** Marks a sentence about ZKD_AUTH or `--auth-file`, which do not apply to a remote or to the super user. */
 export const aboutCredentials = (text: string): Advice => new Advice([text], 'credentials');
 
 export const isAboutCredentials = (suggestion: Suggestion): boolean =>
   suggestion instanceof Advice && suggestion.kind === 'credentials';
+
+/** Whether the suggestion contains flags to pass, but no command. */
+export function suggestsOnlyFlags({ commands }: Advice): boolean {
+  return commands.length > 0 && commands.every(([first]) => first?.startsWith('-'));
+}
 
 /** Joins suggestions into one, like `Array.join`. */
 export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {

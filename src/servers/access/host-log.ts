@@ -1,6 +1,6 @@
 /** Finds the log of a server on a host, which is a file or a unit in journald, and reads it through the shell. */
 import { messageOf } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import FIND_LOG_SCRIPT from './find-log.sh';
 import { runNextToServer } from './find-server.js';
 import { readJournal } from './journal.js';
@@ -67,10 +67,12 @@ async function* readFoundLog(
 
 function explainMissingLog(found: ReadonlyMap<string, string>): Unavailable {
   if (found.has('journal denied')) {
-    const unit = asShellWord(found.get('unit') ?? 'zookeeper');
-    const command = `ssh HOST sudo journalctl --unit ${unit} --lines 5000 --output short-iso | zkd doctor --log -`;
+    const unit = found.get('unit') ?? 'zookeeper';
+    // ssh passes its arguments to a second shell.
+    const remoteUnit = String(cmd`${unit}`);
+    const readJournal = cmd`ssh HOST sudo journalctl --unit ${remoteUnit} --lines 5000 --output short-iso`;
     return new Unavailable('it has no log file, and its shell may not read the journal', {
-      fix: `Add the shell's user to the group systemd-journal, or run: ${command}`,
+      fix: `Add the shell's user to the group systemd-journal, or run: ${String(readJournal)} | zkd doctor --log -`,
     });
   }
   const reason = found.has('pid')

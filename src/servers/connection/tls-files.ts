@@ -6,9 +6,9 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { messageOf, ZkdError } from '../../errors.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { findPemBlocks } from '../../runtime/text/pem.js';
 import { secureContextOf, type TlsOptions } from '../../zookeeper/index.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isJks, parseJks, unprotectKey } from './jks.js';
 
 export { findSystemBundle } from './system-cas.js';
@@ -41,7 +41,7 @@ const JCEKS_MAGIC_NUMBER = 'cececece';
 const isPkcs12 = (bytes: Buffer): boolean =>
   /^30(80|81..|82....|83......|[0-7].)02010330/.test(bytes.toString('hex', 0, 9));
 
-const fileError = (file: string, problem: string, ...suggestions: string[]): ZkdError =>
+const fileError = (file: string, problem: string, ...suggestions: Suggestion[]): ZkdError =>
   new ZkdError('usage', `File ${JSON.stringify(file)} ${problem}`, { suggestions, details: { file } });
 
 /** Returns the parsed value in a list, or an empty list if parsing fails. */
@@ -159,11 +159,10 @@ function decodeJks(bytes: Buffer, file: string, files: TlsFiles): Content {
 
 function jceksError(file: string): ZkdError {
   const converted = `${file.replace(/\.(jks|jceks)$/i, '')}.p12`;
-  const stores = `-srckeystore ${asShellWord(file)} -destkeystore ${asShellWord(converted)}`;
   return fileError(
     file,
     'is a JCEKS store: convert it to PKCS12',
-    `keytool -importkeystore ${stores} -deststoretype PKCS12`,
+    cmd`keytool -importkeystore -srckeystore ${file} -destkeystore ${converted} -deststoretype PKCS12`,
   );
 }
 
@@ -173,5 +172,5 @@ function lockedFileError(file: string, kind: string, files: TlsFiles): ZkdError 
     return fileError(file, `is ${kind}, and the passphrase file ${JSON.stringify(passphraseFile)} is empty`);
   const problem = passphrases.length > 0 ? 'and the passphrase does not open it' : 'which needs a passphrase';
   const alternative = passphraseVariable === undefined ? '' : `, or set ${passphraseVariable}`;
-  return fileError(file, `is ${kind}, ${problem}`, `Pass --${prefix}-passphrase-file FILE${alternative}`);
+  return fileError(file, `is ${kind}, ${problem}`, advice`Pass ${cmd`--${prefix}-passphrase-file FILE`}${alternative}`);
 }

@@ -1,7 +1,7 @@
 /** Finds the pods of the ZooKeeper that `--kube` names. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
-import { advice } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { KubeAddress } from './address.js';
 import { Kubectl, readCurrentContext, type KubectlEnvironment } from './kubectl.js';
 import { DEFAULT_CLIENT_PORT, runsZooKeeper, type LayoutChoice } from './layout.js';
@@ -79,7 +79,7 @@ async function findOnly(kubectl: Kubectl, request: KubeRequest): Promise<Statefu
   const candidates = await listCandidates(kubectl).catch((error: unknown) => {
     if (!hasReason(error, 'kube-forbidden')) throw error;
     const { suggestions } = error as ZkdError;
-    throw (error as ZkdError).suggesting([`--${request.flagPrefix}kube ${request.namespace}/NAME`, ...suggestions]);
+    throw (error as ZkdError).suggesting([cmd`--${request.flagPrefix}kube ${request.namespace}/NAME`, ...suggestions]);
   });
   const [only, ...others] = candidates;
   if (!only) throw notFoundError(`Found no ZooKeeper in ${describeNamespace(kubectl)}`, [], kubectl, request);
@@ -139,8 +139,8 @@ async function unlessForbidden<Item>(list: Promise<readonly Item[]>): Promise<re
   }
 }
 
-const suggestCandidates = (candidates: readonly (StatefulSet | Service)[], request: KubeRequest): string[] =>
-  candidates.map(({ metadata }) => `--${request.flagPrefix}kube ${request.namespace}/${metadata.name}`);
+const suggestCandidates = (candidates: readonly (StatefulSet | Service)[], request: KubeRequest): Suggestion[] =>
+  candidates.map(({ metadata }) => cmd`--${request.flagPrefix}kube ${request.namespace}/${metadata.name}`);
 
 function notFoundError(
   finding: string,

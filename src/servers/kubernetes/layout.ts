@@ -1,5 +1,6 @@
 /** Finds ZooKeeper's container and client port in a pod, for the layouts of the common charts and operators. Pure. */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { Container, PodSpec } from './objects.js';
 
 /** What the user has specified about the pods. */
@@ -50,7 +51,7 @@ export const runsZooKeeper = ({ containers }: PodSpec): boolean =>
 
 /** Returns the container that runs ZooKeeper. `owner` names the pod or its StatefulSet in errors. */
 export function chooseContainer({ containers }: PodSpec, choice: LayoutChoice, owner: string): Container {
-  const suggestions = containers.map(({ name }) => `--${choice.flagPrefix}kube-container ${name}`);
+  const suggestions = containers.map(({ name }) => cmd`--${choice.flagPrefix}kube-container ${name}`);
   if (choice.container !== undefined) {
     const named = containers.find(({ name }) => name === choice.container);
     if (named) return named;
@@ -85,6 +86,6 @@ function resolvePort(container: Container, text: string, { flagPrefix }: LayoutC
   if (port !== undefined) return port;
   const ports = container.ports ?? [];
   throw new ZkdError('usage', `Container "${container.name}" of ${owner} has no port "${text}"`, {
-    suggestions: ports.map(({ name, containerPort }) => `--${flagPrefix}kube-port ${name ?? containerPort}`),
+    suggestions: ports.map(({ name, containerPort }) => cmd`--${flagPrefix}kube-port ${name ?? containerPort}`),
   });
 }

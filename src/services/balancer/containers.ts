@@ -144,7 +144,7 @@ async function explainPortFailure(call: Promise<void>, { publish }: CreationSett
     if (publish && /cannot assign requested address/i.test(messageOf(error))) {
       throw new ZkdError('usage', `${publish.address} is not an address of the engine's host`, {
         cause: error,
-        suggestions: [`--publish ${publish.port}`],
+        suggestions: [cmd`--publish ${publish.port}`],
       });
     }
     if (!hasReason(error, 'port-taken') || !publish) throw error;

@@ -131,7 +131,7 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
       'usage',
       `--replicas requires --name, because the containers of "${service}" have different name prefixes`,
       {
-        suggestions: allSeries.map((candidate) => `--name ${candidate}`),
+        suggestions: allSeries.map((candidate) => cmd`--name ${candidate}`),
       },
     );
   return containerNames({ service, name: series === service ? undefined : series, replicas });

@@ -125,7 +125,7 @@ async function suggestOtherFiles(service: string, context: DeploymentContext): P
   const paths = await Promise.all(own.map((container) => listInheritedPaths(context, container)));
   return [...new Set(paths.flat())].map(
     (path) =>
-      `New containers get the delivered file ${path}. If it is the cause, correct it, and run "zkd config sync" with --service ${service} --path ${path}, which also updates replicas that have crashed`,
+      advice`New containers get the delivered file ${path}. If it is the cause, correct it, and run "zkd config sync" with ${cmd`--service ${service} --path ${path}`}, which also updates replicas that have crashed`,
   );
 }
 

@@ -5,6 +5,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { UiContext } from '../context.js';
 import { withoutFilter } from '../secret-filter.js';
+import { suggestsOnlyFlags } from '../../runtime/text/suggestion.js';
 import { makePlan, type RequestBody } from './make-plan.js';
 import type { Outcome, Plan, Preview, PreviewLine } from './plan.js';
 
@@ -41,7 +42,7 @@ function describeFailure(error: unknown, ui: UiContext): Omit<Outcome, 'warnings
   const failed = (details['failed'] ?? []) as readonly { readonly message: string }[];
   const failures = failed.slice(0, MAX_FAILURES).map((failure) => failure.message);
   // Advice on flags and on repeating a command is meant for the terminal.
-  const commands = suggestions.filter((suggestion) => typeof suggestion !== 'string');
+  const commands = suggestions.filter((suggestion) => typeof suggestion !== 'string' && !suggestsOnlyFlags(suggestion));
   const message = [messageOf(error), ...(code === 'partial' ? describeDone(details) : [])].join('. ');
   return {
     summary: null,

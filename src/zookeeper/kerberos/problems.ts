@@ -2,7 +2,7 @@
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { SessionReason } from '../../reasons.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { aboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
+import { aboutCredentials, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { LoginError } from '../errors.js';
 import type { KerberosLogin } from '../port.js';
 import { KERBEROS_CODES } from './error-codes.js';
@@ -65,7 +65,8 @@ function loginError(problem: Problem, explanation: string, suggestions: readonly
 const suggestServerPrincipal = ({ flagPrefix }: LoginAttempt): string =>
   `Pass the principal in the servers' JAAS file with --${flagPrefix}server-principal, such as zookeeper/%h@REALM`;
 
-const suggestKinit = ({ principal = 'USER@REALM' }: KerberosLogin): string => `Get a ticket with: kinit ${principal}`;
+const suggestKinit = ({ principal = 'USER@REALM' }: KerberosLogin): string =>
+  `Get a ticket with: ${String(cmd`kinit ${principal}`)}`;
 
 export function helperError({ kind, text, code }: HelperFailure, attempt: LoginAttempt): LoginError {
   const { login } = attempt;

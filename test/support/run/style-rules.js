@@ -33,6 +33,19 @@ const GLOSSARY = new Map([
 /** Fields of JSON documents and of stored data, which keep their names because they were released. */
 const RELEASED_FIELDS = new Set(['cures', 'furtherLines', 'lacking', 'wanted']);
 
+/** Stands for a substitution in the text of a template. */
+const VALUE = '\0';
+/** Matches a text that ends within the value of a long flag. */
+const OPEN_FLAG = /(?<![\w-])--[\w\0-]+[ =](?!\()\S*$/;
+const ZKD_COMMAND = /zkd (?:cluster|config|containers|doctor|lb|leader|lock|remote|session|ui|znode)/;
+/** The other programs that zkd suggests. Before a verb, as in "ssh exited", the name is the subject of a sentence. */
+const OTHER_COMMAND =
+  /(?:colima|docker|flux|helm|keytool|kinit|kubectl|openssl|podman|ssh|sudo|systemctl)(?! (?:\w+ed|always|did|has) )/;
+/** Matches a text that ends within a command. A closing quote or a punctuation mark ends the command. */
+const OPEN_COMMAND = new RegExp(
+  `(?<![\\w./-])(?:${ZKD_COMMAND.source}|${OTHER_COMMAND.source}) (?:\\S*[^\\s",;.:] |"\\S*" )*\\S*$`,
+);
+
 /**
  * Returns the violations in a source file.
  *
@@ -42,7 +55,11 @@ export function findViolations(file, text) {
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
   const violations = findLongComments(text);
   const visit = (node) => {
-    const message = checkName(node) ?? checkParallelAssignment(node) ?? checkInnerAssignment(node, file);
+    const message =
+      checkName(node) ??
+      checkParallelAssignment(node) ??
+      checkInnerAssignment(node, file) ??
+      checkCommandText(node, file);
     if (message) {
       const { line } = source.getLineAndCharacterOfPosition(node.getStart());
       violations.push({ line: line + 1, message });
@@ -108,6 +125,25 @@ function checkInnerAssignment(node, file) {
   while (ts.isParenthesizedExpression(parent)) parent = parent.parent;
   if (ts.isExpressionStatement(parent) || ts.isForStatement(parent)) return undefined;
   return 'Make this assignment a statement of its own.';
+}
+
+/** Users paste the commands and flags in messages into a shell, so `cmd` must quote their values. */
+function checkCommandText(node, file) {
+  if (!ts.isTemplateExpression(node) || !file.startsWith('src/') || isCmd(node.parent)) return undefined;
+  const literals = [node.head, ...node.templateSpans.map(({ literal }) => literal)].map(({ text }) => text);
+  // A single word, such as `--context=${name}`, is an element of a list of arguments.
+  if (!/\s/.test(literals.join(''))) return undefined;
+  const hasUnquotedValue = node.templateSpans.some(({ expression }, index) => {
+    const before = literals.slice(0, index + 1).join(VALUE);
+    return !isCmd(expression) && (OPEN_FLAG.test(before) || OPEN_COMMAND.test(before));
+  });
+  return hasUnquotedValue ? 'Build this command or flag with cmd`...`, which quotes its values.' : undefined;
+}
+
+/** Whether the node is a template with the tag `cmd`, or its conversion to a string. */
+function isCmd(node) {
+  if (ts.isCallExpression(node) && node.expression.getText() === 'String') return node.arguments.every(isCmd);
+  return ts.isTaggedTemplateExpression(node) && node.tag.getText() === 'cmd';
 }
 
 function isAssignment(node) {

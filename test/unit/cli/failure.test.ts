@@ -87,6 +87,7 @@ describe('a formatted failure', () => {
 it.each([
   ['--cluster NAME', 'Run the same command with --cluster NAME'],
   ['--order stop-first, which is slower', 'Run the same command with --order stop-first, which is slower'],
+  ["--network 'my net'", "Run the same command with --network 'my net'"],
   ['--rm is not needed', '--rm is not needed'],
 ])('the suggestion "%s" is printed as a sentence', (suggestion, text) => {
   const error = new ZkdError('usage', 'no', { suggestions: [suggestion] });

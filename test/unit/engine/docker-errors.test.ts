@@ -236,7 +236,7 @@ describe('a connection that fails', () => {
     expect(of('tcp', 'tcp://far:2376')).toContain('DOCKER_TLS_VERIFY');
     expect(of('ssh', 'ssh://ann@far')).toBe('ssh ann@far docker version');
     expect(of('ssh', 'ssh://ann@far:2222/run/user/7/docker.sock')).toBe('ssh -p 2222 ann@far docker version');
-    expect(of('ssh', 'ssh://[fd00::5]:2222')).toBe('ssh -p 2222 [fd00::5] docker version');
+    expect(of('ssh', 'ssh://[fd00::5]:2222')).toBe("ssh -p 2222 '[fd00::5]' docker version");
   });
 });
 

@@ -31,6 +31,36 @@ describe('the style check', () => {
     expect(linesOf(code)).toEqual([]);
   });
 
+  it.each([
+    '`Pass --volume ${file}`',
+    '`--volume NAME:${folder}`',
+    '`Pass --set=${setting}`',
+    '`--${side}cluster ${name}`',
+    '`--${flag} ${value}`',
+    '`--app ${asShellWord(name)}`',
+    '`--name "${name}"`',
+    '`Run "zkd znode rm ${path}"`',
+    '`docker logs ${name}`',
+    '`ssh ${login} docker version`',
+    'advice`Run ${cmd`zkd cluster up`} with --network ${name}`',
+  ])('rejects the value that bypasses cmd in %s', (code) => {
+    expect(linesOf(code)).toEqual([1]);
+    expect(linesOf(code, 'test/a.test.ts')).toEqual([]);
+  });
+
+  it.each([
+    'cmd`docker logs ${name} --tail ${count}`',
+    'advice`Pass ${cmd`--volume ${file}`}`',
+    '`${String(cmd`--bind ${address}`)} cannot be used with --swarm`',
+    'run([`--context=${name}`])',
+    '`--${side}via cannot be used with ${flag}`',
+    '`zkd cannot read ${file}`',
+    '`ssh exited with code ${status}`',
+    '`"docker compose down" cannot remove ${network}`',
+  ])('accepts the text %s', (code) => {
+    expect(linesOf(code)).toEqual([]);
+  });
+
   it('lets a test record a value in a callback', () => {
     expect(linesOf('listen((value) => (seen = value));', 'test/a.test.ts')).toEqual([]);
   });

@@ -4,13 +4,14 @@ import { parseContainerName } from '../../../cluster/index.js';
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { invalidValue } from '../../../errors.js';
 import { parseBranchName } from '../../../zookeeper/files/index.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 /** Parses the id of a member. If the input is the name of a member's container, the error suggests that member's id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {
   const member = parseContainerName(input);
   if (!member) return parseWholeNumber(input, 'Member', 1, 255);
   throw invalidValue('Member', input, 'the id of the member, not the name of its container', {
-    suggestions: [`Use --${flag.name} ${member.id} with ensemble "${member.cluster}"`],
+    suggestions: [advice`Use ${cmd`--${flag.name} ${member.id}`} with ensemble "${member.cluster}"`],
   });
 }
 

@@ -12,6 +12,7 @@ export type Explainable<Value> = { readonly explain?: (value: Value) => Explanat
 export function explainFlags(definitions: object, values: Readonly<Record<string, unknown>>): Explanation[] {
   return Object.entries(definitions).flatMap(([name, { explain }]: [string, Explainable<unknown>]) => {
     const explanation = values[name] === undefined ? undefined : explain?.(values[name]);
-    return explanation ? [{ ...explanation, text: `--${name} ${explanation.text}` }] : [];
+    const flag = `--${name}`;
+    return explanation ? [{ ...explanation, text: `${flag} ${explanation.text}` }] : [];
   });
 }

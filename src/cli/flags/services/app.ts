@@ -22,6 +22,7 @@ import {
   type InstanceDetailFlagValues,
 } from './registry.js';
 import { repeatedValues } from '../common/repeated.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 
 const MAX_REPLICAS = 100;
 
@@ -113,9 +114,10 @@ function parseRemoval(input: string): Removal {
   // The errors leave out the input, which may contain the value of a variable.
   if (setting === undefined) throw new ZkdError('usage', `--unset requires one of ${REMOVABLE_SETTINGS.join(', ')}`);
   if (key === undefined) return { setting };
-  if (!hasItems(setting)) throw new ZkdError('usage', `--unset ${setting} takes no key`);
+  const flag = String(cmd`--unset ${setting}`);
+  if (!hasItems(setting)) throw new ZkdError('usage', `${flag} takes no key`);
   if (key === '' || (rest.length > 0 && setting !== 'tag'))
-    throw new ZkdError('usage', `--unset ${setting}=KEY requires a key without a value`);
+    throw new ZkdError('usage', `${flag}=KEY requires a key without a value`);
   return { setting, key: [key, ...rest].join('=') };
 }
 

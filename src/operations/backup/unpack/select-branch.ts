@@ -1,8 +1,7 @@
 /** Selects the data that `unpack` prepares from the copies of servers, and says what that leaves out. Pure. */
 import { resolve } from 'node:path';
 import { ZkdError } from '../../../errors.js';
-import { asShellWord } from '../../../runtime/text/encode-text.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import {
   chooseCopy,
   describeCopy,
@@ -42,7 +41,8 @@ export interface Candidates {
 }
 
 const nameOf = ({ name, selector }: Branch<ComparedServer>): string => formatBranchName(name, selector);
-const suggestChoice = (name: string): string => `Run the same command with --choose ${asShellWord(name)}`;
+const suggestChoice = (name: string, ...flags: string[]): Suggestion =>
+  advice`Run the same command with ${cmd`--choose ${name} ${flags}`}`;
 
 /** Returns the best branch, or the one that `choice` names. Throws `refused` if there is no single best one. */
 export function selectBranch(
@@ -74,7 +74,7 @@ export function selectBranch(
     `  only in ${nameOf(history)}: ${describeHistory(stock, history, histories, ({ name }) => name)}`;
   const choices = histories.map(nameOf);
   throw new ZkdError('refused', [DIVERGED_HEADING, ...lines, ...histories.map(describe)].join('\n'), {
-    suggestions: choices.map((name) => `${suggestChoice(name)}${acceptDataLoss ? '' : ' --accept-data-loss'}`),
+    suggestions: choices.map((name) => suggestChoice(name, ...(acceptDataLoss ? [] : ['--accept-data-loss']))),
     details: { choices, override: '--choose' },
   });
 }

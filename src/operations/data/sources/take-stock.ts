@@ -1,7 +1,6 @@
 /** Reads what the files of servers contain, and chooses among several servers. */
 import { ZkdError } from '../../../errors.js';
 import { step } from '../../../runtime/step-observer.js';
-import { asShellWord } from '../../../runtime/text/encode-text.js';
 import {
   chooseCopy,
   describeCopy,
@@ -22,6 +21,7 @@ import {
   type Source,
 } from '../../../zookeeper/files/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { withProgress, type DataSource, type ReadContext } from './data-source.js';
 
 export interface Server {
@@ -91,7 +91,7 @@ function assumeSnapshot(inventory: Inventory): Inventory {
   return { ...inventory, snapshots: [{ name: '', zxid, maxZxid: zxid, lastChange: 0n, isIntact: true }] };
 }
 
-const formatFlags = (flags: readonly string[]): string => flags.map(asShellWord).join(' ');
+const formatFlags = (flags: readonly string[]): string => String(cmd`${flags}`);
 const nameOf = ({ flags }: Server): string => formatFlags(flags);
 
 /** Returns a line for each server, which says what it has and whether it is among the best. */

@@ -64,7 +64,9 @@ function suggestNamedVolume(server: ServerFacts, name: string): Suggestion {
   const image = server.runtime?.container?.image ?? [];
   const copy = cmd`docker run --rm --user 0 ${mounts} --entrypoint cp ${image} -a ${mountPoint}/. /copy`;
   // Compose adds a prefix to the name of any other volume, and would mount an empty one.
-  const recreate = inNewContainer(`recreate it with --volume ${volume}:${mountPoint} (an external volume in Compose)`);
+  const recreate = inNewContainer(
+    advice`recreate it with ${cmd`--volume ${volume}:${mountPoint}`} (an external volume in Compose)`,
+  );
   return advice`Stop the container ${name}, run "${copy}", and ${recreate}`;
 }
 

@@ -1,5 +1,4 @@
 /** Checks the free space and the purging of the data folders. Pure. */
-import { asShellWord } from '../../../runtime/text/encode-text.js';
 import { formatSize } from '../../../runtime/text/quantities.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { ifAvailable } from '../../../servers/access/index.js';
@@ -44,7 +43,7 @@ function suggestFindingFiles(server: ServerFacts): Suggestion {
   const { runtime } = server;
   const intro = 'Old snapshots and logs are not what fills it, so keep the files in version-2';
   if (!runtime?.container) return intro;
-  const paths = (setupOf(server)?.dataFolders ?? []).map(asShellWord).join(' ');
+  const paths = String(cmd`${setupOf(server)?.dataFolders ?? []}`);
   const script = `df -h ${paths}; du -ah ${paths} | sort -h | tail`;
   const options = ['--volumes-from', `${runtime.name}:ro`, '--entrypoint', 'sh', runtime.container.image];
   return advice`${intro}. To see the largest files: ${cmd`docker run --rm --user 0 ${options} -c ${script}`}`;

@@ -48,7 +48,7 @@ export const describeDropped = ({ dropped }: Comparison): string[] =>
   dropped.map((unserved) => {
     const omission = describeOmission({ kind: 'dropped', writes: unserved.writes }, [labelOf(unserved.copy.server)]);
     const choice = formatChoice(unserved);
-    return choice.length > 0 ? `${omission} (a rescue selects that branch with ${choice.join(' ')})` : omission;
+    return choice.length > 0 ? `${omission} (a rescue selects that branch with ${String(cmd`${choice}`)})` : omission;
   });
 
 /** Warns about members that would lose their last writes when they join. A short loss leaves the same files. */

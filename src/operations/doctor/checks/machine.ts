@@ -68,7 +68,7 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
     return suggestLimits(runtime.name, ['--memory', `${mib}m`, '--memory-swap', `${mib}m`]);
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
-    general: inNewContainer(`Create the container with --memory ${mib}m, or with a smaller heap`),
+    general: inNewContainer(advice`Create the container with ${cmd`--memory ${mib}m`}, or with a smaller heap`),
   });
 }
 
@@ -172,6 +172,7 @@ export const checkFileDescriptors = checkEachServer((server) => {
 
 function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): Suggestion {
   if (runsIn === 'pod') return `raise the limit of the nodes' container runtime: LimitNOFILE=${limit} for systemd`;
-  if (runtime) return inNewContainer(`raise the limit of the container or its engine: --ulimit nofile=${limit}`);
+  if (runtime)
+    return inNewContainer(advice`raise the limit of the container or its engine: ${cmd`--ulimit nofile=${limit}`}`);
   return `raise the limit: ulimit -n ${limit}, or LimitNOFILE=${limit} for systemd`;
 }

@@ -54,13 +54,13 @@ function checkStorage(server: ServerFacts): Finding {
   };
   const volatileDisks = disks.filter(describeVolatileStorage);
   if (volatileDisks.length === 0) return pass('the data outlives the container');
-  const volumes = volatileDisks.map(({ folder }) => `--volume NAME:${folder}`).join(' ');
+  const volumes = volatileDisks.flatMap(({ folder }) => ['--volume', `NAME:${folder}`]);
   const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
   return warn(
     `recreating the container would lose data: ${locations.join(', ')}`,
     runtime.ensemble
       ? 'Restore a backup into an ensemble without --ephemeral'
-      : `Copy the files to named volumes, and create the container with ${volumes}`,
+      : advice`Copy the files to named volumes, and create the container with ${cmd`${volumes}`}`,
   );
 }
 

@@ -51,6 +51,6 @@ function suggestHoldingVolumes(servers: readonly ServerFacts[]): Suggestion {
     return cmd`docker create --name ${name}-volumes --volumes-from ${name} ${server.runtime?.container?.image ?? []}`;
   });
   const names = listNames(servers);
-  const flag = `--volumes-from ${servers.length === 1 ? names : 'NAME'}-volumes`;
+  const flag = cmd`--volumes-from ${servers.length === 1 ? names : 'NAME'}-volumes`;
   return advice`If you recreate ${names}, add ${flag}, or it will lose the data on its anonymous volumes. First run: ${joinSuggestions(commands, ' && ')}`;
 }

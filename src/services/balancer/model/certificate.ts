@@ -1,6 +1,7 @@
 /** Validates the user's TLS certificate, and describes it without its private key. Pure. */
 import { createHash, createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { ZkdError } from '../../../errors.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 /** The description of a certificate in the settings. The certificate and its key are in a file in the container. */
 export interface CertificateSummary {
@@ -37,7 +38,7 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
       'usage',
       `No certificate was found in ${file.path}: expected a PEM file with "-----BEGIN CERTIFICATE-----"`,
       {
-        suggestions: [`Convert a DER file with: openssl x509 -inform der -in ${file.path} -out FILE`],
+        suggestions: [advice`Convert a DER file with: ${cmd`openssl x509 -inform der -in ${file.path} -out FILE`}`],
       },
     );
   }
@@ -85,7 +86,7 @@ function parsePrivateKey(file: PemFile): KeyObject {
       'usage',
       `The private key in ${file.path} is encrypted, and HAProxy cannot prompt for its password`,
       {
-        suggestions: [`openssl pkey -in ${file.path} -out FILE`],
+        suggestions: [cmd`openssl pkey -in ${file.path} -out FILE`],
       },
     );
   }

@@ -10,7 +10,7 @@ import {
   type Registration,
   type RegistryIdentity,
 } from '../../registry/index.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { compare } from '../../../runtime/compare.js';
 
 export type TargetSelector = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceSelector;
@@ -111,7 +111,7 @@ const noSuchContainerError = (container: string): ZkdError =>
 
 function notRunningError(container: string, { state, labels }: ContainerSummary): ZkdError {
   const service = state === 'exited' ? labelledService(labels) : undefined;
-  const viaService = `If it exits because of the file, use --service ${service} with --path, which also updates stopped replicas`;
+  const viaService = advice`If it exits because of the file, use ${cmd`--service ${service ?? []}`} with --path, which also updates stopped replicas`;
   return new ZkdError('conflict', `Container "${container}" is not running: its state is "${state}"`, {
     details: { container, state },
     suggestions: [

@@ -5,6 +5,7 @@
 import { ZkdError } from '../../../errors.js';
 import { foldersOf } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { appOf, type ConfigurationFile } from './configuration-file.js';
 import type { Interpretation, Interpretations } from './parse-file.js';
 import { hasSlashInMapKey, isActivationKey } from './spring-documents.js';
@@ -48,7 +49,7 @@ export function chooseInterpretation(interpretations: Interpretations, stored: S
     if (evidence.current === undefined && file === current.file)
       file = withWarning(
         file,
-        `${source} is read with --format ${current.format}; earlier releases stored other keys or values for it, because they read it the way --format ${interpretation.format} does`,
+        `${source} is read with ${formatFlag(current)}; earlier releases stored other keys or values for it, because they read it the way ${formatFlag(interpretation)} does`,
       );
   }
   return app === undefined ? file : omitEmptyFolders(file, stored);
@@ -66,7 +67,7 @@ function findAppliedInterpretation(
   }
   const { code, message, details, suggestions } = error;
   const choices = earlier.map(
-    (interpretation) => `Pass --format ${interpretation.format} to read the file as ${releasesOf(interpretation)} did`,
+    (interpretation) => `Pass ${formatFlag(interpretation)} to read the file as ${releasesOf(interpretation)} did`,
   );
   throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
 }
@@ -82,10 +83,12 @@ function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean
   });
 }
 
+const formatFlag = ({ format }: Pick<Interpretation, 'format'>): string => String(cmd`--format ${format}`);
+
 function useEarlierInterpretation({ format, file }: Interpretation, key: string, source: string): ConfigurationFile {
   return withWarning(
     file,
-    `${source} is read with --format ${format}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose the format yourself`,
+    `${source} is read with ${formatFlag({ format })}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose the format yourself`,
   );
 }
 
@@ -93,8 +96,8 @@ function ambiguousFileError(source: string, current: Interpretation, earlier: In
   const message = `Earlier releases read ${source} differently, and the stored keys, such as "${key}", match both interpretations`;
   return new ZkdError('usage', `${message}: pass --format`, {
     suggestions: [
-      `Pass --format ${current.format} to read it like a new file`,
-      `Pass --format ${earlier.format} to read it as ${releasesOf(earlier)} did`,
+      `Pass ${formatFlag(current)} to read it like a new file`,
+      `Pass ${formatFlag(earlier)} to read it as ${releasesOf(earlier)} did`,
     ],
     details: { source, key, formats: [current.format, earlier.format] },
   });

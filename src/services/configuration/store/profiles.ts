@@ -1,6 +1,6 @@
 /** Recognises a Spring profile, such as `web,prod`, that is used without the common keys of its application. */
-import { asShellWord } from '../../../runtime/text/encode-text.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { readConfiguration } from './read.js';
 
 /** Returns a warning if the only prefix is a profile that has common keys. Opens a session only for a profile. */
@@ -15,5 +15,5 @@ export async function describeLoneProfile(
   const { keys, denied } = await readConfiguration(session, { root, prefix: common });
   await session.close();
   if (keys.size + denied.length === 0) return undefined;
-  return `The profile "${prefix}" does not include the keys of "${common}". To get both, pass both prefixes: ${asShellWord(common)} ${asShellWord(prefix)}`;
+  return `The profile "${prefix}" does not include the keys of "${common}". To get both, pass both prefixes: ${String(cmd`${common} ${prefix}`)}`;
 }

@@ -16,6 +16,7 @@ import type { DeadlineRules } from '../../../runtime/watchdog/deadline.js';
 import { earlierOf, addMs, type Timestamp } from '../../../runtime/timestamp.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import type { ServerTicks } from '../../../zookeeper/index.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 
 /** The values from which the servers compute the session's expiry. */
 export interface SessionTiming extends ServerTicks {
@@ -47,10 +48,10 @@ const RESPONSE_ALLOWANCE_MS = 200;
  * Suggests a session timeout of three times the grace period, unless the servers would not grant it. By default they
  * grant at most twenty ticks.
  */
-function suggestLongerSession(graceMs: number, tickMs: number | null): string[] {
+function suggestLongerSession(graceMs: number, tickMs: number | null): Suggestion[] {
   const seconds = Math.ceil((3 * graceMs) / 1000);
   const isAboveServerLimit = tickMs !== null && seconds * 1000 > 20 * tickMs;
-  return isAboveServerLimit ? [] : [`--session-timeout ${seconds}s`];
+  return isAboveServerLimit ? [] : [cmd`--session-timeout ${seconds}s`];
 }
 
 /** Returns the interval between the heartbeats of a session that holds a lock or is about to get one. */
@@ -105,7 +106,7 @@ export function computeHoldRules({
       'usage',
       `${timeoutText}: --grace can be at most ${formatDurationMs(maxGraceMs)}, not ${formatDurationMs(graceMs)}`,
       {
-        suggestions: [`--grace ${Math.floor(maxGraceMs)}ms`, ...suggestLongerSession(graceMs, tickMs)],
+        suggestions: [cmd`--grace ${Math.floor(maxGraceMs)}ms`, ...suggestLongerSession(graceMs, tickMs)],
         details: { sessionMs, tickMs, graceMs, mostMs: Math.floor(maxGraceMs) },
       },
     );

@@ -116,7 +116,7 @@ async function comparePermits(
   );
   if (otherPermits !== undefined)
     holder.warn(
-      `Another holder of "${path}" uses --permits ${otherPermits}, not ${permits}: up to ${Math.max(otherPermits, permits)} can hold it at once`,
+      `Another holder of "${path}" uses ${String(cmd`--permits ${otherPermits}`)}, not ${permits}: up to ${Math.max(otherPermits, permits)} can hold it at once`,
     );
 }
 

@@ -3,6 +3,7 @@ import { ZkdError } from '../../../errors.js';
 import type { ContainerSummary, ExposedPort } from '../../../engine/index.js';
 import { withProjectPrefix } from './compose.js';
 import { isLoopback } from '../../../runtime/loopback.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 
 /**
  * The kinds of address that can be registered:
@@ -76,7 +77,7 @@ function networkAddress(
       'usage',
       `Container "${name}" is on several networks: choose the one to register with --network`,
       {
-        suggestions: names.map((network) => `--network ${network}`),
+        suggestions: names.map((network) => cmd`--network ${network}`),
         details: { container: name, networks: names },
       },
     );
@@ -93,7 +94,9 @@ function networkAddress(
       : `has no address on network "${requestedNetwork}"`;
   throw new ZkdError('conflict', `Container "${name}" ${problem}`, {
     suggestions:
-      names.length > 0 ? names.map((network) => `--network ${network}`) : ['--advertise host --host-address ADDRESS'],
+      names.length > 0
+        ? names.map((network) => cmd`--network ${network}`)
+        : ['--advertise host --host-address ADDRESS'],
     details: { container: name, networks: names },
   });
 }
@@ -126,7 +129,7 @@ function publishedAddress(
       'refused',
       `Container "${name}" publishes port ${port} on ${binding.hostAddress} only, where no other machine or container can reach it`,
       {
-        suggestions: ['--advertise network', `--host-address ${binding.hostAddress}`],
+        suggestions: ['--advertise network', cmd`--host-address ${binding.hostAddress}`],
         details: { container: name, override: '--host-address' },
       },
     );

@@ -1,6 +1,7 @@
 /** Reads the labels that docker compose puts on its containers and networks. */
 import type { Engine, Labels } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 
 const PROJECT_LABEL = 'com.docker.compose.project';
 
@@ -25,7 +26,7 @@ export async function fullNetworkName(engine: Engine, network: string): Promise<
   const own = withProjectPrefix(network, (await engine.findOwnContainer())?.labels);
   if (names.includes(own)) return own;
   throw new ZkdError('usage', `Several compose projects have a network "${network}"`, {
-    suggestions: names.map((name) => `--network ${name}`),
+    suggestions: names.map((name) => cmd`--network ${name}`),
     details: { networks: names },
   });
 }

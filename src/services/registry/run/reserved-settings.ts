@@ -2,6 +2,7 @@
 import { containerUserVariables } from '../../../cluster/index.js';
 import type { ContainerSpec, Labels } from '../../../engine/index.js';
 import { CONNECT_VARIABLE } from '../records/ownership.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 import { hasUser, readSettings, type SettingChanges } from './app-settings.js';
 
 /** Returns a warning for each variable in `env` that replaces one of `--user-files`. */
@@ -11,7 +12,7 @@ export function describeOverrides(env: Labels | undefined, connect: string): str
     .filter(([name, value]) => (env?.[name] ?? value) !== value)
     .map(
       ([name]) =>
-        `--env ${name} overrides the value that zkd sets for --user-files. To restore it, run a rollout with --unset env=${name}`,
+        `${String(cmd`--env ${name}`)} overrides the value that zkd sets for --user-files. To restore it, run a rollout with ${String(cmd`--unset env=${name}`)}`,
     );
 }
 
@@ -23,8 +24,10 @@ export function describeReservedChanges(spec: ContainerSpec, { set, unset }: Set
     if (key === undefined || (setting !== 'env' && setting !== 'label')) continue;
     const field = setting === 'env' ? 'env' : 'labels';
     if (spec[field]?.[key] === undefined || settings[field]?.[key] !== undefined) continue;
-    const remedy = settings.connectNames.includes(key) ? `. To remove it, use --unset connect-env=${key}` : '';
-    warnings.push(`--unset ${setting}=${key} has no effect, because zkd sets ${key} itself${remedy}`);
+    const remedy = settings.connectNames.includes(key)
+      ? `. To remove it, use ${String(cmd`--unset connect-env=${key}`)}`
+      : '';
+    warnings.push(`${String(cmd`--unset ${setting}=${key}`)} has no effect, because zkd sets ${key} itself${remedy}`);
   }
   return warnings;
 }

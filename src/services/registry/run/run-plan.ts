@@ -6,6 +6,7 @@ import type { ContainerSpec, FileEntry } from '../../../engine/index.js';
 import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
 import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records/ownership.js';
 import type { ZkdRecord } from '../records/records.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { EXPLICIT_LABEL, listExplicitNames } from './explicit-names.js';
 
 /** Container settings that concern the engine and not the registry. */
@@ -94,7 +95,7 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   const fixedPort = ports.find(({ hostPort }) => hostPort !== 0);
   if (fixedPort) {
     throw new ZkdError('usage', `Only one of ${replicas} replicas can use host port ${fixedPort.hostPort}`, {
-      suggestions: [`--publish ${fixedPort.containerPort}, which lets the engine choose the host port`],
+      suggestions: [advice`${cmd`--publish ${fixedPort.containerPort}`}, which lets the engine choose the host port`],
     });
   }
 }

@@ -64,6 +64,18 @@ describe('a restore', () => {
     expect((await world.inventory()).filter((name) => name.includes('restore'))).toEqual([]);
   });
 
+  it('quotes the host files that it suggests to mount again', async () => {
+    const world = await createBackupWorld();
+    const volume = [{ hostPath: '/my files/$(id)', target: '/conf/a' }];
+    await world.up({ name: 'mounts', explicitSettings: { size: 1, volume } });
+    world.put('zkd-mounts-1', SNAPSHOT, snapshotOf('the tree'));
+    world.put('zkd-mounts-1', '/datalog/version-2/log.1', MEMBER_LOG);
+    const saved = inFolder('mounts.tar.gz');
+    await world.backUp(saved, { name: 'mounts', verify: false });
+    await world.restore({ file: saved, name: 'copy', dryRun: true });
+    expect(world.progressLines.join('\n')).toContain("add: --volume '/my files/$(id):/conf/a:ro'");
+  });
+
   it('gets other ports, with the data, if the chosen ones are taken before it starts', async () => {
     const world = await createBackupWorld();
     await world.restore({ file, name: 'copy' });
