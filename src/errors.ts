@@ -2,6 +2,7 @@
  * The error class of zkd. Adapters convert the errors of libraries to it, modules throw it, and the base command turns
  * it into text or JSON and an exit code.
  */
+import { maskCredentials } from './runtime/text/credentials.js';
 import type { ExitCodeName } from './exit-codes.js';
 import type { Reason } from './reasons.js';
 import type { Suggestion } from './runtime/text/suggestion.js';
@@ -51,9 +52,11 @@ export class InvalidValueError extends ZkdError {
   readonly problem: string;
 
   constructor(subject: string, value: string, problem: string, options?: ZkdErrorOptions) {
-    super('usage', `${subject} ${JSON.stringify(value)} ${problem}`, options);
+    // The value may come from a file, whose content the base command cannot mask.
+    const masked = maskCredentials(value);
+    super('usage', `${subject} ${JSON.stringify(masked)} ${problem}`, options);
     this.subject = subject;
-    this.value = value;
+    this.value = masked;
     this.problem = problem;
   }
 }

@@ -161,9 +161,17 @@ const BARE_FLAGS = new RegExp(`^${FLAG_AND_VALUE.source}( ${FLAG_AND_VALUE.sourc
 const asInstruction = (suggestion: string): string =>
   BARE_FLAGS.test(suggestion) ? `Run the same command with ${suggestion}` : suggestion;
 
+/** Returns the message of the error that has led to this one, or an empty string. */
+export const causeOf = (error: Error): string => (error.cause === undefined ? '' : messageOf(error.cause));
+
+/** Formats the stack trace with the failure's message, because the error's own message may contain credentials. */
+export function formatStack(failure: Failure, error: Error): string {
+  const frames = (error.stack ?? '').split('\n').filter((line) => line.startsWith('    at '));
+  return asMessage([`${error.name}: ${failure.message}`, ...frames].join('\n'));
+}
+
 /** Formats a failure for people: the message, the cause, and the suggestions. */
-export function formatFailure(failure: Failure<Suggestion>, error: unknown, style: Style, width = Infinity): string {
-  const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
+export function formatFailure(failure: Failure<Suggestion>, cause: string, style: Style, width = Infinity): string {
   const lines = [`${style.bad('Error:')} ${failure.message}`];
   if (cause && !withoutEngineDetails(failure.message).includes(withoutEngineDetails(cause)))
     lines.push(`${style.faint('Caused by:')} ${cause}`);

@@ -16,7 +16,11 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
   // If a command takes no arguments, oclif treats an extra word as part of the command's name. Run the real command, so
   // that it reports the unexpected argument.
   const known = config.commands.find((command) => id.startsWith(`${command.id}:`))?.id;
-  if (known) return config.runCommand(known, [...id.slice(known.length + 1).split(':'), ...argv]);
+  if (known) {
+    // oclif has split the words at their colons, so the later parts may be a user and a password.
+    const [firstWord = ''] = id.slice(known.length + 1).split(':');
+    return config.runCommand(known, [firstWord, ...argv]);
+  }
   const { env, stdin, stdout, stderr } = contextOf(config);
   const input = id.replaceAll(':', ' ');
   const error = unknownCommand(input, config);
@@ -37,7 +41,7 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
       noColor: words.includes('--no-color'),
       quiet: false,
     });
-    stderr.write(`${formatFailure(failure, error, await loadStyle(color.stderr), widthOf(stderr))}\n`);
+    stderr.write(`${formatFailure(failure, '', await loadStyle(color.stderr), widthOf(stderr))}\n`);
   }
   process.exitCode = failure.exitCode;
   return undefined;

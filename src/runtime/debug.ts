@@ -1,4 +1,5 @@
 /** Logs requests on stderr if `ZKD_DEBUG` names their channel. Callers must not pass secrets or user data. */
+import { maskCredentials } from './text/credentials.js';
 import { escapeLine } from './text/encode-text.js';
 
 /** Starts to time a request. The returned function logs the request with its outcome and duration. */
@@ -11,7 +12,7 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
     const startedAt = performance.now();
     return (outcome) => {
       const tookMs = (performance.now() - startedAt).toFixed(1);
-      const line = escapeLine(`${channel}: ${request}: ${outcome} (${tookMs} ms)`);
+      const line = escapeLine(`${channel}: ${maskCredentials(request)}: ${outcome} (${tookMs} ms)`);
       process.stderr.write(`${line}\n`);
     };
   };

@@ -1,5 +1,6 @@
 /** Ignores errors that do not prevent a command from continuing, and logs them on stderr if `ZKD_DEBUG` is set. */
 import { hasCode, ZkdError } from '../errors.js';
+import { maskCredentials } from './text/credentials.js';
 import { escapeLine } from './text/encode-text.js';
 
 interface IgnoreOptions {
@@ -33,7 +34,7 @@ export function ignoreError<T>(
 /** Logs an error that a `catch` block ignores. */
 export function logIgnoredError(reason: string, error: unknown): void {
   if (!process.env['ZKD_DEBUG']) return;
-  const line = escapeLine(`ignored: ${describeWithoutData(error)} (${reason})`);
+  const line = escapeLine(`ignored: ${maskCredentials(describeWithoutData(error))} (${reason})`);
   process.stderr.write(`${line}\n`);
 }
 

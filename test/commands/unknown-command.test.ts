@@ -13,7 +13,7 @@ async function unknown(id: string, argv: string[] = [], tty = false) {
     options: {},
     commands: KNOWN.map((known) => ({ id: known, hidden: false })),
     topics: [{ name: 'cluster' }, { name: 'containers' }, { name: 'znode' }, { name: 'znode:acl' }],
-    runCommand: (called: string) => run.push(called),
+    runCommand: (called: string, words: string[]) => run.push([called, ...words].join(' ')),
   } as unknown as Config;
   const { ports, stdout, stderr, openings } = fakePorts(new Error('nobody may open the engine'), { tty });
   try {
@@ -23,6 +23,10 @@ async function unknown(id: string, argv: string[] = [], tty = false) {
     process.exitCode = undefined;
   }
 }
+
+it('a credential after a known command reaches that command without its password', async () => {
+  expect((await unknown('cluster:down:digest:al:s3cret')).run).toEqual(['cluster:down digest']);
+});
 
 describe('an unknown command', () => {
   it('exits with 2 and suggests a similar command on stderr, without running it', async () => {

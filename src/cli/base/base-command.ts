@@ -20,7 +20,7 @@ import { ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { restoreAccountVariables } from '../input/account-variables.js';
 import { ChildReport } from '../child-report.js';
-import type { Failure } from '../failure.js';
+import { formatStack, type Failure } from '../failure.js';
 import { explainFlags } from '../flags/common/explained.js';
 import { normalizeBooleanVariables } from '../input/boolean-variables.js';
 import { ownExitBase } from '../flags/common/child.js';
@@ -39,10 +39,11 @@ import { Targets } from '../target/targets.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns } from '../input/topic-variables.js';
 import { contextOf, type CommandContext } from '../command-context.js';
-import { asLine, asMessage } from '../terminal/style.js';
+import { asLine } from '../terminal/style.js';
 import { Output } from '../output/output.js';
 import { Signals } from './signals.js';
 import type { ActionContext } from '../../action-context.js';
+import { maskDocument } from '../../runtime/text/credentials.js';
 
 type Values = Record<string, unknown>;
 
@@ -109,6 +110,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
       invocation: this.invocation,
       isJson: () => this.jsonEnabled(),
       getSignal: () => this.signals.current,
+      getUserInput: () => this.#userInput,
     });
     this.output.suggestions.isForShell = shell !== undefined;
     await this.output.loadStyles();
@@ -343,14 +345,22 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const exitCode = exitCodeBase + unrendered.exitCode;
     if (this.isDryRun) this.output.suggestions.keepDryRunOf(this.invocation.command);
     const suggestions = this.output.suggestions.render(unrendered.suggestions);
-    const rendered: Failure = { ...unrendered, exitCode, suggestions };
-    const failure = this.context.shell?.adaptFailure(rendered) ?? rendered;
+    const line = this.context.shell?.line.number;
+    const details = { ...unrendered.details, ...(line !== undefined && { line }) };
+    const failure: Failure = maskDocument({ ...unrendered, exitCode, suggestions, details }, this.#userInput);
     const isNormalEnd = this.isNormalEnd(error);
     if (this.jsonEnabled()) this.logJson({ error: failure });
     else if (!isNormalEnd) this.output.printFailure(failure, error);
-    if (this.context.env['ZKD_DEBUG'] && error.stack) this.context.stderr.write(`${asMessage(error.stack)}\n`);
+    if (this.context.env['ZKD_DEBUG']) this.context.stderr.write(`${formatStack(failure, error)}\n`);
     process.exitCode = exitCode;
     if (this.exitsAsChild) await this.reportFailure(failure, isNormalEnd);
+  }
+
+  /** The words that the user has entered. An error must not repeat the credentials among them. */
+  get #userInput(): string[] {
+    const { command, child = [], variables } = this.invocation;
+    const assignments = variables.map(({ name, value }) => `${name}=${value}`);
+    return [...assignments, this.context.shell?.line.text ?? '', command, ...this.argv, ...child];
   }
 
   /** Whether the user has asked for this outcome. It then keeps its exit code, but is not printed as an error. */

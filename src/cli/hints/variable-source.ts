@@ -2,6 +2,7 @@
 import { maskValue } from '../../runtime/text/encode-text.js';
 import type { Failure } from '../failure.js';
 import type { UsedVariable } from '../input/invocation.js';
+import { maskCredentials } from '../../runtime/text/credentials.js';
 
 /** Messages also name these flags as a remedy, so a mention does not mean that the error is about their value. */
 const REMEDY_FLAGS = ['connect', 'cluster', 'to-connect', 'to-cluster'];
@@ -21,8 +22,9 @@ export function withVariableSources<Text>(
     if (mentionedFlags.includes(flag) && !REMEDY_FLAGS.includes(flag)) return true;
     // The message is more likely about the same value on the command line.
     if (argv.some((word) => word === value || word.endsWith(`=${value}`))) return false;
+    const shownValues = [value, maskValue(value), maskCredentials(value)];
     // Node's errors put a path in single quotes.
-    const quotations = [JSON.stringify(value), JSON.stringify(maskValue(value)), `'${value}'`];
+    const quotations = [...shownValues.map((shown) => JSON.stringify(shown)), `'${value}'`];
     return quotations.some((text) => message.includes(text));
   };
   const sources = variables.filter((variable) => isSource(variable) && !message.includes(variable.name));

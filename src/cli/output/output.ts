@@ -9,7 +9,7 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { OutputFormat } from '../flags/common/output.js';
-import { formatFailure, type Failure } from '../failure.js';
+import { causeOf, formatFailure, type Failure } from '../failure.js';
 import type { Invocation } from '../input/invocation.js';
 import { writeAndWait } from '../terminal/write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
@@ -21,6 +21,7 @@ import { asLine, asMessage, loadStyle, PLAIN_STYLE, type Style } from '../termin
 import type { TableLayout } from '../terminal/table.js';
 import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
 import { wrapLine, wrapMessage } from '../terminal/wrap.js';
+import { maskCredentials } from '../../runtime/text/credentials.js';
 import { SuggestionRenderer } from './suggestion-renderer.js';
 
 /** The result of a command that has already written its JSON documents, one per line. */
@@ -36,6 +37,8 @@ interface OutputOptions {
   readonly isJson: () => boolean;
   /** Returns the signal that interrupts a write to a slow reader, if the command handles signals. */
   readonly getSignal: () => AbortSignal | undefined;
+  /** Returns the words whose credentials are masked in errors. */
+  readonly getUserInput: () => readonly string[];
 }
 
 /** Something that occupies the last lines of the terminal, such as a prompt or a view that is redrawn. */
@@ -219,14 +222,16 @@ export class Output {
 
   /** Writes an error message to stderr, even with `--quiet`. */
   printError(text: string): void {
-    const message = wrapMessage(`Error: ${text}`, widthOf(this.#context.stderr));
+    const masked = maskCredentials(text, this.#options.getUserInput());
+    const message = wrapMessage(`Error: ${masked}`, widthOf(this.#context.stderr));
     this.#context.stderr.write(`${asMessage(message)}\n`);
   }
 
   /** Writes the failure of the command to stderr, with its cause and its suggestions. */
   printFailure(failure: Failure, error: Error): void {
     const { stderr } = this.#context;
-    stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
+    const cause = maskCredentials(causeOf(error), this.#options.getUserInput());
+    stderr.write(`${formatFailure(failure, cause, this.style.stderr, widthOf(stderr))}\n`);
   }
 
   printWarning(warning: Suggestion): void {

@@ -7,14 +7,12 @@ import { unlessAborted, type Interruption } from '../../runtime/process/interrup
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { ZkdCommand } from '../base/base-command.js';
 import type { CommandContext } from '../command-context.js';
-import type { Failure } from '../failure.js';
 import { ActionCommand, type Action } from './action-command.js';
 import type { ShellState } from './builtins.js';
 import { TrackedOutput, unreadableInput } from './command-streams.js';
 import { checkUnaskedPath, resolveNodePath, withRelativePaths } from './paths.js';
 import { planLine, type LineRules, type Step } from './plan-line.js';
 import type { EarlyRead } from './read-ahead.js';
-import { findSecrets, maskSecrets } from './secrets.js';
 import type { ShellContext, ShellTarget } from './shell-context.js';
 import type { ShellSession } from './shell-session.js';
 import type { ShellWatches } from './shell-watches.js';
@@ -133,7 +131,7 @@ export class Interpreter {
         if (path) checkUnaskedPath(path, invocation);
         return withRelativePaths(withData(args, data), invocation, currentPath);
       },
-      adaptFailure: (failure) => adaptFailure(failure, line),
+      line,
     };
     const env = id === 'edit' ? this.#editorEnvironment() : this.#context.env;
     process.exitCode = undefined;
@@ -171,20 +169,4 @@ const readExitCode = (): number => Number(process.exitCode ?? 0);
 function withData(args: ArgInput, data: string | undefined): ArgInput {
   const argument = args['data'];
   return argument && data !== undefined ? { ...args, data: { ...argument, default: data } } : args;
-}
-
-function adaptFailure(failure: Failure, { text, number }: Line): Failure {
-  const secrets = findSecrets(text);
-  const mask = (value: string): string => maskSecrets(value, secrets);
-  const { path } = failure.details;
-  return {
-    ...failure,
-    message: mask(failure.message),
-    suggestions: failure.suggestions.map(mask),
-    details: {
-      ...failure.details,
-      ...(typeof path === 'string' && { path: mask(path) }),
-      ...(number !== undefined && { line: number }),
-    },
-  };
 }

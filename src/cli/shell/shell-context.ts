@@ -2,7 +2,6 @@
 import type { ArgInput } from '@oclif/core/interfaces';
 import type { ConnectedSession, Credentials } from '../../servers/connection/index.js';
 import type { Interruption } from '../../runtime/process/interruption.js';
-import type { Failure } from '../failure.js';
 import type { CommandTarget } from '../output/target-flags.js';
 import type { Invocation } from '../input/invocation.js';
 import type { Selection } from '../target/selection.js';
@@ -31,6 +30,6 @@ export interface ShellContext {
   adaptArguments(args: ArgInput, invocation: Invocation): ArgInput;
   /** Converts the data that `get` prints or that `set` has read, for an option of zkCli.sh such as `-b`. */
   readonly convertData: DataConversion | undefined;
-  /** Removes the line's credentials from a failure, and adds the number of the line in a script. */
-  adaptFailure(failure: Failure): Failure;
+  /** The line that runs the command. Only the lines of a script have a number. */
+  readonly line: { readonly text: string; readonly number?: number };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatFailure, toFailure } from '../../../src/cli/failure.js';
+import { causeOf, formatFailure, toFailure } from '../../../src/cli/failure.js';
 import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 import { ZkdError } from '../../../src/errors.js';
 
@@ -62,7 +62,7 @@ describe('a failure', () => {
 });
 
 describe('a formatted failure', () => {
-  const text = (error: ZkdError): string => formatFailure(toFailure(error, 'x', []), error, PLAIN_STYLE);
+  const text = (error: ZkdError): string => formatFailure(toFailure(error, 'x', []), causeOf(error), PLAIN_STYLE);
 
   it('has the message, the cause if it adds information, and the suggestions', () => {
     const cause = new Error('connect ENOENT');
@@ -91,5 +91,5 @@ it.each([
   ['--rm is not needed', '--rm is not needed'],
 ])('the suggestion "%s" is printed as a sentence', (suggestion, text) => {
   const error = new ZkdError('usage', 'no', { suggestions: [suggestion] });
-  expect(formatFailure(toFailure(error, 'x', []), error, PLAIN_STYLE)).toBe(`Error: no\nTry:   ${text}`);
+  expect(formatFailure(toFailure(error, 'x', []), causeOf(error), PLAIN_STYLE)).toBe(`Error: no\nTry:   ${text}`);
 });

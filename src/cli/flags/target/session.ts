@@ -1,6 +1,6 @@
 /** Flags that select the ZooKeeper ensemble, the timeouts and the credentials of a session. */
 import { custom, string } from '@oclif/core/flags';
-import { ZkdError } from '../../../errors.js';
+import { invalidValue } from '../../../errors.js';
 import { parseConnectString } from '../../../zookeeper/index.js';
 import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
@@ -102,8 +102,7 @@ export const otherSideFlags = {
 function parseAdminUrls(input: string): URL[] {
   return input.split(',').map((text) => {
     const url = /^https?:\/\/[^@]+$/.test(text.trim()) && URL.canParse(text) ? new URL(text) : undefined;
-    if (!url)
-      throw new ZkdError('usage', '--admin-url is not valid: use a URL such as http://zk1:8080, without credentials');
+    if (!url) throw invalidValue('--admin-url', text, 'a URL such as http://zk1:8080, without credentials');
     return url;
   });
 }

@@ -40,9 +40,6 @@ export const isPlainHost = (host: string): boolean => HOST_NAME.test(host) || IP
 
 /** Parses `ssh://[USER@]HOST[:PORT]`. `flag` is the name of the flag in the error. */
 export function parseSshRoute(text: string, flag: string): SshRoute {
-  // The value is not shown, because of the password.
-  if (/:[^/]*@/.test(text.replace(/^\w+:\/\//, '')))
-    throw new ZkdError('usage', `${flag} must not contain a password: ssh prompts for it`);
   const { user, ipv6, name, port: portText } = SSH_URL.exec(text)?.groups ?? {};
   const host = ipv6 ?? name ?? '';
   const port = portText === undefined ? undefined : Number(portText);

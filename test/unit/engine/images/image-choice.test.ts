@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { formatFailure, toFailure } from '../../../../src/cli/failure.js';
+import { causeOf, formatFailure, toFailure } from '../../../../src/cli/failure.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { chooseImage, type ImageRequest } from '../../../../src/engine/images/image-choice.js';
 import { imageCalls } from '../../../../src/engine/docker/images.js';
@@ -169,7 +169,7 @@ describe('the error of an unavailable image', () => {
   it('prints the reason once', async () => {
     const error = await failureOf(choose(new FakeEngine()).choice);
     const style = { bad: String, faint: String, strong: String } as unknown as Style;
-    const text = formatFailure(toFailure(error, 'cluster up', []), error, style);
+    const text = formatFailure(toFailure(error, 'cluster up', []), causeOf(error), style);
     expect(text.match(/no such host/g)).toHaveLength(1);
   });
 

@@ -25,7 +25,7 @@ describe('an ssh URL', () => {
   );
 
   it('with a password is rejected without showing it', () => {
-    expect(() => parseSshRoute('ssh://ann:secret@bastion', '--via')).toThrow(/^(?!.*secret).*password/);
+    expect(() => parseSshRoute('ssh://ann:secret@bastion', '--via')).toThrow('"ssh://ann:...@bastion"');
   });
 });
 
