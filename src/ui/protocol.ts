@@ -41,7 +41,8 @@ export const FEEDS = {
 } satisfies Record<string, Feed<unknown>>;
 
 export type FeedName = keyof typeof FEEDS;
-export type DataOf<Name extends FeedName> = (typeof FEEDS)[Name] extends Feed<infer Data> ? Data : never;
+export type DataOf<Name extends FeedName> =
+  ReturnType<(typeof FEEDS)[Name]['follow']> extends AsyncIterable<infer Data> ? Data : never;
 
 export interface Greeting {
   readonly tab: string;

@@ -3,7 +3,6 @@ import type { ConnectedSession } from '../servers/connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
-import { isProgressReport } from './feeds/large-tree.js';
 import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -94,7 +93,7 @@ export class Tab {
         onSlowRead,
       })) {
         recovered();
-        if (isProgressReport(data)) {
+        if (feed.isProgress?.(data)) {
           await send({ data, warnings: [...warnings], problem: null });
           continue;
         }

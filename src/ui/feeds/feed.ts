@@ -23,6 +23,8 @@ export interface Feed<Data> {
   /** Returns the zkd command that prints the same data. */
   readonly command: (argument: string, context: UiContext) => Advice;
   readonly follow: (argument: string, context: FeedContext) => AsyncIterable<Data>;
+  /** Returns whether this data only reports progress, so that the result and its warnings are still to come. */
+  isProgress?(data: Data): boolean;
   /** Returns how much longer than usual to wait after this error, before the feed starts again. */
   readonly retryDelayMs?: (error: unknown) => number;
 }

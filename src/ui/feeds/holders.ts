@@ -3,7 +3,7 @@ import { loadInspection } from '../../services/recipes/index.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { reportSessions } from '../../servers/sessions/index.js';
 import { poll, type FeedContext } from './feed.js';
-import { countTree, followSearch, rootOf } from './large-tree.js';
+import { countTree, followSearch, isSearchRunning, rootOf } from './large-tree.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The overview searches for deadlocks by itself only in a tree of at most this many znodes. */
@@ -47,12 +47,14 @@ export const deadlocks = {
 
 export const locks = {
   command: (argument: string) => cmd`zkd lock ls ${rootOf(argument)}`,
+  isProgress: isSearchRunning,
   follow: (argument: string, context: FeedContext) =>
     followSearch(argument, (root, onVisit) => readLocks(root, context, onVisit), context),
 };
 
 export const leaders = {
   command: (argument: string) => cmd`zkd leader ls ${rootOf(argument)}`,
+  isProgress: isSearchRunning,
   follow(argument: string, context: FeedContext) {
     const read = async (root: string, onVisit: () => void) => {
       const { reportElections } = await loadInspection();

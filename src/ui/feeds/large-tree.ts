@@ -12,9 +12,7 @@ export type TreeSearch<Found> =
   /** `endedAt` is set if the result will not be updated. */
   | { readonly state: 'found'; readonly found: Found; readonly endedAt: string | null };
 
-/** Returns whether the data of a feed only reports the progress of a search, whose result will follow. */
-export const isProgressReport = (data: unknown): boolean =>
-  typeof data === 'object' && data !== null && 'nodes' in data && 'state' in data && data.state === 'running';
+export const isSearchRunning = ({ state }: TreeSearch<unknown>): boolean => state === 'running';
 
 /** Reads the tree below `root`, and calls `onVisit` for each znode. */
 type Read<Found> = (root: string, onVisit: () => void) => Promise<Found>;

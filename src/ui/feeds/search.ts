@@ -51,7 +51,10 @@ async function* findPaths(
   yield { paths, difference, nodesSoFar: null };
 }
 
+const isProgress = ({ nodesSoFar }: SearchResult): boolean => nodesSoFar !== null;
+
 export const findName = {
+  isProgress,
   command(text: string) {
     const { lastName, decodesNames } = parseNameSearch(text);
     return cmd`zkd znode find / --name ${toPattern(lastName)} ${decodesNames ? ['--decode'] : []}`;
@@ -67,6 +70,7 @@ export const findName = {
 };
 
 export const findData = {
+  isProgress,
   command: (text: string) => cmd`zkd znode find / --data ${toPattern(text)}`,
   follow(text: string, context: FeedContext) {
     const query = { data: new RegExp(toPattern(text), 'u') };
