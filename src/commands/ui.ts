@@ -5,6 +5,7 @@ import { advanced } from '../cli/flags/common/help-group.js';
 import { showSecretsFlag } from '../cli/flags/config/keys.js';
 import { registryFlag } from '../cli/flags/services/registry.js';
 import { withoutVariable } from '../cli/flags/common/without-variable.js';
+import { liveOrigin } from '../cli/target/live-origin.js';
 import type { Target } from '../cli/target/target.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
@@ -56,6 +57,7 @@ The URL contains an access token. Any user of this machine who knows the URL can
     // the web UI reports them.
     await this.connection(flags);
     this.output.suggestions.pinTarget();
+    const inspectorOptions = this.inspectorOptions(flags, 'containers are unknown');
     const uiContext: UiContext = withSecretFilter({
       name: managedCluster?.name ?? shortNameOf(target),
       managedCluster,
@@ -64,10 +66,11 @@ The URL contains an access token. Any user of this machine who knows the URL can
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
       probe: this.context.queryServer,
-      inspectorOptions: this.inspectorOptions(flags, 'containers are unknown'),
+      inspectorOptions,
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),
+      findDataOrigin: () => liveOrigin(managedCluster?.name, uiContext.connection, inspectorOptions),
       renderSuggestions: (commands: readonly Suggestion[]) => this.output.suggestions.render(commands),
       stopSignal: this.interruption(),
       report: (text: string) => this.output.printInfo(text),

@@ -3,12 +3,15 @@
  * caller resolves the target, validates the input and builds the plan, all without changing anything.
  */
 import { requireConsent, type Consent, type Question } from './consent.js';
+import type { Suggestion } from './text/suggestion.js';
 
 export interface ChangePlan<Result> {
   /** What will be done, one line for each step. The lines are shown in a dry run, and before a confirmation prompt. */
   readonly steps?: readonly string[];
   /** Shows the steps in place of `steps`, for plans that may be too large for memory. */
   showSteps?(): Promise<void>;
+  /** What speaks against the change. The warnings follow the steps, and are shown even if nothing is asked. */
+  readonly warnings?: readonly Suggestion[];
   /** The questions that the user has to confirm. All of them are asked before the first change. */
   readonly questions?: readonly Question[];
   /** Returns the result of a dry run. It may read, but changes nothing. */
@@ -22,6 +25,7 @@ export interface ChangePlan<Result> {
 export interface ChangeOptions extends Consent {
   readonly dryRun: boolean;
   readonly show?: (steps: readonly string[]) => void;
+  readonly warn?: (warning: Suggestion) => void;
   /** Set for a protected target, where every change needs a confirmation. Rejects unless the user gives it. */
   readonly authorize?: () => Promise<void>;
 }
@@ -37,14 +41,15 @@ export async function executeChange<Result>(plan: ChangePlan<Result>, options: C
 
 /** Shows a plan and has it confirmed, for a change that is applied in several rounds. A dry run asks nothing. */
 export async function confirmChange(
-  plan: Pick<ChangePlan<unknown>, 'steps' | 'showSteps' | 'questions'>,
+  plan: Pick<ChangePlan<unknown>, 'steps' | 'showSteps' | 'warnings' | 'questions'>,
   options: ChangeOptions,
 ): Promise<void> {
-  const { steps = [], questions = [] } = plan;
+  const { steps = [], warnings = [], questions = [] } = plan;
   if (options.dryRun || options.authorize || questions.length > 0) {
     if (plan.showSteps) await plan.showSteps();
     else options.show?.(steps);
   }
+  for (const warning of warnings) options.warn?.(warning);
   if (options.dryRun) return;
   for (const question of questions) await requireConsent(options, question);
   await options.authorize?.();

@@ -1,6 +1,7 @@
 /** The settings and connections that `zkd ui` passes to the server of the web UI. */
 import type { ConnectedSession, Connection, InspectorOptions } from '../servers/connection/index.js';
 import type { Engine } from '../engine/index.js';
+import type { HistoryOrigin } from '../operations/data/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
 
@@ -21,6 +22,8 @@ export interface UiContext {
   /** The sessions of `connection` and `connect` hide secrets: see `secret-filter.ts`. */
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<ConnectedSession>;
+  /** Returns where the snapshots and logs are. */
+  readonly findDataOrigin: () => Promise<HistoryOrigin>;
   /** Renders suggested commands with the flags that select this ensemble. */
   readonly renderSuggestions: (commands: readonly Suggestion[]) => string[];
   /** Aborts when `zkd ui` stops. */

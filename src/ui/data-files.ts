@@ -1,6 +1,5 @@
 /** Gives the web UI access to the snapshots and logs of its ensemble. */
 import { openData, withProgress, type DataSource } from '../operations/data/index.js';
-import { liveOrigin } from '../cli/target/live-origin.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import type { UiContext } from './context.js';
 
@@ -11,8 +10,8 @@ interface ReadOptions {
 
 /** Returns what the module `data` needs to read the files. Its steps are not shown, but its warnings are. */
 export async function describeFiles(uiContext: UiContext, { signal, warn }: ReadOptions) {
-  const { managedCluster, connection, inspectorOptions, probe, engine } = uiContext;
-  const origin = await liveOrigin(managedCluster?.name, connection, inspectorOptions);
+  const { findDataOrigin, probe, engine } = uiContext;
+  const origin = await findDataOrigin();
   const observer = { start() {}, end() {}, update() {}, warn };
   return { origin, context: { probe, signal, observer, openEngine: engine } };
 }

@@ -2,9 +2,9 @@
 import type { PastChange, PastValue } from '../operations/history/index.js';
 import { dataDocument } from '../cli/render/znode.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
-import { decompress } from '../znodes/index.js';
+import { decompress, isSecretUnder } from '../znodes/index.js';
 import { formatAclEntry, formatHex, type AclEntry } from '../zookeeper/index.js';
-import { hideHashes, isSecretUnder } from './secret-filter.js';
+import { hideHashes } from './secret-filter.js';
 
 /**
  * Data as the browser gets it: its text, or why there is none. It is `secret` now or was so then, it is `unverified` if

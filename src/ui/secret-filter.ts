@@ -1,19 +1,13 @@
 /**
- * The one filter for secrets. The data of a znode is secret unless everyone can read the znode and all its ancestors.
- * This rule for secret keys applies to the entire tree, because a configuration can be below any root.
+ * The one filter for secrets. Their rule, in `znodes/tree/secrecy.ts`, applies to the entire tree, because a
+ * configuration can be below any root.
  *
  * The filter is a part of each session that the web UI opens: secret data reads as empty, and ACLs have no password
  * hashes. So no feed, warning or error can contain a secret, unless its code calls `withoutFilter`.
  */
 import type { ConnectedSession, Connection } from '../servers/connection/index.js';
-import { hasReason } from '../errors.js';
-import {
-  isWorldReadable,
-  parentPath,
-  type AclEntry,
-  type NodeData,
-  type ZooKeeperSession,
-} from '../zookeeper/index.js';
+import { isSecret, isSecretUnder, readAclsToRoot } from '../znodes/index.js';
+import type { AclEntry, NodeData, ZooKeeperSession } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
 
 type FilterOptions = Pick<UiContext, 'showsSecrets'>;
@@ -50,7 +44,6 @@ type HarmlessMember =
   | 'close';
 
 const originals = new WeakMap<ZooKeeperSession, ZooKeeperSession>();
-const pendingAcls = new WeakMap<ZooKeeperSession, Map<string, Promise<readonly AclEntry[] | null | undefined>>>();
 
 /** Returns the session that reads secrets. Nothing that it reads may be sent to the browser without a check. */
 export const withoutFilter = (session: ZooKeeperSession): ZooKeeperSession => originals.get(session) ?? session;
@@ -59,49 +52,6 @@ export const hideHashes = (acl: readonly AclEntry[]): AclEntry[] =>
   acl.map((entry) =>
     entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/s, `:${HIDDEN_HASH}`) } : entry,
   );
-
-/** Whether a znode with these ACLs, its own and those of its ancestors, is secret. An unknown ACL counts as closed. */
-export const isSecretUnder = (acls: readonly (readonly AclEntry[] | undefined)[]): boolean =>
-  acls.some((acl) => acl === undefined || !isWorldReadable(acl));
-
-/** Returns a path and all its ancestors. */
-export function listPathsToRoot(path: string): string[] {
-  const paths: string[] = [];
-  for (let current: string | null = path; current !== null; current = parentPath(current)) paths.push(current);
-  return paths;
-}
-
-/**
- * Reads an ACL. Returns null if the znode does not exist, and undefined if the ACL may not be read. Callers share a
- * request while it is in flight. Nothing is cached, because a secret may be written right after its parent was closed.
- */
-function readAcl(session: ZooKeeperSession, path: string): Promise<readonly AclEntry[] | null | undefined> {
-  const pending = pendingAcls.get(session) ?? new Map<string, Promise<readonly AclEntry[] | null | undefined>>();
-  pendingAcls.set(session, pending);
-  const read = async (): Promise<readonly AclEntry[] | null | undefined> => {
-    try {
-      return (await session.getAcl(path)).acl;
-    } catch (error) {
-      if (hasReason(error, 'no-node')) return null;
-      if (hasReason(error, 'no-auth')) return undefined;
-      throw error;
-    } finally {
-      pending.delete(path);
-    }
-  };
-  const reading = pending.get(path) ?? read();
-  pending.set(path, reading);
-  return reading;
-}
-
-const readAclsToRoot = (session: ZooKeeperSession, path: string) =>
-  Promise.all(listPathsToRoot(path).map((current) => readAcl(withoutFilter(session), current)));
-
-/** Whether the data at a path is secret now. For a znode that does not exist, its remaining ancestors decide. */
-export async function isSecret(session: ZooKeeperSession, path: string): Promise<boolean> {
-  const acls = await readAclsToRoot(session, path);
-  return isSecretUnder(acls.filter((acl) => acl !== null));
-}
 
 /** Whether the web UI hides the data at a path. */
 export const isHidden = async (session: ZooKeeperSession, path: string, options: FilterOptions): Promise<boolean> =>

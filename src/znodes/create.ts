@@ -2,6 +2,8 @@
 import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, type CreateOptions, type ZooKeeperSession } from '../zookeeper/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
+import type { Risk } from './tree/risk.js';
+import { isSecretUnder, listPathsToRoot, readAclsToRoot } from './tree/secrecy.js';
 
 export interface CreateRequest extends CreateOptions {
   readonly path: string;
@@ -27,6 +29,15 @@ export async function createNode(
   }
   await createParents(session, path);
   return session.create(path, data, options);
+}
+
+/** Finds the risks of creating a node with the default ACL, which is open whatever the ACL of its parent is. */
+export async function findCreationRisks(session: ZooKeeperSession, path: string): Promise<Risk[]> {
+  const directParent = parentPath(path) ?? '/';
+  const acls = await readAclsToRoot(session, directParent);
+  const index = acls.findIndex((acl) => acl !== null);
+  const parent = listPathsToRoot(directParent)[index];
+  return parent !== undefined && isSecretUnder([acls[index] ?? undefined]) ? [{ kind: 'open-child', parent }] : [];
 }
 
 /** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */

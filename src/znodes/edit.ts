@@ -7,9 +7,11 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import type { Question } from '../runtime/consent.js';
 import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
-import { advice, cmd } from '../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { decompress, type DecompressedData } from './compressed.js';
-import { describeBrokenJson } from './json-syntax.js';
+import { describeBrokenJson, describeInvalidText } from './syntax.js';
+import type { Risk } from './tree/risk.js';
+import { isClosed } from './tree/secrecy.js';
 import { previewWrite } from './write.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
@@ -20,7 +22,8 @@ export interface EditContext extends ChangeOptions {
   readonly runEditor: (file: string) => Promise<{ readonly exitCode: number; readonly startError: string | null }>;
   /** Asks a question that confirms no change, and so needs no remote's name. Undefined without a terminal. */
   readonly prompt: ((question: string) => Promise<boolean>) | undefined;
-  readonly warn: (text: string) => void;
+  readonly warn: (warning: Suggestion) => void;
+  readonly onRisk: (risk: Risk) => void;
 }
 
 export interface EditResult {
@@ -38,8 +41,10 @@ export interface EditResult {
  * writes nothing to ZooKeeper, and keeps the file. Replacing valid JSON by invalid JSON requires a confirmation.
  */
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {
-  const stored = await inSession(context, (session) => session.get(path));
-  const before = { ...stored, ...decompress(path, stored.data) };
+  const [stored, wasClosed] = await inSession(context, (session) =>
+    Promise.all([session.get(path), isClosed(session, path)]),
+  );
+  const before = { ...stored, wasClosed, ...decompress(path, stored.data) };
   if (!isUtf8(before.data)) throw notTextError(path, before.stat.version);
   const file = await createTemporaryFile(path, before.data);
   for (;;) {
@@ -63,7 +68,7 @@ interface Edit {
   readonly path: string;
   /** The temporary file with the edited text. */
   readonly file: string;
-  readonly before: DecompressedData & { readonly stat: Stat };
+  readonly before: DecompressedData & { readonly stat: Stat; readonly wasClosed: boolean };
   readonly after: Buffer;
   /** The new data, compressed like the old. */
   readonly encoded: Buffer;
@@ -79,12 +84,17 @@ async function keepText(edit: Edit): Promise<void> {
 
 /** Saves the edit, unless it breaks JSON and the user chooses to correct it. */
 async function reviewAndSave(edit: Edit, context: EditContext): Promise<EditResult | 'edit-again'> {
-  const problem = describeBrokenJson(edit.before.data.toString(), edit.after.toString());
-  if (problem === undefined) return saveEdit(edit, [], context);
-  context.warn(problem);
+  const { path, before } = edit;
+  const isOpened = before.wasClosed && !(await inSession(context, (session) => isClosed(session, path)));
+  if (isOpened) context.onRisk({ kind: 'opened-meanwhile', path });
+  const texts = [before.data.toString(), edit.after.toString()] as const;
+  const brokenJson = describeBrokenJson(...texts);
+  const problem = brokenJson ?? (await describeInvalidText(path, ...texts));
+  if (problem !== undefined) context.warn(problem);
+  if (brokenJson === undefined) return saveEdit(edit, [], context);
   if (!context.yes && !context.dryRun && (await context.prompt?.('Edit the text again?'))) return 'edit-again';
   const question: Question = {
-    text: `Replace the valid JSON in "${edit.path}" by invalid JSON?`,
+    text: `Replace the valid JSON in "${path}" by invalid JSON?`,
     noTerminalError: new ZkdError('usage', 'replacing valid JSON by invalid JSON requires --yes'),
   };
   return saveEdit(edit, [question], context);

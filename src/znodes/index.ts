@@ -1,5 +1,5 @@
 /** Reads, writes and watches trees of znodes. Commands and other modules import from here only. */
-export { copyTree } from './transfer/copy.js';
+export { planCopy } from './transfer/copy.js';
 export { diffTrees, type Difference } from './transfer/diff.js';
 export { checkSameNode, editNode, type EditResult } from './edit.js';
 export { exportTree, type ExportResult } from './transfer/export.js';
@@ -16,14 +16,21 @@ export { checkFolderFits, importFolder } from './folder/import-folder.js';
 export { scanFolder } from './folder/scan-folder.js';
 export { applyMove } from './move/apply-move.js';
 export { planMove, type MovePlan, type MovePreview, type StepwiseReason } from './move/plan-move.js';
-export { createNode } from './create.js';
+export { createNode, findCreationRisks } from './create.js';
 export type { NodeAction } from './transfer/write-tree-node.js';
 export type { WriteTreeMode, WriteTreeOptions, WriteTreeResult } from './transfer/write-tree-options.js';
 export type { MissingParent } from './transfer/parents.js';
 export { readExport } from './transfer/read-export.js';
 export { readTree } from './transfer/read-tree.js';
 export type { TreeRecord } from './transfer/record-format.js';
-export { checkExists, checkNodeRemoval, planTreeRemoval, type RemovalPlan } from './tree/plan-removal.js';
+export {
+  checkExists,
+  checkRemovable,
+  checkNodeRemoval,
+  planNodeRemoval,
+  planTreeRemoval,
+  type RemovalPlan,
+} from './tree/plan-removal.js';
 export { readStat } from './tree/removal-guard.js';
 export { checkVersion } from './tree/revision.js';
 export {
@@ -33,8 +40,11 @@ export {
   type MatchRemovalPlan,
   type PlannedTree,
 } from './tree/plan-match-removal.js';
-export { checkRemovable, removeMatches, removeTree } from './tree/remove-tree.js';
+export { removeMatches, removeTree } from './tree/remove-tree.js';
 export { planTreeAcl, reservedAclCommands, type AclGroup, type TreeAclPlan } from './tree/plan-tree-acl.js';
+export { planNodeAcl } from './tree/plan-node-acl.js';
+export type { CheckedPlan, ExposureCause, Risk } from './tree/risk.js';
+export { isSecret, isSecretUnder, readAclsToRoot } from './tree/secrecy.js';
 export { setTreeAcl } from './tree/set-tree-acl.js';
 export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js';
 export { countDescendants, countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
@@ -42,7 +52,7 @@ export { walk } from './tree/walk.js';
 export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { nodeCondition, type NodeGoal } from './watch/node-condition.js';
 export { watchTree } from './watch/watch.js';
-export { previewWrite, writeNode, type WriteResult } from './write.js';
+export { planWrite, previewWrite, writeNode, type WriteResult } from './write.js';
 export { absolutePath, commonAncestor, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {
   COUNTER_CHILD_NAME,
@@ -53,6 +63,7 @@ export {
   type LowCounter,
 } from './transfer/counters.js';
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
+export { rehearse } from './transfer/rehearse.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
 export { planUnwrite, type SkippedNode, type UnwritePlan, type WrittenNode } from './transfer/unwrite-plan.js';
 export { hasSequenceNumber } from './transfer/implied-counter.js';

@@ -1,9 +1,10 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
-import { createParents, parentMissingError } from './create.js';
+import { createParents, findCreationRisks, parentMissingError } from './create.js';
 import { readStat } from './tree/removal-guard.js';
 import { checkVersion } from './tree/revision.js';
+import type { CheckedPlan } from './tree/risk.js';
 
 export interface WriteRequest {
   readonly path: string;
@@ -25,6 +26,15 @@ export interface WriteResult {
 
 /** Maximum number of attempts if another client keeps creating and removing the node. */
 const MAX_ATTEMPTS = 5;
+
+export function planWrite(session: ZooKeeperSession, { path, create }: WriteRequest): CheckedPlan {
+  return {
+    async findRisks() {
+      const isNew = create && (await readStat(session, path)) === null;
+      return isNew ? findCreationRisks(session, path) : [];
+    },
+  };
+}
 
 /**
  * Writes the data. Rejects with `not-found` if the node does not exist and `create` is not set, and with `conflict` if

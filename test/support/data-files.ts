@@ -6,6 +6,8 @@ import { adler32 } from '../../src/zookeeper/files/adler32.js';
 import { formatLog, type NewTransaction } from '../../src/zookeeper/files/transaction-log.js';
 import type { DataSource } from '../../src/operations/data/index.js';
 import { sourceOf } from '../../src/operations/data/sources/data-source.js';
+import { permissionBits } from '../../src/zookeeper/acl.js';
+import type { AclEntry } from '../../src/zookeeper/index.js';
 import { OP, PacketWriter } from '../../src/zookeeper/jute/index.js';
 
 /** The base of the timestamps: transaction N happens N seconds after it. */
@@ -34,6 +36,15 @@ export const stepsOf = (session: bigint) => ({
     session,
     type: OP.set,
     writeBody: (body) => body.string(path).string(data).int(1),
+  }),
+  setAcl: (path: string, acl: readonly AclEntry[]): Step => ({
+    session,
+    type: OP.setAcl,
+    writeBody(body) {
+      body.string(path).int(acl.length);
+      for (const { scheme, id, permissions } of acl) body.int(permissionBits(permissions)).string(scheme).string(id);
+      return body.int(1);
+    },
   }),
   readOnly: (path: string): Step => ({
     session,

@@ -283,6 +283,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
       noPromptCause,
       authorize: this.#protection?.authorize,
       show,
+      warn: (warning) => this.output.printWarning(warning),
     };
   }
 

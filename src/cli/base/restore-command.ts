@@ -1,9 +1,15 @@
 /** The base class of `znode restore`, which shows, confirms and applies a plan, however that plan was made. */
-import { hasCode, messageOf, ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
-import { hasLowCounters, type CounterReport, type RevertPlan, type WriteTreeResult } from '../../znodes/index.js';
+import {
+  hasLowCounters,
+  rehearse,
+  type CounterReport,
+  type RevertPlan,
+  type WriteTreeResult,
+} from '../../znodes/index.js';
 import { counterOptions, type CounterFlagValues, type CounterOptions } from '../flags/znode/write-tree.js';
-import { describeResetVersions } from '../render/undo-plan.js';
+import { describeRisk, listWarnings } from '../render/risks.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';
@@ -42,9 +48,8 @@ export abstract class RestoreCommand extends WriteTreeCommand {
       this.output.printInfo(
         `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
       );
-    const rehearse = (): Promise<WriteTreeResult> => this.#rehearse(plan, counters);
     const preview = async (): Promise<WriteTreeCommandResult> => {
-      const result = await rehearse();
+      const result = await this.#preview(plan, counters);
       this.output.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
@@ -61,14 +66,13 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     const showSteps = async (): Promise<void> => {
       await this.#printPlan(plan);
       explain?.();
-      const resetVersions = describeResetVersions(plan);
-      if (resetVersions !== undefined) this.output.printWarning(resetVersions);
-      if (!this.isDryRun) await rehearse().catch((error: unknown) => this.#warnAboutFailures(error));
+      if (!this.isDryRun) await this.#rehearse(plan, counters);
     };
     // Without changes nothing is confirmed, so the steps would not be shown.
     if (count === 0) explain?.();
     const outcome = await this.execute({
       showSteps: count === 0 ? undefined : showSteps,
+      warnings: await listWarnings(plan),
       questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?`, noTerminalError }],
       preview,
       apply: count === 0 ? preview : apply,
@@ -84,27 +88,28 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     this.setExitCode('partial');
   }
 
-  /** Runs the plan without writing, and says what it would do to the sequence counters. */
-  async #rehearse({ write }: RevertPlan, options: CounterOptions): Promise<WriteTreeResult> {
-    const report = (counters: CounterReport): void => {
-      this.reportCounters(counters, true);
-      if (counters.overLimit > 0) this.output.printInfo(ENSEMBLE_RESTORE);
-    };
+  /** Runs the plan without writing, and rejects if it would fail. */
+  async #preview({ write }: RevertPlan, options: CounterOptions): Promise<WriteTreeResult> {
     try {
       const result = await write({ ...options, dryRun: true, signal: this.interruption() });
-      report(result.counters);
+      this.#reportPlannedCounters(result.counters);
       return result;
     } catch (error) {
       const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
-      if (counters) report(counters as CounterReport);
+      if (counters) this.#reportPlannedCounters(counters as CounterReport);
       throw error;
     }
   }
 
-  /** The other znodes can still be restored, so the user decides. */
-  #warnAboutFailures(error: unknown): void {
-    if (!hasCode(error, 'partial', 'denied', 'conflict')) throw error;
-    this.output.printWarning(`The restore will be incomplete: ${messageOf(error)}`);
+  async #rehearse(plan: RevertPlan, options: CounterOptions): Promise<void> {
+    const { counters, risks } = await rehearse(plan, { ...options, signal: this.interruption() });
+    if (counters) this.#reportPlannedCounters(counters);
+    for (const risk of risks) this.output.printWarning(describeRisk(risk));
+  }
+
+  #reportPlannedCounters(counters: CounterReport): void {
+    this.reportCounters(counters, true);
+    if (counters.overLimit > 0) this.output.printInfo(ENSEMBLE_RESTORE);
   }
 
   /** Prints one line for each change of the plan. */

@@ -1,5 +1,6 @@
 /** The base class of `znode import`, `cp` and `restore`, which write a tree and report the outcome. */
 import { ZkdError } from '../../errors.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { CounterReport, NodeAction, WriteTreeOptions, WriteTreeResult } from '../../znodes/index.js';
 import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
 import { describeParent, listPaths } from '../render/znode.js';
@@ -24,8 +25,13 @@ type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
   /** Writes the tree without a prompt. With `--dry-run`, shows what would be written. */
-  protected async writeTree(step: string, write: Write): Promise<WriteTreeCommandResult> {
+  protected async writeTree(
+    step: string,
+    write: Write,
+    warnings: readonly Suggestion[] = [],
+  ): Promise<WriteTreeCommandResult> {
     const result = await this.execute({
+      warnings,
       preview: () => this.#previewWrite(step, write),
       apply: () => this.applyWrite(step, write),
     });

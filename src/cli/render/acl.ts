@@ -5,8 +5,6 @@ import { formatAclEntry, type AclEntry } from '../../zookeeper/index.js';
 
 const MAX_LISTED_GROUPS = 10;
 
-export const RESERVED_ACL_WARNING = '"/zookeeper" is skipped, so it and the quotas below it keep their ACLs';
-
 /** Formats an ACL without its digests. Plans end up in logs, and a password can be guessed from its digest. */
 export function formatMaskedAcl(acl: readonly AclEntry[]): string {
   const masked = acl.map((entry) =>
@@ -27,13 +25,4 @@ export function renderTreeAclPlan({ acl, replaced, changes }: TreeAclPlan): stri
 function describeGroup({ acl, nodes, firstPath }: AclGroup): string {
   const others = nodes > 1 ? ` and ${formatCount(nodes - 1, 'other znode')}` : '';
   return `- ${acl ? formatMaskedAcl(acl) : '(not readable)'}  ${firstPath}${others}`;
-}
-
-/** Returns a warning if the user may be unable to change the ACL again. */
-export function describeLockOut(acl: readonly AclEntry[]): string | undefined {
-  const admins = acl.filter(({ permissions }) => permissions.includes('admin'));
-  if (admins.length === 0)
-    return 'The new ACL gives nobody the admin permission: only the super user can change it again';
-  if (admins.some(({ scheme }) => scheme === 'world' || scheme === 'auth')) return undefined;
-  return `Only the super user and those who match ${formatMaskedAcl(admins)} can change the new ACL again`;
 }

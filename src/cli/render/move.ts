@@ -1,7 +1,6 @@
 /** Describes the plan of a move. */
-import type { MovePlan, MovePreview, StepwiseReason } from '../../znodes/index.js';
+import type { MovePreview, StepwiseReason } from '../../znodes/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
-import { listPaths } from './znode.js';
 
 const REASONS: Readonly<Record<StepwiseReason, string>> = {
   'too-large': 'the tree is too large for one transaction',
@@ -25,14 +24,7 @@ export function describeAtomicity({ reason }: MovePreview): string {
   return reason === null ? 'atomic' : `not atomic, because ${REASONS[reason]}`;
 }
 
-/** Returns warnings about what this particular move does not keep. */
-export function moveWarnings({ countersAtRisk, preview: { quotas } }: MovePlan): string[] {
-  const warnings: string[] = [];
-  if (countersAtRisk.length > 0) {
-    const problem = 'Without --keep-counters, sequential children can get numbers that were already used below';
-    warnings.push(`${problem} ${listPaths(countersAtRisk)}`);
-  }
-  if (quotas === null) warnings.push('zkd may not read the quotas. If the tree has one, it stays at the old path');
-  else if (quotas.length > 0) warnings.push(`These quotas stay at their old paths: ${listPaths(quotas)}`);
-  return warnings;
+export function describeUnfinishedMove(from: string, to: string): string {
+  const state = `"${from}" and "${to}" may each have only a part of the tree`;
+  return `The move is unfinished: ${state}. Run the same command again to finish it`;
 }

@@ -4,7 +4,7 @@ import type { UndoPlan } from '../../operations/history/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Owner } from '../../servers/sessions/index.js';
-import { absolutePath, type RecreatedNode, type RevertPlan } from '../../znodes/index.js';
+import { absolutePath, type RecreatedNode } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { describeSession, undoCommand, type RestoreArguments } from './undo.js';
@@ -153,13 +153,4 @@ function warnAboutRequests({ past, changeCount }: UndoPlan, restore: RestoreArgu
       'If that was a request to delete the older trees, the application will delete them again. To restore only those:',
     details: others.map(({ path, firstZxid }) => undoPart(restore, path, firstZxid)),
   };
-}
-
-/** Warns if znodes end up with a lower version than they had. */
-export function describeResetVersions({ resetVersions: { count, highest } }: RevertPlan): string | undefined {
-  if (!highest) return undefined;
-  return (
-    `The restore resets the version of ${formatNodeCount(count)}; that of "${highest.path}" was ${highest.version}. ` +
-    'Check applications that use versions as counters'
-  );
 }

@@ -4,11 +4,12 @@ import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tr
 import { otherSideFlags } from '../../cli/flags/target/session.js';
 import { znodePath } from '../../cli/flags/znode/znode.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { copyTree } from '../../znodes/index.js';
+import { planCopy } from '../../znodes/index.js';
 
 export default class ZnodeCp extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -47,8 +48,12 @@ The copy is not atomic. If the command is interrupted, run it again.`;
     return this.inSession(flags, async (session) => {
       const otherSide = await this.connectOtherSide(flags);
       const target = { session: otherSide?.session ?? session, path: to };
-      return this.writeTree(`copy ${from}`, (options) =>
-        copyTree({ session, path: from }, target, { ...writeOptions, ...options, onOpenParent }),
+      const plan = await planCopy({ session, path: from }, target, writeOptions);
+      const warnings = await listWarnings(plan);
+      return this.writeTree(
+        `copy ${from}`,
+        (options) => plan.write({ ...writeOptions, ...options, onOpenParent }),
+        warnings,
       );
     }).catch(async (error: unknown) => {
       const isSourceMissing = error instanceof ZkdError && error.code === 'not-found' && error.details['path'] === from;

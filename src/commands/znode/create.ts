@@ -4,11 +4,13 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { describeRisk } from '../../cli/render/risks.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
-import { holdNode, createNode } from '../../znodes/index.js';
+import { holdNode, createNode, findCreationRisks } from '../../znodes/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
@@ -121,9 +123,16 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
       ...(acl.length > 0 && { acl }),
     };
     return this.inSession(flags, async (session) => {
-      const path = await createNode(session, request).catch((error: unknown) => {
+      const creating = createNode(session, request).catch((error: unknown) => {
         throw flags.ttl === undefined ? error : explainTtlError(error);
       });
+      // Nothing is asked here, so the check need not cost a round trip of its own.
+      const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path);
+      const [path, risks = []] = await Promise.all([
+        creating,
+        checking?.catch(ignoreError('A failed check must not hide that the znode was created')),
+      ]);
+      for (const risk of risks) this.output.printWarning(describeRisk(risk));
       this.output.printValue(path, `${path}: created`);
       // In the shell, the shell's own session keeps an ephemeral znode.
       if (!flags.ephemeral || this.context.shell) return { path };

@@ -3,6 +3,7 @@ import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { rejectOnWindows } from '../../cli/native-windows.js';
+import { describeRisk } from '../../cli/render/risks.js';
 import { renderTextChange } from '../../cli/render/znode.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
@@ -48,6 +49,7 @@ export default class ZnodeEdit extends SessionCommand<EditCommandResult> {
       open: () => this.session(flags),
       prompt: this.output.terminal.interactive ? (question) => this.context.promptConsent(question) : undefined,
       warn: (text) => this.output.printWarning(text),
+      onRisk: (risk) => this.output.printWarning(describeRisk(risk)),
       runEditor: (file) =>
         this.signals.withForegroundProgram(() =>
           runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env }),

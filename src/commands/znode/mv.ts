@@ -5,7 +5,8 @@ import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { counterFlags } from '../../cli/flags/znode/write-tree.js';
 import { znodePath } from '../../cli/flags/znode/znode.js';
 import { counterWarnings } from '../../cli/render/counters.js';
-import { describeAtomicity, describeMoveSteps, MOVE_LIMITS, moveWarnings } from '../../cli/render/move.js';
+import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -58,10 +59,10 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
       const plan = await planMove(session, connection, { ...request, signal });
       const { preview } = plan;
       const atomicity = describeAtomicity(preview);
-      for (const warning of moveWarnings(plan)) this.output.printWarning(warning);
-      if (this.isDryRun) this.output.printInfo(MOVE_LIMITS);
+      if (this.isDryRun || !preview.atomic) this.output.printInfo(MOVE_LIMITS);
       await this.execute({
         steps: describeMoveSteps(preview),
+        warnings: await listWarnings(plan),
         questions: preview.atomic ? [] : [{ text: `The move is ${atomicity}. Move "${from}" to "${to}"?` }],
         preview: () => undefined,
         apply: () => this.#move(session, plan, flags['counter-limit']),
@@ -70,14 +71,9 @@ The move is atomic if it fits in one transaction, about 1 MB. Otherwise zkd asks
       this.output.summarize(`${from}: ${verb} to ${to}, ${formatNodeCount(preview.nodes)}, ${atomicity}`);
       return { ...preview, dryRun: this.isDryRun };
     }).catch((error: unknown) => {
-      if (this.#hasStarted) this.#warnOfUnfinishedMove(from, to);
+      if (this.#hasStarted) this.output.printWarning(describeUnfinishedMove(from, to));
       throw error;
     });
-  }
-
-  #warnOfUnfinishedMove(from: string, to: string): void {
-    const state = `"${from}" and "${to}" may each have only a part of the tree`;
-    this.output.printWarning(`The move is unfinished: ${state}. Run the same command again to finish it`);
   }
 
   async #move(session: ZooKeeperSession, plan: MovePlan, counterLimit: number): Promise<void> {

@@ -3,13 +3,21 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { pathArgument, versionFlag } from '../../cli/flags/znode/znode.js';
 import { explainWildcard, findWildcard } from '../../cli/hints/wildcard.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { checkExists, checkNodeRemoval, planTreeRemoval, checkRemovable, removeTree } from '../../znodes/index.js';
+import {
+  checkExists,
+  checkNodeRemoval,
+  planNodeRemoval,
+  planTreeRemoval,
+  checkRemovable,
+  removeTree,
+} from '../../znodes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface RmResult {
@@ -64,6 +72,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     const { version, recursive, 'dry-run': isDryRun } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
+    // The plan checks this too, but the exit code must not depend on a connection or a terminal.
     checkRemovable(path, this.targets.selection.chroot);
     const result = await this.inSession(flags, (session, signal) =>
       recursive ? this.#removeTree(session, path, flags.yes, signal) : this.#removeNode(session, path, version),
@@ -76,8 +85,9 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     return { path, ...result, dryRun: isDryRun };
   }
 
-  #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<RemovalCounts> {
+  async #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<RemovalCounts> {
     return this.execute<RemovalCounts>({
+      warnings: await listWarnings(planNodeRemoval(session, path)),
       preview: async () => {
         await checkNodeRemoval(session, path, version);
         this.output.summarize(`${path}: would be removed`);
@@ -106,9 +116,10 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     // With --yes, the whole tree is removed, even znodes that change after this count. So no revisions are recorded.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;
-    // Without a prompt, nothing else mentions that running clients lose their znodes.
+    // Without a prompt, nothing else says how many znodes running clients lose.
     if (yes && !this.isDryRun && ephemerals > 0) this.output.printInfo(`"${path}": ${describeRemovalCount(plan)}`);
     return this.execute({
+      warnings: await listWarnings(plan),
       questions: [{ text: `Remove "${path}" and everything below it (${describeRemovalCount(plan)})?` }],
       preview: () => {
         this.output.summarize(`${path}: would be removed, ${describeRemovalCount(plan)}`);

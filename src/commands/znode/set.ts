@@ -3,9 +3,10 @@ import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js
 import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
+import { planWrite, previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
 import { formatCount } from '../../runtime/text/plural.js';
 
 interface SetResult extends WriteResult {
@@ -63,8 +64,9 @@ export default class ZnodeSet extends SessionCommand<SetResult> {
     }
     const data = this.context.shell?.convertData?.(input) ?? input;
     const request = { path, data, version, create, parents };
-    return this.inSession(flags, (session) =>
+    return this.inSession(flags, async (session) =>
       this.execute<SetResult>({
+        warnings: await listWarnings(planWrite(session, request)),
         preview: async () => {
           const { created, stat } = await previewWrite(session, request);
           const action = created

@@ -5,7 +5,12 @@ export { chooseUndo, isUnclear, type UndoChoice } from './deletions/choose-undo.
 export type { Deletion, UndoPoint } from './deletions/deletion-list.js';
 export { History, type HistoryEntry } from './history.js';
 export { readPastTree } from './past-tree.js';
-export { planTreeRestore, type TreeRestoreContext, type TreeRestorePlan } from './plan-tree-restore.js';
+export {
+  checkRestorable,
+  planTreeRestore,
+  type TreeRestoreContext,
+  type TreeRestorePlan,
+} from './plan-tree-restore.js';
 export { findDeletion, planUndo, type UndoPlan } from './undo/plan-undo.js';
 export { findDeletionOf } from './versions/find-deletion-of.js';
 export type { PastValue } from './versions/past-state.js';

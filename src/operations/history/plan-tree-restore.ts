@@ -49,14 +49,19 @@ export async function planTreeRestore(
   return { ...plan, zxid: past.zxid, past };
 }
 
+/** Throws `refused` for ZooKeeper's own znodes. */
+export function checkRestorable(path: string, chroot: string | null): void {
+  if (isReserved(path, chroot))
+    throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
+}
+
 /** Opens the files for `read`, and closes them afterwards. The scratch stays open until the caller's clean-up runs. */
 export async function readForRestore<Result>(
   { path, origin }: Pick<TreeRestoreRequest, 'path' | 'origin'>,
   context: TreeRestoreContext,
   read: (source: DataSource, scratch: Scratch) => Promise<Result>,
 ): Promise<Result> {
-  if (isReserved(path, context.session.chroot))
-    throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
+  checkRestorable(path, context.session.chroot);
   const scratch = new Scratch();
   context.defer(() => scratch.close());
   return withCleanUp(async (defer) => {

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { planAcl } from './plan-acl.js';
-import { planCopy } from './plan-copy.js';
+import { planTreeCopy } from './plan-copy.js';
 import { planDelete } from './plan-delete.js';
 import { planTreeMove } from './plan-move.js';
 import { planRestore } from './plan-restore.js';
@@ -24,7 +24,7 @@ export async function makePlan(body: RequestBody, context: PlanContext): Promise
     case 'delete':
       return planDelete(path, context);
     case 'copy':
-      return planCopy(path, checkPath(requireText(body, 'to')), context);
+      return planTreeCopy(path, checkPath(requireText(body, 'to')), context);
     case 'move':
       return planTreeMove(path, checkPath(requireText(body, 'to')), context);
     case 'acl':

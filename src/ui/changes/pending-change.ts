@@ -7,7 +7,8 @@ import type { UiContext } from '../context.js';
 import { withoutFilter } from '../secret-filter.js';
 import { suggestsOnlyFlags } from '../../runtime/text/suggestion.js';
 import { makePlan, type RequestBody } from './make-plan.js';
-import type { Outcome, Plan, Preview, PreviewLine } from './plan.js';
+import type { Outcome, Plan, PlanContext, Preview, PreviewLine } from './plan.js';
+import { recheckSecrets, reviewRisks } from './risks.js';
 
 const MAX_LINES = 100;
 const MAX_FAILURES = 100;
@@ -62,7 +63,7 @@ export class PendingChange {
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #warnings = new Set<string>();
   #expiry: NodeJS.Timeout | undefined;
-  #plan: Plan | undefined;
+  #applyPlan: Plan['apply'] | undefined;
   #outcome: Promise<Outcome> | undefined;
   #isRunning = false;
 
@@ -84,8 +85,8 @@ export class PendingChange {
   /** Applies the plan. Each later call gets the outcome of the first. */
   apply(): Promise<Outcome> {
     if (this.#outcome) return this.#outcome;
-    if (!this.#plan) throw expiredError();
-    this.#outcome = this.#run(this.#plan);
+    if (!this.#applyPlan) throw expiredError();
+    this.#outcome = this.#run(this.#applyPlan);
     return this.#outcome;
   }
 
@@ -93,7 +94,7 @@ export class PendingChange {
   async discard(): Promise<void> {
     if (this.#outcome) return;
     this.#cancellation.abort(expiredError());
-    this.#plan = undefined;
+    this.#applyPlan = undefined;
     await this.preview.catch(ignoreError('The request for the preview reports its error'));
     await this.#release();
   }
@@ -111,10 +112,15 @@ export class PendingChange {
       // A copy needs the real data. Each planner is responsible for what its preview shows.
       const session = withoutFilter(connected.session);
       defer(() => session.close());
-      const plan = await makePlan(request, { ...connected, session, ui, signal, defer, warn, onProgress });
+      const context: PlanContext = { ...connected, session, ui, signal, defer, warn, onProgress };
+      const plan = await makePlan(request, context);
+      await reviewRisks(plan, context);
       const preview = await this.#describe(plan);
       signal.throwIfAborted();
-      this.#plan = plan;
+      this.#applyPlan = async () => {
+        await recheckSecrets(plan, context);
+        return plan.apply();
+      };
       this.#expiry = setTimeout(() => void this.discard(), PLAN_LIFETIME_MS).unref();
       return preview;
     } catch (error) {
@@ -125,7 +131,8 @@ export class PendingChange {
   }
 
   async #describe(plan: Plan): Promise<Preview> {
-    const { summary, count, lineCount = count, diff, notes = [] } = plan;
+    const { summary, count, lineCount = count, diff } = plan;
+    const notes = [...(plan.notes ?? []), ...(plan.commandNotes ?? [])];
     const lines = await takeLines(plan);
     const [command = ''] = this.#ui.renderSuggestions([plan.command]);
     const omittedLines = lineCount - lines.length;
@@ -138,10 +145,10 @@ export class PendingChange {
     return warnings;
   }
 
-  async #run(plan: Plan): Promise<Outcome> {
+  async #run(applyPlan: Plan['apply']): Promise<Outcome> {
     clearTimeout(this.#expiry);
     this.#isRunning = true;
-    const outcome = await plan.apply().then(
+    const outcome = await applyPlan().then(
       (summary) => ({ summary, problem: null, failures: [], omittedFailures: 0 }),
       (error: unknown) => describeFailure(error, this.#ui),
     );
@@ -153,7 +160,7 @@ export class PendingChange {
 
   async #release(): Promise<void> {
     clearTimeout(this.#expiry);
-    this.#plan = undefined;
+    this.#applyPlan = undefined;
     await withCleanUp(async (defer) => {
       for (const cleanUp of this.#cleanUps.splice(0)) defer(cleanUp);
     }).catch(ignoreError('A failed clean-up does not change the outcome'));

@@ -1,25 +1,15 @@
 /** Plans a new ACL for a znode or a tree, as `znode acl set` does. */
-import { describeLockOut, renderTreeAclPlan, RESERVED_ACL_WARNING } from '../../cli/render/acl.js';
-import { listPaths } from '../../cli/render/znode.js';
+import { renderTreeAclPlan } from '../../cli/render/acl.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { checkSameNode, planTreeAcl, setTreeAcl } from '../../znodes/index.js';
-import {
-  checkAcl,
-  formatAclEntry,
-  isUnmaskedAcl,
-  isWorldReadable,
-  parseAcl,
-  type AclEntry,
-} from '../../zookeeper/index.js';
+import { checkSameNode, planNodeAcl, planTreeAcl, setTreeAcl } from '../../znodes/index.js';
+import { formatAclEntry, isUnmaskedAcl, parseAcl, type AclEntry } from '../../zookeeper/index.js';
 import { showAcl } from '../past-changes.js';
 import { HIDDEN_HASH } from '../secret-filter.js';
-import { hasClosedAncestor, wouldOpen } from './exposure.js';
 import type { Plan, PlanContext, PreviewLine } from './plan.js';
 
 const HIDDEN_DIGEST = new RegExp(`^digest:([^:]*):${HIDDEN_HASH}:([^:]*)$`);
-const OPENING_WARNING = 'Data that is secret now will be readable by everyone';
 
 /** Returns the id of the present entry that a line with a hidden hash stands for. */
 function findDigestId(line: string, user: string, current: readonly AclEntry[]): string {
@@ -60,16 +50,10 @@ const notesOnHashes = (acl: readonly AclEntry[]): string[] =>
     ? [`In the command, replace "${HIDDEN_HASH}" with the hash, which "zkd znode acl get" shows.`]
     : [];
 
-function warnOfLockOut(acl: readonly AclEntry[], { warn }: PlanContext): void {
-  const lockOut = describeLockOut(acl);
-  if (lockOut !== undefined) warn(lockOut);
-}
-
 /** Plans to replace the ACL of one znode, provided that the ACL is still the one that the preview has shown. */
-export async function planNodeAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
-  const { session, warn } = context;
-  checkAcl({ verb: 'set the ACL of', path }, acl, session);
-  const { acl: current, stat } = await session.getAcl(path);
+export async function planSingleAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
+  const { session } = context;
+  const { current, stat, findRisks } = await planNodeAcl(session, path, acl);
   const findMissing = (entries: readonly AclEntry[], others: readonly AclEntry[]): string[] =>
     showAcl(entries.filter((entry) => !others.map(formatAclEntry).includes(formatAclEntry(entry))));
   const lines: PreviewLine[] = [
@@ -77,17 +61,15 @@ export async function planNodeAcl(path: string, acl: readonly AclEntry[], contex
     ...findMissing(acl, current).map((text) => ({ sign: '+', text }) as const),
   ];
   const count = lines.length > 0 ? 1 : 0;
-  if (count > 0) warnOfLockOut(acl, context);
-  if (await wouldOpen(session, path, acl)) warn(OPENING_WARNING);
   return {
     summary: count > 0 ? 'Replace the ACL of this znode' : 'The znode already has this ACL',
     count,
     lines,
     lineCount: lines.length,
-    notes: notesOnHashes(acl),
+    findRisks,
+    commandNotes: notesOnHashes(acl),
     command: aclCommand(path, acl, ['--version', String(stat.aversion)]),
     async apply() {
-      await session.sync(path);
       await checkSameNode(session, path, stat.czxid);
       await session.setAcl(path, acl, { version: stat.aversion });
       return 'Replaced the ACL';
@@ -96,17 +78,9 @@ export async function planNodeAcl(path: string, acl: readonly AclEntry[], contex
 }
 
 async function planRecursiveAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
-  const { session, signal, warn, onProgress } = context;
-  checkAcl({ verb: 'set the ACL of', path }, acl, session);
+  const { session, signal, onProgress } = context;
   const plan = await planTreeAcl(session, path, acl, { signal });
-  const { changes, nodes, replaced } = plan;
-  const denied = nodes.filter(({ isDenied }) => isDenied).map((node) => node.path);
-  if (denied.length > 0)
-    warn(`Access control denies listing the children of ${listPaths(denied)}, so they keep their ACLs`);
-  if (plan.skipsReserved) warn(RESERVED_ACL_WARNING);
-  if (changes > 0) warnOfLockOut(acl, context);
-  const hasClosed = replaced.some((group) => !group.acl || !isWorldReadable(group.acl));
-  if (hasClosed && isWorldReadable(acl) && !(await hasClosedAncestor(session, path))) warn(OPENING_WARNING);
+  const { changes, findRisks } = plan;
   const lines = renderTreeAclPlan(plan).map((line): PreviewLine => ({
     sign: line.startsWith('+') ? '+' : '-',
     text: line.slice(2),
@@ -116,7 +90,8 @@ async function planRecursiveAcl(path: string, acl: readonly AclEntry[], context:
     count: changes,
     lines,
     lineCount: lines.length,
-    notes: notesOnHashes(acl),
+    findRisks,
+    commandNotes: notesOnHashes(acl),
     command: aclCommand(path, acl, ['--recursive']),
     async apply() {
       const changed = await setTreeAcl(session, plan, { signal, onProgress, checksRevisions: true });
@@ -127,8 +102,7 @@ async function planRecursiveAcl(path: string, acl: readonly AclEntry[], context:
 
 export async function planAcl(path: string, text: string, recursive: boolean, context: PlanContext): Promise<Plan> {
   const { acl: current } = await context.session.getAcl(path);
-  if (!isUnmaskedAcl(current))
-    throw new ZkdError('denied', `Changing the ACL of "${path}" requires the admin permission`);
-  const acl = parseEditedAcl(text, current);
-  return recursive ? planRecursiveAcl(path, acl, context) : planNodeAcl(path, acl, context);
+  // Without the admin permission, the hidden hashes are unknown. The plan reports that, whatever the new ACL is.
+  const acl = isUnmaskedAcl(current) ? parseEditedAcl(text, current) : current;
+  return recursive ? planRecursiveAcl(path, acl, context) : planSingleAcl(path, acl, context);
 }

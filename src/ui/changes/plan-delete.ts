@@ -2,16 +2,13 @@
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { checkRemovable, planTreeRemoval, removeTree } from '../../znodes/index.js';
+import { planTreeRemoval, removeTree } from '../../znodes/index.js';
 import { linesOf } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 
-export async function planDelete(path: string, { session, signal, onProgress, warn, ui }: PlanContext): Promise<Plan> {
-  checkRemovable(path, session.chroot);
+export async function planDelete(path: string, { session, signal, onProgress, ui }: PlanContext): Promise<Plan> {
   const plan = await planTreeRemoval(session, path, { signal, withRevisions: true });
-  const { nodes, ephemerals, revisions } = plan;
-  if (ephemerals > 0)
-    warn('Ephemeral znodes belong to running clients, which may lose a lock. They cannot be restored');
+  const { nodes, revisions, findRisks } = plan;
   return {
     summary: `Delete ${describeRemovalCount(plan)}`,
     count: nodes,
@@ -20,8 +17,8 @@ export async function planDelete(path: string, { session, signal, onProgress, wa
       ? []
       : ["An undo is possible only if zkd can read the servers' logs, which History shows."],
     command: cmd`zkd znode rm ${path} --recursive`,
+    findRisks,
     async apply() {
-      await session.sync('/');
       const { removed } = await removeTree(session, path, { signal, onProgress, planned: revisions });
       return `Deleted ${formatNodeCount(removed)}`;
     },

@@ -1,25 +1,16 @@
 /** Plans the move of a tree, as `znode mv --parents` does. */
-import { describeAtomicity, describeMoveSteps, MOVE_LIMITS, moveWarnings } from '../../cli/render/move.js';
+import { describeAtomicity, describeMoveSteps, describeUnfinishedMove, MOVE_LIMITS } from '../../cli/render/move.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { applyMove, planMove, readStat } from '../../znodes/index.js';
-import { checkTransfer } from './exposure.js';
+import { applyMove, planMove } from '../../znodes/index.js';
 import { linesOf } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
 
 export async function planTreeMove(from: string, to: string, context: PlanContext): Promise<Plan> {
   const { session, connection, signal, warn, onProgress } = context;
   const plan = await planMove(session, connection, { from, to, parents: true, keepCounters: false, signal });
-  const { preview } = plan;
+  const { preview, findRisks } = plan;
   const command = cmd`zkd znode mv ${from} ${to} ${preview.parents.length > 0 ? ['--parents'] : []}`;
-  const checkSecrets = async (): Promise<void> => {
-    // An unfinished move may have removed its source already.
-    if ((await readStat(session, from)) === null) return;
-    const { acl } = await session.getAcl(from);
-    await checkTransfer(session, { from, to, acl }, command);
-  };
-  await checkSecrets();
-  for (const warning of moveWarnings(plan)) warn(warning);
   const steps = describeMoveSteps(preview);
   const nodes = formatNodeCount(preview.nodes);
   return {
@@ -29,12 +20,21 @@ export async function planTreeMove(from: string, to: string, context: PlanContex
     lineCount: steps.length,
     notes: [MOVE_LIMITS],
     command,
+    findRisks,
     async apply() {
-      await checkSecrets();
       // Copying and removing each count as half of the work.
       const reportPhase = (phase: 'copy' | 'remove', done: number): void =>
         onProgress(Math.floor((phase === 'copy' ? done : preview.nodes + done) / 2));
-      await applyMove(session, plan, { signal, onProgress: reportPhase });
+      const move = { hasStarted: false };
+      const onStarted = (): void => {
+        move.hasStarted = true;
+      };
+      try {
+        await applyMove(session, plan, { signal, onStarted, onProgress: reportPhase });
+      } catch (error) {
+        if (move.hasStarted) warn(describeUnfinishedMove(from, to));
+        throw error;
+      }
       return `Moved to ${to}: ${nodes}`;
     },
   };

@@ -1,15 +1,14 @@
 /** Plans to give one znode the data or the ACL that it had before a change. Nothing else about it is reverted. */
-import { VersionReader, type PastChange, type PastValue } from '../../operations/history/index.js';
+import { checkRestorable, VersionReader, type PastChange, type PastValue } from '../../operations/history/index.js';
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
-import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { checkSameNode, isReserved } from '../../znodes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { withDataFiles } from '../data-files.js';
 import { idOfChange, rateSecrecy, showData, showValue, type ShownValue } from '../past-changes.js';
-import { isHidden, isSecret } from '../secret-filter.js';
-import { exposureError, wouldOpen } from './exposure.js';
-import { planNodeAcl } from './plan-acl.js';
+import { isHidden } from '../secret-filter.js';
+import { planSingleAcl } from './plan-acl.js';
 import type { Plan, PlanContext } from './plan.js';
 
 const MAX_SHOWN_BYTES = 2 * MIB;
@@ -26,15 +25,16 @@ async function findChange(path: string, id: string, { ui, session, signal, warn 
   throw new ZkdError('not-found', `This change is no longer among the latest changes of "${path}" in the logs`);
 }
 
-/** Rejects if a value that was secret, or may have been, would be written to a znode that everyone can read. */
-async function checkValue(path: string, value: PastValue, command: Advice, context: PlanContext): Promise<void> {
+/**
+ * Returns a risk if a value that was secret, or may have been, would be written to a znode that everyone can read. The
+ * history has no snapshot, so unlike `znode restore`, it may not know the ACLs of that time.
+ */
+async function findValueRisks(path: string, value: PastValue, context: PlanContext): Promise<Risk[]> {
   const secrecy = rateSecrecy(value);
   // With --show-secrets, the user sees the value in the preview, and can decide what zkd cannot.
   const isHarmless = secrecy === 'public' || (secrecy === 'unverified' && context.ui.showsSecrets);
-  if (isHarmless || (await isSecret(context.session, path))) return;
-  const past =
-    secrecy === 'secret' ? 'the znode or a parent was closed' : 'zkd cannot know whether the znode was closed';
-  throw exposureError(path, `${past} at that time, and it is open now`, command, [FILE_NOTE]);
+  if (isHarmless || (await isSecret(context.session, path))) return [];
+  return [{ kind: 'exposure', path, cause: secrecy === 'secret' ? 'was-closed' : 'may-have-been-closed' }];
 }
 
 async function planData(path: string, value: PastValue, data: Buffer, context: PlanContext): Promise<Plan> {
@@ -47,19 +47,18 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
   const text = after.state === 'text' && data.equals(Buffer.from(after.text)) ? after.text : '';
   const isInline = isPublic && SHORT_TEXT.test(text);
   const command = cmd`zkd znode set ${path} ${isInline ? [text] : ['--file', 'FILE']} --version ${stat.version}`;
-  await checkValue(path, value, command, context);
   const count = data.equals(current) ? 0 : 1;
   return {
     summary: count > 0 ? 'Restore the data of this znode' : 'The znode already has this data',
     count,
     lineCount: 0,
     diff: count > 0 ? { before, after } : undefined,
-    notes: ['Its ACL and its children stay as they are.', ...(isInline ? [] : [FILE_NOTE])],
+    notes: ['Its ACL and its children stay as they are.'],
     command,
+    commandNotes: isInline ? [] : [FILE_NOTE],
+    findRisks: () => findValueRisks(path, value, context),
     async apply() {
-      await session.sync(path);
       await checkSameNode(session, path, stat.czxid);
-      await checkValue(path, value, command, context);
       await session.set(path, data, { version: stat.version });
       return 'Restored the data';
     },
@@ -67,24 +66,15 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
 }
 
 async function planPastAcl(path: string, acl: readonly AclEntry[], context: PlanContext): Promise<Plan> {
-  const plan = await planNodeAcl(path, acl, context);
-  const checkOpening = async (): Promise<void> => {
-    if (await wouldOpen(context.session, path, acl))
-      throw exposureError(path, 'the earlier ACL is open', plan.command, plan.notes);
-  };
-  await checkOpening();
-  return {
-    ...plan,
-    async apply() {
-      await checkOpening();
-      return plan.apply();
-    },
-  };
+  const plan = await planSingleAcl(path, acl, context);
+  // The user has not typed this ACL, and may not have noticed that it is open.
+  const asRestored = (risk: Risk): Risk =>
+    risk.kind === 'opens-secrets' ? { kind: 'exposure', path, cause: 'earlier-acl' } : risk;
+  return { ...plan, findRisks: async () => (await plan.findRisks()).map(asRestored) };
 }
 
 export async function planRevertedChange(path: string, id: string, context: PlanContext): Promise<Plan> {
-  if (isReserved(path, context.session.chroot))
-    throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
+  checkRestorable(path, context.session.chroot);
   const { data, acl } = await findChange(path, id, context);
   if (data?.before?.content) return planData(path, data.before, data.before.content, context);
   if (acl?.before?.content) return planPastAcl(path, acl.before.content, context);

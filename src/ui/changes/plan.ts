@@ -2,6 +2,7 @@
 import type { Defer } from '../../runtime/async/clean-up.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 import type { ConnectedSession } from '../../servers/connection/index.js';
+import type { CheckedPlan } from '../../znodes/index.js';
 import type { UiContext } from '../context.js';
 import type { ShownValue } from '../past-changes.js';
 import type { Problem } from '../protocol.js';
@@ -53,12 +54,15 @@ export interface PlanContext extends ConnectedSession {
   readonly onProgress: (nodes: number) => void;
 }
 
-export interface Plan extends Pick<Preview, 'summary' | 'count' | 'diff'> {
+/** A planner checks nothing itself. It passes on `findRisks` of the plan that the command uses too. */
+export interface Plan extends CheckedPlan, Pick<Preview, 'summary' | 'count' | 'diff'> {
   readonly lines?: Iterable<PreviewLine> | AsyncIterable<PreviewLine>;
   /** The number of lines, if it differs from `count`. */
   readonly lineCount?: number;
   readonly notes?: readonly string[];
   readonly command: Advice;
+  /** What the user has to know to run the command. */
+  readonly commandNotes?: readonly string[];
   /** Makes the planned changes and no others, and returns a summary. */
   readonly apply: () => Promise<string>;
 }

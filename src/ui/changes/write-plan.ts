@@ -1,7 +1,20 @@
-/** Applies the plan of a copy or a restore. */
+/** Rehearses and applies the plan of a copy or a restore. */
 import { counterWarnings } from '../../cli/render/counters.js';
-import type { RevertPlan } from '../../znodes/index.js';
+import { rehearse, type CounterReport, type RevertPlan } from '../../znodes/index.js';
 import type { PlanContext } from './plan.js';
+import { warnOfRisks } from './risks.js';
+
+/** Adds to the preview what the write will leave undone. Returns what it will do to the sequence counters. */
+export async function rehearsePlan(
+  plan: RevertPlan,
+  scope: 'none' | 'all',
+  context: PlanContext,
+): Promise<CounterReport | undefined> {
+  const { counters, risks } = await rehearse(plan, { counters: scope, signal: context.signal });
+  for (const warning of counters ? counterWarnings(counters) : []) context.warn(warning);
+  warnOfRisks(risks, context);
+  return counters;
+}
 
 /** Writes the znodes that are still as they were planned, and returns their number. */
 export async function writePlan(

@@ -19,6 +19,8 @@ import { resumeImporterIdentity } from '../transfer/importer-key.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
+import type { CheckedPlan, Risk } from '../tree/risk.js';
+import { findTransferExposure, isClosed } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { findMismatches } from './compare-copy.js';
 import { hasMarker, markerPathOf, type MovePaths } from './marker.js';
@@ -55,10 +57,8 @@ export interface MovePreview extends MovePaths {
   readonly quotas: readonly string[] | null;
 }
 
-export interface MovePlan {
+export interface MovePlan extends CheckedPlan {
   readonly preview: MovePreview;
-  /** Those of `resetCounters` that seem to get sequential children. */
-  readonly countersAtRisk: readonly string[];
   readonly revisions: ReadonlyMap<string, Revision>;
   /** The transaction of an atomic move. */
   readonly steps: readonly TransactionStep[] | undefined;
@@ -123,7 +123,21 @@ export async function planMove(
   const quotas = await findQuotasWithin(session, connection, from);
   const preview = { from, to, nodes: revisions.size, bytes, atomic, reason, parents, resetCounters, quotas };
   const countersAtRisk = resetCounters.filter((path) => source.sequenceParents.has(path));
-  return { preview, countersAtRisk, revisions, steps: atomic ? steps : undefined, keepCounters };
+  const findRisks = async (): Promise<Risk[]> => {
+    // An unfinished move may have removed its source already.
+    const isRootOpen = hasSource && !(await isClosed(session, from));
+    const exposure = await findTransferExposure({ session, path: from }, { session, path: to }, isRootOpen);
+    return [...exposure, ...findLosses(countersAtRisk, quotas)];
+  };
+  return { preview, revisions, steps: atomic ? steps : undefined, keepCounters, findRisks };
+}
+
+/** Returns what this particular move does not keep. `counters` are those that seem to get sequential children. */
+function findLosses(counters: readonly string[], quotas: MovePreview['quotas']): Risk[] {
+  const risks: Risk[] = [];
+  if (counters.length > 0) risks.push({ kind: 'reset-counters', paths: counters });
+  if (quotas?.length !== 0) risks.push({ kind: 'left-quotas', paths: quotas });
+  return risks;
 }
 
 /** Throws `refused` for paths that can never be moved. */

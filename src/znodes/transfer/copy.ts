@@ -1,40 +1,91 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isUnmaskedAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, isWorldReadable, OPEN_ACL, type AclEntry, type Stat } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
+import { reservedPathError } from './write-tree-errors.js';
+import { readStat } from '../tree/removal-guard.js';
+import type { CheckedPlan, Risk } from '../tree/risk.js';
+import { findTransferExposure, isClosed, listPathsToRoot, type TreeLocation } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-
-export interface TreeLocation {
-  readonly session: ZooKeeperSession;
-  readonly path: string;
-}
 
 interface ParentCallbacks {
   /** Called for a created parent that gets an open ACL, because its ACL in the source cannot be read completely. */
   readonly onOpenParent: (path: string) => void;
 }
 
-/**
- * Copies data, ACLs, kinds and times to live, but not versions and timestamps. Has the same guarantees as {@link
- * writeTree}. Not atomic: each node is copied in the state it has when it is read.
- */
-export async function copyTree(
-  from: TreeLocation,
-  to: TreeLocation,
-  options: WriteTreeOptions & Partial<ParentCallbacks>,
-): Promise<WriteTreeResult> {
-  await rejectOverlap(from, to, options.mode === 'mirror');
+type CopyRequest = Pick<WriteTreeOptions, 'mode' | 'ephemerals' | 'ignoreAcl'>;
+type CopyOptions = WriteTreeOptions & Partial<ParentCallbacks>;
+
+interface CopyPlan extends CheckedPlan {
+  /**
+   * Copies data, ACLs, kinds and times to live, but not versions and timestamps. Has the same guarantees as {@link
+   * writeTree}. Not atomic: each node is copied in the state it has when it is read.
+   */
+  readonly write: (options: Omit<CopyOptions, keyof CopyRequest>) => Promise<WriteTreeResult>;
+}
+
+/** Rejects paths that can never be copied. The plan does not read the tree, which may be large. */
+export async function planCopy(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyPlan> {
+  await rejectOverlap(from, to, request.mode === 'mirror');
   if (isReserved(from.path, from.session.chroot))
     throw copyRefusedError(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
+  if (isReserved(to.path, to.session.chroot)) throw reservedPathError(to.path);
+  // A caller may hold the tree as it was at the first call, so later calls check only the ACLs of the parents again.
+  let reading: Promise<CopyFacts> | undefined;
+  return {
+    async findRisks() {
+      reading ??= readFacts(from, to, request);
+      const { risks, isOpen } = await reading;
+      return [...risks, ...(await findTransferExposure(from, to, isOpen))];
+    },
+    write: (options) => writeCopy(from, to, { ...request, ...options }),
+  };
+}
+
+/** Copies a tree whose risks were already considered. */
+export async function copyTree(from: TreeLocation, to: TreeLocation, options: CopyOptions): Promise<WriteTreeResult> {
+  const plan = await planCopy(from, to, options);
+  return plan.write(options);
+}
+
+interface CopyFacts {
+  readonly risks: readonly Risk[];
+  /** Whether the copy gets no protection of its own, although the user has not asked for that with `ignoreAcl`. */
+  readonly isOpen: boolean;
+}
+
+async function readFacts(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyFacts> {
+  const [source, target] = await Promise.all([readStat(from.session, from.path), readStat(to.session, to.path)]);
+  if (source === null) return { risks: [], isOpen: false };
+  if (source !== 'denied' && source.kind === 'ephemeral' && request.ephemerals !== true)
+    return { risks: [{ kind: 'ephemeral-source', path: from.path }], isOpen: false };
+  const risks: Risk[] = [];
+  if (target !== null && request.mode === 'create') risks.push({ kind: 'target-exists', path: to.path });
+  if (request.ignoreAcl === true) return { risks, isOpen: false };
+  const isProtected = (await isClosed(from.session, from.path)) || (await getsClosedParent(from, to));
+  return { risks, isOpen: !isProtected };
+}
+
+/** Whether the copy creates a parent that gets a closed ACL from the source's parent with the same path. */
+async function getsClosedParent(from: TreeLocation, to: TreeLocation): Promise<boolean> {
+  const commonParents = listPathsToRoot(to.path).filter((path) => path !== to.path && isParentOf(from, path));
+  for (const path of commonParents) {
+    if ((await readStat(to.session, path)) !== null) return false;
+    if (!isWorldReadable(await readParentAcl(from, path, {}))) return true;
+  }
+  return false;
+}
+
+const isParentOf = (tree: TreeLocation, path: string): boolean => path !== tree.path && isWithin(path, tree.path);
+
+function writeCopy(from: TreeLocation, to: TreeLocation, options: CopyOptions): Promise<WriteTreeResult> {
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, signal });
-  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] => {
-    const isParentOfSource = path !== from.path && isWithin(path, from.path);
-    return isParentOfSource && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
-  };
+  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
+    isParentOf(from, path) && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
   return writeTree(to.session, to.path, records, { ...options, ephemerals, parentAcl });
 }
 

@@ -2,6 +2,7 @@
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
+import type { CheckedPlan, Risk } from '../tree/risk.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
 import { compareWithPast, asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
@@ -11,10 +12,11 @@ import { resumeImporterIdentity } from './importer-key.js';
 import { pairByPath } from './pair-by-path.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
+import { findRestoreRisks } from './restore-risks.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
-export interface RevertPlan {
+export interface RevertPlan extends CheckedPlan {
   /** All differences, with absolute paths. `missing` znodes were deleted since, and `extra` ones were created since. */
   readonly different: AsyncIterable<Difference>;
   readonly differentCount: number;
@@ -66,13 +68,13 @@ export function planRevert(
   options: PlanOptions,
 ): Promise<RevertPlan> {
   const compare = () => compareWithPast(session, root, past, options);
-  return planWrites(session, root, { compare, pastParents: past.parents, mode: 'overwrite' }, options);
+  return planWrites(session, root, { compare, past, mode: 'overwrite' }, options);
 }
 
 interface Comparison {
   /** Yields the znodes in tree order. Those with a difference are written. */
   readonly compare: () => AsyncGenerator<ComparedNode, void, undefined>;
-  readonly pastParents: PastTree['parents'];
+  readonly past: PastTree;
   readonly mode: 'create' | 'overwrite';
 }
 
@@ -80,7 +82,7 @@ interface Comparison {
 export async function planWrites(
   session: ZooKeeperSession,
   root: string,
-  { compare, pastParents, mode }: Comparison,
+  { compare, past, mode }: Comparison,
   { prune, scratch, onProgress }: PlanOptions,
 ): Promise<RevertPlan> {
   // Authenticate with the stored key, because znodes that an interrupted run has left may be unreadable without it.
@@ -93,15 +95,23 @@ export async function planWrites(
     onProgress?.(nodes);
   }
   const pastParent = (path: string): TreeRecord | undefined =>
-    pastParents.get(absolutePath(session.chroot ?? '/', path));
+    past.parents.get(absolutePath(session.chroot ?? '/', path));
   const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
   const parentCounter = pastParent(parentPath(root) ?? '/')?.nextSequence;
   const { different, records, extras } = plan;
+  const readChanges = (): AsyncGenerator<Difference, void, undefined> => plan.readChanges();
+  const findRisks = async (): Promise<Risk[]> => {
+    if (plan.writeCount === 0) return [];
+    const risks = await findRestoreRisks(session, { root, past, parents, readChanges });
+    const { count, highest } = plan.resetVersions;
+    return highest ? [...risks, { kind: 'reset-versions', count, ...highest }] : risks;
+  };
   return {
+    findRisks,
     different,
     differentCount: different.length,
-    changes: { [Symbol.asyncIterator]: () => plan.readChanges() },
+    changes: { [Symbol.asyncIterator]: readChanges },
     changeCount: plan.writeCount + extras.removableCount,
     lowCounterCount: plan.lowCounterCount,
     resetVersions: plan.resetVersions,

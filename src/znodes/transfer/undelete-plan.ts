@@ -55,7 +55,7 @@ export async function planUndelete(
 ): Promise<UndeletePlan> {
   const later: LaterChanges = { recreated: [], recreatedCount: 0, consumedCount: 0, ancestorCount: 0 };
   const compare = () => selectWrites(readCurrentNodes(session, root, past, options.signal), later);
-  const comparison = { compare, pastParents: past.parents, mode: 'create' } as const;
+  const comparison = { compare, past, mode: 'create' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: false });
   const closedParents = await findClosedParents(session, await listExistingParents(plan));
   return { ...sparingOthers(plan), later, closedParents };

@@ -76,7 +76,7 @@ export async function planUnwrite(
         skipped.listed.push({ path: states.path, reason: outcome, isNew: !states.past });
     }
   }
-  const comparison = { compare, pastParents: change.past.parents, mode: 'overwrite' } as const;
+  const comparison = { compare, past: change.past, mode: 'overwrite' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: true });
   return { ...sparingOthers(plan), skipped };
 }

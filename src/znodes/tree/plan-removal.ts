@@ -1,8 +1,9 @@
 /** Finds out what the removal of a znode or a tree would do, without changing anything. */
 import { ZkdError } from '../../errors.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { readStat, type PlannedRemovals } from './removal-guard.js';
 import { checkVersion, revisionOf, type Revision } from './revision.js';
+import type { CheckedPlan, Risk } from './risk.js';
 import { walk } from './walk.js';
 
 export interface RemovalPlan {
@@ -13,9 +14,29 @@ export interface RemovalPlan {
   readonly revisions?: PlannedRemovals;
 }
 
-interface TreeRemovalPlan extends RemovalPlan {
+interface TreeRemovalPlan extends RemovalPlan, CheckedPlan {
   /** The revisions in tree order. */
   readonly revisions?: ReadonlyMap<string, Revision | null>;
+}
+
+/** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */
+export function checkRemovable(path: string, chroot: string | null): void {
+  if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
+  const reason = path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there';
+  throw new ZkdError('refused', `Znode "${path}" cannot be removed: ${reason}`, { details: { path, override: null } });
+}
+
+const risksOf = (hasEphemerals: boolean): Risk[] => (hasEphemerals ? [{ kind: 'ephemerals' }] : []);
+
+/** Plans the removal of one znode, which need not exist or be readable. */
+export function planNodeRemoval(session: ZooKeeperSession, path: string): CheckedPlan {
+  checkRemovable(path, session.chroot);
+  return {
+    async findRisks() {
+      const stat = await readStat(session, path);
+      return risksOf(stat !== 'denied' && stat?.kind === 'ephemeral');
+    },
+  };
 }
 
 /** Counts what `rm --recursive` would remove. Rejects with `not-found` if the tree does not exist. */
@@ -24,6 +45,7 @@ export async function planTreeRemoval(
   root: string,
   { signal, withRevisions = false }: { readonly signal?: AbortSignal; readonly withRevisions?: boolean } = {},
 ): Promise<TreeRemovalPlan> {
+  checkRemovable(root, session.chroot);
   const revisions = withRevisions ? new Map<string, Revision | null>() : undefined;
   let nodes = 0;
   let ephemerals = 0;
@@ -32,7 +54,7 @@ export async function planTreeRemoval(
     if (stat?.kind === 'ephemeral') ephemerals += 1;
     revisions?.set(path, stat && revisionOf(stat));
   }
-  return { nodes, ephemerals, revisions };
+  return { nodes, ephemerals, revisions, findRisks: () => Promise.resolve(risksOf(ephemerals > 0)) };
 }
 
 /** Rejects with `not-found` if the znode does not exist. It need not be readable. */

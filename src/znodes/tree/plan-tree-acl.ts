@@ -1,8 +1,17 @@
 /** Finds out what replacing the ACLs of a tree would do, without changing anything. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { formatAclEntry, joinPath, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  checkAcl,
+  formatAclEntry,
+  joinPath,
+  type AclEntry,
+  type Stat,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { QUOTA_ROOT } from '../quota/quota-store.js';
+import { findAclRisks, keyOfAcl } from './plan-node-acl.js';
+import type { CheckedPlan, Risk } from './risk.js';
 import { isReserved, isWithin } from './tree-path.js';
 import { walk } from './walk.js';
 
@@ -26,7 +35,7 @@ export interface AclGroup {
   readonly firstPath: string;
 }
 
-export interface TreeAclPlan {
+export interface TreeAclPlan extends CheckedPlan {
   readonly acl: readonly AclEntry[];
   /** All znodes of the tree, in tree order. */
   readonly nodes: readonly PlannedAcl[];
@@ -34,11 +43,7 @@ export interface TreeAclPlan {
   readonly replaced: readonly AclGroup[];
   /** The number of znodes that will be written. */
   readonly changes: number;
-  /** Whether the tree contains `/zookeeper`, which keeps its ACLs. */
-  readonly skipsReserved: boolean;
 }
-
-const keyOf = (acl: readonly AclEntry[] | null): string => acl?.map(formatAclEntry).sort().join('\0') ?? '';
 
 /**
  * Whether a change of a tree omits this znode. Of ZooKeeper's own znodes, only the quotas can be changed, and only by a
@@ -65,18 +70,21 @@ export async function planTreeAcl(
   acl: readonly AclEntry[],
   { signal }: { readonly signal: AbortSignal },
 ): Promise<TreeAclPlan> {
+  checkAcl({ verb: 'set the ACL of', path: root }, acl, session);
   const skip = (path: string): boolean => keepsAcl(path, session.chroot);
   if (skip(root))
     throw new ZkdError('refused', `The ACLs below "${root}" cannot be replaced: ZooKeeper keeps its own data there`, {
       suggestions: root === '/zookeeper' ? reservedAclCommands(acl) : [],
     });
-  const newKey = keyOf(acl);
+  const newKey = keyOfAcl(acl);
   const nodes: PlannedAcl[] = [];
   const groups = new Map<string, AclGroup>();
   let changes = 0;
+  let rootAcl: readonly AclEntry[] | null = null;
   for await (const node of walk(session, root, { signal, skip, withAcl: true })) {
     const { path, depth, stat } = node;
-    const key = keyOf(node.acl);
+    const key = keyOfAcl(node.acl);
+    if (depth === 0) rootAcl = node.acl;
     const revision = stat && { czxid: stat.czxid, aversion: stat.aversion, pzxid: stat.pzxid };
     const isDenied = node.isDenied && stat?.numChildren !== 0;
     nodes.push({ path, depth, revision, isUnchanged: key === newKey, isDenied });
@@ -85,6 +93,19 @@ export async function planTreeAcl(
     groups.set(key, { ...group, nodes: group.nodes + 1 });
     changes += 1;
   }
-  const skipsReserved = root === '/' && session.chroot === null;
-  return { acl, nodes, changes, skipsReserved, replaced: [...groups.values()].sort((a, b) => b.nodes - a.nodes) };
+  const replaced = [...groups.values()].sort((a, b) => b.nodes - a.nodes);
+  const findRisks = async (): Promise<Risk[]> => [
+    ...findOmissions(nodes, acl, root === '/' && session.chroot === null),
+    ...(await findAclRisks(session, { root, rootAcl, acl, replaced: replaced.map((group) => group.acl) })),
+  ];
+  return { acl, nodes, changes, replaced, findRisks };
+}
+
+/** Returns a risk for each kind of znode in the tree that keeps its ACL. */
+function findOmissions(nodes: readonly PlannedAcl[], acl: readonly AclEntry[], hasReserved: boolean): Risk[] {
+  const risks: Risk[] = [];
+  const paths = nodes.filter(({ isDenied }) => isDenied).map(({ path }) => path);
+  if (paths.length > 0) risks.push({ kind: 'unlisted-children', paths });
+  if (hasReserved) risks.push({ kind: 'skips-reserved', acl });
+  return risks;
 }

@@ -1,9 +1,8 @@
 /** Removes a whole tree, or the nodes of a plan. */
-import { ZkdError } from '../../errors.js';
-import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { Failures } from './failures.js';
 import type { MatchRemovalPlan } from './plan-match-removal.js';
-import { checkExists } from './plan-removal.js';
+import { checkExists, checkRemovable } from './plan-removal.js';
 import { createRemovalGuard, type PlannedRemovals } from './removal-guard.js';
 import { removeTrees } from './removal.js';
 
@@ -13,13 +12,6 @@ export interface RemoveTreeOptions {
   readonly onProgress?: (removed: number) => void;
   /** If set, only these nodes are removed, and only if they are unchanged. */
   readonly planned?: PlannedRemovals;
-}
-
-/** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */
-export function checkRemovable(path: string, chroot: string | null): void {
-  if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
-  const reason = path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there';
-  throw new ZkdError('refused', `Znode "${path}" cannot be removed: ${reason}`, { details: { path, override: null } });
 }
 
 /**

@@ -144,7 +144,7 @@ describe('znode set', () => {
 
   it('does not read the node that it has created, since that could fail', async () => {
     await world.run('set', ['/new', 'x', '--create']);
-    expect(world.znodes.requests.map(({ method }) => method)).toEqual(['set', 'createWithStat']);
+    expect(world.znodes.requests.map(({ method }) => method).at(-1)).toBe('createWithStat');
   });
 
   it('names the missing parent of the node to create', async () => {

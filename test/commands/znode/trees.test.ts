@@ -73,7 +73,7 @@ describe('znode rm', () => {
     const agreed = await world.run('rm', ['/app', '-r', '--yes']);
     expect(agreed).toMatchObject({
       stdout: `/app: removed, 7 znodes (on ${CONNECT})\n`,
-      stderr: '"/app": 7 znodes, 1 of them ephemeral\n',
+      stderr: expect.stringMatching(/^"\/app": 7 znodes, 1 of them ephemeral\nWarning: .*lose a lock.*\n$/) as unknown,
       exitCode: 0,
     });
     expect(paths()).toEqual([]);

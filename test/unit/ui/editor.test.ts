@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { compareTexts } from '../../../src/ui/page/diff-rows.js';
 import { describeProblem, findProblem } from '../../../src/ui/page/editor/chunk/validate.js';
 import { decode, encode, isLossless } from '../../../src/ui/page/editor/encodings.js';
-import { detectLanguage } from '../../../src/ui/page/editor/languages.js';
+import { detectLanguage } from '../../../src/runtime/text/languages.js';
 import { toEditorText, toStoredText } from '../../../src/ui/page/editor/line-endings.js';
 
 const anyText = fc.string({ unit: fc.constantFrom('a', 'b', '\r', '\n', '\r\n', '\0'), maxLength: 20 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { copyTree, type TreeLocation } from '../../../src/znodes/transfer/copy.js';
+import { copyTree } from '../../../src/znodes/transfer/copy.js';
+import type { TreeLocation } from '../../../src/znodes/tree/secrecy.js';
 import { diffTrees } from '../../../src/znodes/transfer/diff.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import { removeTree } from '../../../src/znodes/tree/remove-tree.js';

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
-  copyTree,
   diffTrees,
   exportTree,
   importTree,
@@ -16,6 +15,7 @@ import {
   type WriteTreeOptions,
   type WriteTreeResult,
 } from '../../../src/znodes/index.js';
+import { copyTree } from '../../../src/znodes/transfer/copy.js';
 import {
   digestId,
   formatAclEntry,

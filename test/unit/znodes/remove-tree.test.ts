@@ -15,7 +15,7 @@ test('counts the nodes that would be removed', async () => {
   const session = await openFakeSession(server);
   server.putAll(['/t/a/1', '/t/b']);
   await session.create('/t/mine', Buffer.from('x'), { mode: 'ephemeral' });
-  expect(await planTreeRemoval(session, '/t')).toEqual({ nodes: 5, ephemerals: 1 });
+  expect(await planTreeRemoval(session, '/t')).toMatchObject({ nodes: 5, ephemerals: 1 });
 });
 
 test('removes a tree from the leaves up, in batches, with at most 64 requests in flight next to the server', async () => {

@@ -4,21 +4,13 @@ import { dryRunFlag, yesFlag } from '../../../cli/flags/common/confirm.js';
 import { superUserFlag } from '../../../cli/flags/target/super-user.js';
 import { pathArgument, versionFlag } from '../../../cli/flags/znode/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
-import { describeLockOut, renderTreeAclPlan, RESERVED_ACL_WARNING } from '../../../cli/render/acl.js';
-import { listPaths } from '../../../cli/render/znode.js';
+import { renderTreeAclPlan } from '../../../cli/render/acl.js';
+import { listWarnings } from '../../../cli/render/risks.js';
 import { formatNodeCount, trackNodes } from '../../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
-import { advice, joinSuggestions } from '../../../runtime/text/suggestion.js';
-import { checkVersion, planTreeAcl, reservedAclCommands, setTreeAcl, type TreeAclPlan } from '../../../znodes/index.js';
-import {
-  checkAcl,
-  formatAclEntry,
-  parseAcl,
-  type AclEntry,
-  type Stat,
-  type ZooKeeperSession,
-} from '../../../zookeeper/index.js';
+import { checkVersion, planNodeAcl, planTreeAcl, setTreeAcl } from '../../../znodes/index.js';
+import { formatAclEntry, parseAcl, type AclEntry, type Stat, type ZooKeeperSession } from '../../../zookeeper/index.js';
 
 interface AclSetResult {
   readonly path: string;
@@ -81,22 +73,22 @@ Keep the admin permission for yourself. Without it, only the super user can chan
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     const result = await this.inSession(flags, async (session, signal) => {
-      checkAcl({ verb: 'set the ACL of', path }, newAcl, session);
       if (recursive) return this.#setTree(session, { path, acl: newAcl, yes, signal });
       return { stat: await this.#setNode(session, path, newAcl, version) };
     });
     return { path, acl: newAcl, ...result, dryRun: this.isDryRun };
   }
 
-  #setNode(session: ZooKeeperSession, path: string, acl: readonly AclEntry[], version?: number): Promise<Stat> {
+  async #setNode(session: ZooKeeperSession, path: string, acl: readonly AclEntry[], version?: number): Promise<Stat> {
+    const plan = await planNodeAcl(session, path, acl);
     return this.execute({
-      preview: async () => {
-        const current = await session.getAcl(path);
-        checkVersion(path, version, current.stat.aversion);
-        this.output.print(current.acl.map((entry) => `- ${formatAclEntry(entry)}`));
+      warnings: await listWarnings(plan),
+      preview: () => {
+        checkVersion(path, version, plan.stat.aversion);
+        this.output.print(plan.current.map((entry) => `- ${formatAclEntry(entry)}`));
         this.output.print(acl.map((entry) => `+ ${formatAclEntry(entry)}`));
         this.output.summarize(`${path}: ACL would be replaced`);
-        return current.stat;
+        return plan.stat;
       },
       apply: async () => {
         const newStat = await session.setAcl(path, acl, { version });
@@ -115,11 +107,11 @@ Keep the admin permission for yourself. Without it, only the super user can chan
     const unchanged = plan.nodes.length - plan.changes;
     const describeCount = (nodes: number): string =>
       unchanged > 0 ? `${formatNodeCount(nodes)}; ${unchanged} already had it` : formatNodeCount(nodes);
-    this.#warnOfLimits(plan);
-    if (plan.skipsReserved) this.#warnOfReserved(acl, yes);
+    const suggestedFlags = [...(yes ? ['--yes'] : []), ...(this.isDryRun ? ['--dry-run'] : [])];
     const question = `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.changes)})?`;
     const changed = await this.execute({
       steps: renderTreeAclPlan(plan),
+      warnings: await listWarnings(plan, suggestedFlags),
       questions: plan.changes > 0 ? [{ text: question }] : [],
       preview: () => {
         this.output.summarize(`${path}: ACL would be replaced, ${describeCount(plan.changes)}`);
@@ -134,19 +126,5 @@ Keep the admin permission for yourself. Without it, only the super user can chan
       },
     });
     return { stat, changed, unchanged };
-  }
-
-  #warnOfReserved(acl: readonly AclEntry[], yes: boolean): void {
-    const flags = [...(yes ? ['--yes'] : []), ...(this.isDryRun ? ['--dry-run'] : [])];
-    const commands = joinSuggestions(reservedAclCommands(acl, flags), '\n  ');
-    this.output.printWarning(advice`${RESERVED_ACL_WARNING}. To give them the same ACL:\n  ${commands}`);
-  }
-
-  #warnOfLimits({ acl, nodes, changes }: TreeAclPlan): void {
-    const denied = nodes.filter(({ isDenied }) => isDenied).map(({ path }) => path);
-    if (denied.length > 0)
-      this.output.printWarning(`Children that may not be listed keep their ACLs: those of ${listPaths(denied)}`);
-    const lockOut = describeLockOut(acl);
-    if (lockOut !== undefined && changes > 0) this.output.printWarning(lockOut);
   }
 }

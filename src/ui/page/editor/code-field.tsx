@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { formatJsonText } from '../../../runtime/text/format-json-text.js';
 import { Alert, Button, Empty } from '../components.js';
 import type * as Chunk from './chunk/main.js';
-import { LANGUAGES, type Language } from './languages.js';
+import { LANGUAGES, type Language } from '../../../runtime/text/languages.js';
 import { Select } from './select.js';
 
 const CHUNK_URL = '/editor.mjs';

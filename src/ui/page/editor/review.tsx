@@ -3,7 +3,7 @@ import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Diff } from '../diff.js';
 import { textOf, type ZnodeData } from './content.js';
 import type { Encoding } from './encodings.js';
-import type { Language } from './languages.js';
+import type { Language } from '../../../runtime/text/languages.js';
 
 /** What the user has seen before the write. The write succeeds only if the znode is still `replaced`. */
 export interface Review {

@@ -8,7 +8,7 @@ import { useUnsavedChanges } from '../unsaved.js';
 import type { CodeEditor } from './chunk/main.js';
 import { textOf, type ZnodeData } from './content.js';
 import { encode, toBase64, type Encoding } from './encodings.js';
-import { detectLanguage, type Language } from './languages.js';
+import { detectLanguage, type Language } from '../../../runtime/text/languages.js';
 import { toEditorText, toStoredText } from './line-endings.js';
 import { isSameVersion, type Review } from './review.js';
 

@@ -8,7 +8,7 @@ import { properties } from '@codemirror/legacy-modes/mode/properties';
 import { linter, type Diagnostic } from '@codemirror/lint';
 import { Compartment, type Extension } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
-import type { Language } from '../languages.js';
+import type { Language } from '../../../../runtime/text/languages.js';
 import { theme } from './theme.js';
 import { describeProblem, findProblem } from './validate.js';
 

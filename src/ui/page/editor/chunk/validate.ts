@@ -1,73 +1,21 @@
-/** Finds the first syntax error in a text. Pure. */
+/** Finds the first syntax error in the editor's text. Pure. */
 import { jsonLanguage } from '@codemirror/lang-json';
-import { parseXml, XmlError } from '@rgrove/parse-xml';
-import { isCollection, isMap, isScalar, parseAllDocuments, visit } from 'yaml';
-import { isJsonText } from '../../../../runtime/text/format-json-text.js';
-import { checkStructure, findSyntaxError } from '../../../../runtime/text/yaml-problems.js';
-import type { Language } from '../languages.js';
+import type { Language } from '../../../../runtime/text/languages.js';
+import { findSyntaxProblem, type SyntaxProblem } from '../../../../runtime/text/validate-syntax.js';
 
-export interface SyntaxProblem {
-  readonly offset: number;
-  readonly message: string;
-}
-
-type Validator = (text: string) => SyntaxProblem | undefined;
-
-const YAML_LIBRARY = { isCollection, isMap, isScalar, visit };
-
-/** The position comes from CodeMirror's parser, because the messages of `JSON.parse` differ between browsers. */
-const validateJson: Validator = (text) => {
-  if (isJsonText(text)) return undefined;
+/** Finds the position of an error with CodeMirror's parser. */
+function locateJsonError(text: string): SyntaxProblem | undefined {
   const cursor = jsonLanguage.parser.parse(text).cursor();
-  while (!cursor.type.isError) if (!cursor.next()) return { offset: 0, message: 'the text cannot be parsed' };
+  while (!cursor.type.isError) if (!cursor.next()) return undefined;
   const [character] = text.slice(cursor.from).trimStart();
   const message = character === undefined ? 'the text ends too early' : `unexpected ${JSON.stringify(character)}`;
   return { offset: cursor.from, message };
-};
+}
 
-const validateYaml: Validator = (text) => {
-  const problems: SyntaxProblem[] = [];
-  const report = (offset: number, message: string): void => void problems.push({ offset, message });
-  for (const document of parseAllDocuments(text, { uniqueKeys: false, prettyErrors: false })) {
-    const syntaxError = findSyntaxError(YAML_LIBRARY, document);
-    if (syntaxError) report(...syntaxError);
-    else checkStructure(YAML_LIBRARY, document, report);
-  }
-  return problems[0];
-};
-
-const validateXml: Validator = (text) => {
-  try {
-    // The parser does not read a document type, which may define entities.
-    parseXml(text, { ignoreUndefinedEntities: text.includes('<!DOCTYPE') });
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof XmlError)) return { offset: 0, message: 'it is nested too deeply' };
-    // The parser counts code points, and the editor counts UTF-16 code units.
-    const offset = Array.from(text).slice(0, error.pos).join('').length;
-    return { offset, message: error.message.replace(/ \(line \d+, column \d+\)[^]*/, '') };
-  }
-};
-
-/** Java rejects only one thing in a properties file: a malformed Unicode escape outside of a comment. */
-const validateProperties: Validator = (text) => {
-  const tokens = text.matchAll(/^[ \t\f]*[#!].*|\\u[\da-fA-F]{4}|\\\n[ \t\f]*[#!]?|\\[^]/gm);
-  for (const { 0: token, index } of tokens)
-    if (token === '\\u') return { offset: index, message: '\\u must be followed by four hexadecimal digits' };
-  return undefined;
-};
-
-const VALIDATORS: Readonly<Record<Language, Validator>> = {
-  'Plain text': () => undefined,
-  JSON: validateJson,
-  YAML: validateYaml,
-  XML: validateXml,
-  Properties: validateProperties,
-};
-
-/** An empty text is valid in every language, because a znode may have no data. */
-export const findProblem = (text: string, language: Language): SyntaxProblem | undefined =>
-  text === '' ? undefined : VALIDATORS[language](text);
+export function findProblem(text: string, language: Language): SyntaxProblem | undefined {
+  const problem = findSyntaxProblem(text, language);
+  return problem && language === 'JSON' ? (locateJsonError(text) ?? problem) : problem;
+}
 
 /** Describes a problem with its line and column. */
 export function describeProblem(text: string, { offset, message }: SyntaxProblem): string {

@@ -1,5 +1,5 @@
-/** The languages that the editor knows, and how to recognize them. Pure. */
-import { isJsonText } from '../../../runtime/text/format-json-text.js';
+/** The languages that the editors know, and how to recognize them. Pure. */
+import { isJsonText } from './format-json-text.js';
 
 export const LANGUAGES = ['Plain text', 'JSON', 'YAML', 'XML', 'Properties'] as const;
 export type Language = (typeof LANGUAGES)[number];

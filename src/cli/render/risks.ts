@@ -1,0 +1,71 @@
+/** Describes the risks of a plan, for the terminal and the web UI. */
+import { advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { reservedAclCommands, type CheckedPlan, type ExposureCause, type Risk } from '../../znodes/index.js';
+import type { AclEntry } from '../../zookeeper/index.js';
+import { formatNodeCount } from '../terminal/node-progress.js';
+import { formatMaskedAcl } from './acl.js';
+import { listPaths } from './znode.js';
+
+const EXPOSURE_CAUSES: Readonly<Record<ExposureCause, string>> = {
+  'leaves-parent': 'only the ACL of a parent protects it, and the target has no such parent',
+  'earlier-acl': 'the earlier ACL is open',
+  'was-closed': 'the znode or a parent was closed at that time, and it is open now',
+  'may-have-been-closed': 'zkd cannot know whether the znode was closed at that time, and it is open now',
+};
+
+function describeLockOut(admins: readonly AclEntry[]): string {
+  if (admins.length === 0)
+    return 'The new ACL gives nobody the admin permission: only the super user can change it again';
+  return `Only the super user and those who match ${formatMaskedAcl(admins)} can change the new ACL again`;
+}
+
+function describeSkippedReserved(acl: readonly AclEntry[], flags: readonly string[]): Suggestion {
+  const commands = joinSuggestions(reservedAclCommands(acl, flags), '\n  ');
+  return advice`"/zookeeper" is skipped, so it and the quotas below it keep their ACLs. To give them the same ACL:\n  ${commands}`;
+}
+
+/** `flags` are added to the commands that the text suggests. */
+export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggestion {
+  switch (risk.kind) {
+    case 'ephemerals':
+      return 'Ephemeral znodes belong to running clients, which may lose a lock. They cannot be restored';
+    case 'exposure':
+      return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
+    case 'opens-secrets':
+      return 'Data that is secret now will be readable by everyone';
+    case 'open-child':
+      return `The new znode does not inherit the ACL that protects "${risk.parent}", so it is readable by everyone`;
+    case 'opened-meanwhile':
+      return `"${risk.path}" no longer has the ACL that has protected its data, so your text may become readable by everyone`;
+    case 'lock-out':
+      return describeLockOut(risk.admins);
+    case 'no-admin':
+      return `Changing the ACL of "${risk.path}" requires the admin permission`;
+    case 'unlisted-children':
+      return `Children that may not be listed keep their ACLs: those of ${listPaths(risk.paths)}`;
+    case 'skips-reserved':
+      return describeSkippedReserved(risk.acl, flags);
+    case 'target-exists':
+      return `Znode "${risk.path}" already exists, so a copy only adds the znodes that are missing there`;
+    case 'ephemeral-source':
+      return `Znode "${risk.path}" is ephemeral, so it is not copied`;
+    case 'reset-counters':
+      return `Without --keep-counters, sequential children can get numbers that were already used below ${listPaths(risk.paths)}`;
+    case 'left-quotas':
+      if (risk.paths === null) return 'zkd may not read the quotas. If the tree has one, it stays at the old path';
+      return `These quotas stay at their old paths: ${listPaths(risk.paths)}`;
+    case 'reset-versions':
+      return (
+        `The restore resets the version of ${formatNodeCount(risk.count)}; that of "${risk.path}" was ${risk.version}. ` +
+        'Check applications that use versions as counters'
+      );
+    case 'incomplete':
+      return `The restore will be incomplete: ${risk.message}`;
+  }
+}
+
+/** Returns a warning for each risk of a plan. The command line never rejects a plan because of a risk. */
+export async function listWarnings(plan: CheckedPlan, flags: readonly string[] = []): Promise<Suggestion[]> {
+  const risks = await plan.findRisks();
+  return risks.map((risk) => describeRisk(risk, flags));
+}

@@ -1,0 +1,45 @@
+/**
+ * What speaks against a change. The plan of the change finds its risks, so that the command line and the web UI cannot
+ * check different things. Pure.
+ */
+import type { AclEntry } from '../../zookeeper/index.js';
+
+/**
+ * Why secret data would become public: it `leaves-parent`, the `earlier-acl` of its znode was open, or it is restored
+ * to an open place although that `was-closed`, or `may-have-been-closed`.
+ */
+export type ExposureCause = 'leaves-parent' | 'earlier-acl' | 'was-closed' | 'may-have-been-closed';
+
+export type Risk =
+  | { readonly kind: 'ephemerals' }
+  | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
+  /** The user has specified an ACL that ends the protection of secret data. */
+  | { readonly kind: 'opens-secrets' }
+  /** A new znode is open, although its parent is closed. */
+  | { readonly kind: 'open-child'; readonly parent: string }
+  | { readonly kind: 'opened-meanwhile'; readonly path: string }
+  /** Only `admins` can change the new ACL. */
+  | { readonly kind: 'lock-out'; readonly admins: readonly AclEntry[] }
+  | { readonly kind: 'no-admin'; readonly path: string }
+  | { readonly kind: 'unlisted-children'; readonly paths: readonly string[] }
+  | { readonly kind: 'skips-reserved'; readonly acl: readonly AclEntry[] }
+  | { readonly kind: 'target-exists'; readonly path: string }
+  | { readonly kind: 'ephemeral-source'; readonly path: string }
+  | { readonly kind: 'reset-counters'; readonly paths: readonly string[] }
+  /** `paths` is null if the quotas may not be read. */
+  | { readonly kind: 'left-quotas'; readonly paths: readonly string[] | null }
+  /** `path` and `version` are those of the highest version. */
+  | { readonly kind: 'reset-versions'; readonly count: number; readonly path: string; readonly version: number }
+  | { readonly kind: 'incomplete'; readonly message: string };
+
+export interface CheckedPlan {
+  /** Finds the risks of the plan. Those that concern secrets follow the ACLs that the parents have at this call. */
+  readonly findRisks: () => Promise<readonly Risk[]>;
+}
+
+/** Returns a risk if the user may be unable to change this ACL again. */
+export function findLockOut(acl: readonly AclEntry[]): Risk[] {
+  const admins = acl.filter(({ permissions }) => permissions.includes('admin'));
+  const includesUser = admins.some(({ scheme }) => scheme === 'world' || scheme === 'auth');
+  return includesUser ? [] : [{ kind: 'lock-out', admins }];
+}
