@@ -79,6 +79,10 @@ export {
   type HelpTier,
   type Settings,
 } from './model/settings.js';
+export { findInvalidSetting } from './model/stored-settings.js';
+export { isClusterName } from './model/names.js';
+export { concealStoredSecrets, omitReferences, revealSecrets, type PrivateValues } from './model/private-values.js';
+export { readPrivateValuesOf } from './gather/private-values.js';
 export type { ActionResult } from './actions/member-actions.js';
 export { formatHostFile, withAbsoluteHostPaths } from './model/host-files.js';
 export { toZooCfgSettings, type ZooCfgSettings } from './model/zoo-cfg-settings.js';

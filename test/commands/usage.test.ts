@@ -163,11 +163,11 @@ describe.each(['cluster:up', 'cluster:run'])('%s', (id) => {
     await refused(id, [flag, value]);
   });
 
-  it.each(['ssl.keyStore.password=hunter2', 'ssl.keyStore.password hunter2'])(
+  it.each(['javax.ssl.keyStore.password=a hunter2', 'ssl.keyStore.password hunter2'])(
     'never repeats a secret: --set %s',
     async (pair) => {
       const file = join(folder, 'secret.yaml');
-      await writeFile(file, 'set:\n  ssl.keyStore.password: hunter2\n');
+      await writeFile(file, 'set:\n  ssl.keyStore.password: [hunter2]\n');
       for (const [argv, env] of [
         [['--set', pair], {}],
         [[], { ZKD_SET: `a=1\n${pair}` }],

@@ -17,7 +17,7 @@ export function parseZooCfgFile(text: string, source: string): ZooCfgSettings {
   const problems: string[] = [];
   const report = (line: number, problem: string): void => void problems.push(`line ${line}: ${problem}`);
   const entries = parseProperties(splitLines(text), report).flat();
-  // A JAAS section on one line is a valid property, so its passwords would be stored in the labels.
+  // A JAAS section on one line is a valid property, so it would be accepted and have no effect.
   if (entries.some(({ name, value }) => `${name} ${value}`.includes('LoginModule')))
     throw invalidFileError(source, ['it is a JAAS file: give it to the members with --volume']);
   if (problems.length === 0 && entries.every(({ value }) => value === '')) report(1, 'the file has no settings');

@@ -11,7 +11,7 @@ import { formatCount } from '../../runtime/text/plural.js';
 /** Formats the contents of a backup, one field on each line. */
 export function renderBackup(backup: BackupManifest): string[] {
   const { cluster, createdAt, zookeeper, settings, zxid, lastChangeAt, znodes, digest, files, unacceptedLoss } = backup;
-  const { external, unconfirmed } = backup;
+  const { external, unconfirmed, omittedSettings } = backup;
   const members = `${formatCount(settings.size, 'voting member')}, ${formatCount(settings.observers, 'observer')}`;
   const withoutServer = external?.skippedCheck ? describeSkippedCheck(external.skippedCheck) : 'not verified';
   const verified =
@@ -22,6 +22,7 @@ export function renderBackup(backup: BackupManifest): string[] {
     `last change:  ${lastChangeAt ?? 'unknown'}, zxid ${zxid}`,
     `ZooKeeper:    ${zookeeper ?? 'unknown version'}`,
     ...(external ? [`settings:     ${formatDataSettings(settings)}`] : []),
+    ...(omittedSettings ? [`left out:     the secret settings ${omittedSettings.join(', ')}`] : []),
     `content:      ${verified}`,
     ...(unacceptedLoss ? [`data loss:    the ensemble ${describeBackupLoss(unacceptedLoss)}`] : []),
     ...(unconfirmed ? [`unconfirmed:  ${describeUnconfirmed(unconfirmed)}`] : []),

@@ -21,6 +21,7 @@ import {
   type CopiedFiles,
 } from '../observe/files/copied-volumes.js';
 import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
+import { placementOf } from '../placement/placement-of.js';
 import { adoptedLabels } from '../plan/plan-adoption.js';
 import FILL_VOLUMES from './fill-volumes.sh';
 import { concurrentChangeError } from './name-reservation.js';
@@ -47,6 +48,8 @@ export async function adoptVolumes(adoption: Adoption, context: ActionContext): 
       await engine.createVolume(volume, adoptedLabels(record, volume));
     }
     await fillVolumes(adoption, context);
+    // The record of an earlier release may have had secrets, which the new labels only refer to.
+    await placementOf(engine, record.settings).storePrivateValues(record);
     await removeVolumeAfterAccess(engine, record.cluster, copy);
   });
 }

@@ -12,6 +12,7 @@ import { nothingCreated, type ApplyContext, type ApplyRequest, type SharedState 
 import { concurrentChangeError, isTakenOver } from './name-reservation.js';
 import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
+import { discardPrivateValues } from './discard-private-values.js';
 import { runOperation } from './run-operation.js';
 import { formatOperation, type Operation } from '../plan/operations.js';
 import { ReadAhead } from './read-ahead.js';
@@ -33,6 +34,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
   const failure = await new PlanRun(context, shared).runAll();
   if (shared.secrets.hasNewKeys?.()) warnAboutLostKeys(context);
   if (failure) throw await explainMissingContainer(failure.error, context);
+  await discardPrivateValues(context, shared);
 }
 
 function createSharedState(context: ApplyContext): SharedState {

@@ -59,7 +59,7 @@ export async function removeCreatedResources({ engine, created, observed, plan }
     ),
   );
   if (!observed.record)
-    await attempt('keys', async () => placementOf(engine, plan.record.settings).removeKeys?.(plan.record));
+    await attempt('keys', async () => placementOf(engine, plan.record.settings).removeSecrets?.(plan.record));
   await attempt('volumes', async () => {
     const volumes = await listCreatedVolumes({ engine, observed, plan });
     await Promise.all(volumes.map(({ name }) => attempt(`volume ${name}`, () => engine.removeVolume(name))));

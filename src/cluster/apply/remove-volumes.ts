@@ -27,8 +27,8 @@ export async function removeVolumes(
 ): Promise<{ removed: string[]; failed: string[] }> {
   const { volumeNames, isLast } = chooseVolumes(observed, ids);
   const { record } = observed;
-  // The keys are removed first. After a kill, the same command needs the record in the volumes' labels to find them.
-  if (record && isLast) await placementOf(engine, record.settings).removeKeys?.(record);
+  // The secrets are removed first. After a kill, the same command needs the record in the volumes' labels to find them.
+  if (record && isLast) await placementOf(engine, record.settings).removeSecrets?.(record);
   const outcomes = await Promise.all(
     volumeNames.map((name) =>
       removeVolumeAfterAccess(engine, observed.name, name).then(

@@ -220,7 +220,7 @@ async function runRollingStep(operation: RollingOperation, context: ApplyContext
   const { engine, plan, placement, signal, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that takes members down needs to know how to wait for them');
   // Read the secrets while the containers that hold them still exist.
-  await Promise.all([secrets.credential(), secrets.keys()]);
+  await Promise.all([secrets.credential(), secrets.keys(), secrets.privateValues(plan.record)]);
   const request = await createRollRequest(operation, context, shared);
   const rollContext = { engine, record: plan.record, signal, ...rollingSteps };
   const rollOnEngine = operation.kind === 'roll-member' ? replaceMember : restartMember;

@@ -48,6 +48,8 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
       leftover.labels[LABEL.ensemble] !== record.ensemble && readRecord(leftover.labels)?.settings.ephemeral;
     if (belongsToRemovedEnsemble && [name, mark].includes(leftover.name)) await engine.removeVolume(leftover.name);
   }
+  // A saved record must not refer to values that only this process has.
+  await placement.storePrivateValues(record);
   await placement.markRecordPending(record);
   await placement.createLabelVolume(name, labels);
   const saved = await listRecordVolumes(engine, record);

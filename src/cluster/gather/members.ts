@@ -11,6 +11,7 @@ import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { checkSettings } from '../model/check-settings.js';
+import { findCustomSettingWarnings } from '../model/custom-settings.js';
 import { DEFAULT_SETTINGS, mergeSettings } from '../model/settings.js';
 import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -18,6 +19,7 @@ import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 import { checkHostFiles } from './host-files.js';
 import { checkImageChange } from './image-change.js';
+import { concealExplicitSettings } from './private-values.js';
 import { planSecurity } from './security.js';
 import type { EarlierChoices, UpContext } from './up-context.js';
 import type { ActionContext } from '../../action-context.js';
@@ -32,17 +34,21 @@ export async function makeMembersPlan(
   context: UpContext,
   earlier: EarlierChoices = {},
 ): Promise<Plan> {
-  const request =
-    observed.record && originalRequest.pull === 'always'
-      ? withImage(originalRequest, observed.record)
-      : originalRequest;
+  for (const warning of findCustomSettingWarnings(originalRequest.explicitSettings)) context.observer.warn(warning);
+  const { settings, privateValues } = await concealExplicitSettings(
+    context.engine,
+    originalRequest.explicitSettings,
+    observed,
+  );
+  const concealed = { ...originalRequest, explicitSettings: settings };
+  const request = observed.record && concealed.pull === 'always' ? withImage(concealed, observed.record) : concealed;
   const { size = 0, observers = 0, ...settingsWithoutSize } = request.explicitSettings;
   const current = observed.record?.settings;
   const isGrowing = current !== undefined && (size > current.size || observers > current.observers);
   const tls = await planSecurity(request, observed, context);
   const membersRequest = current ? { ...request, explicitSettings: settingsWithoutSize } : request;
   const baseInput = await gatherPlanRequest(membersRequest, observed, context, earlier);
-  const planInput = { tls, ...baseInput, isGrowing };
+  const planInput = { tls, ...baseInput, isGrowing, privateValues };
   const imageId = planInput.creation.image.id;
   await warnAboutSettings(planInput, observed, context);
   const roll = needsHealth(planInput, observed) ? await readHealth(request, observed, context) : undefined;

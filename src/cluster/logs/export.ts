@@ -6,6 +6,7 @@ import { resolve } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import { ZOO_CFG } from '../member/files.js';
 import { CREDENTIAL_FILE } from '../member/secrets.js';
+import { parsePrivateFile, privateFilePath } from '../model/private-values.js';
 import { readEngineTime, readEngineLines } from './engine-lines.js';
 import { ExportFolder } from './export-folder.js';
 import { checkMembers } from '../observe/find-member.js';
@@ -228,11 +229,13 @@ class Exporter {
 
 type ConfigurationFiles = ReadonlyMap<string, Buffer>;
 
-/** Returns the super user's credential and its digest. */
+/** Returns the super user's credential, its digest, and the secret values of the settings. */
 function findSecrets(files: ConfigurationFiles | undefined): string[] {
   const credential = files?.get(CREDENTIAL_FILE)?.toString('utf8');
   const digest = parseProperties(files?.get(ZOO_CFG)?.toString('utf8') ?? '').get(SUPER_DIGEST);
-  return [credential, digest].filter((secret) => secret !== undefined);
+  const privateFiles = [...(files ?? [])].filter(([path]) => path.startsWith(privateFilePath('')));
+  const values = privateFiles.map(([, content]) => parsePrivateFile(content.toString('utf8'))?.replace(/^[^=]*=/, ''));
+  return [credential, digest, ...values].filter((secret) => secret !== undefined);
 }
 
 /** Parses zoo.cfg and the files of the dynamic configuration, by path. The credential file is not included. */

@@ -19,6 +19,7 @@ import {
   WRITTEN_ZOO_CFG,
   ZOO_CFG,
   zooCfgFiles,
+  type ConfFile,
 } from './files.js';
 import { hasImageConf, planImageConf, type ImageConfUpdate } from './image-conf.js';
 import { hostAliasesFile } from './name-resolution.js';
@@ -90,14 +91,15 @@ async function updateConfiguration(
 
 /** Verifies that zoo.cfg is complete. It is written last, so all other files are then complete too. */
 async function verifyWritten(engine: Engine, request: ConfigureRequest, credential: string): Promise<void> {
-  const { containerId, member, members, record } = request;
+  const { containerId, member, members, record, secrets } = request;
   const written = await engine.findFile(containerId, ZOO_CFG);
   if (!written && !(await engine.findContainer(containerId))) {
     throw new ZkdError('not-found', `The container of member ${member.id} is gone`, {
       details: { reason: 'no-such-container', member: member.id },
     });
   }
-  const expected = formatZooCfg(serverSettings(record, member), members, credential);
+  const settings = serverSettings(record, member, await secrets.privateValues(record));
+  const expected = formatZooCfg(settings, members, credential);
   if (written?.sizeBytes !== Buffer.byteLength(expected)) {
     throw new ZkdError('failure', `The configuration of member ${member.id} was not written completely`, {
       details: { member: member.id },
@@ -180,14 +182,16 @@ async function inspectConfiguration(
   const zooCfg = folder.get(ZOO_CFG)?.toString('utf8');
   const written = folder.get(WRITTEN_ZOO_CFG)?.toString('utf8');
   const myid = myidFile?.toString('utf8');
-  const desired = formatZooCfg(serverSettings(record, member), members, credential);
+  const settings = serverSettings(record, member, await secrets.privateValues(record));
+  const desired = formatZooCfg(settings, members, credential);
   const update = updateZooCfg(zooCfg ?? '', written ?? desired, desired);
-  const check = checkConfiguration(
-    { zooCfg: zooCfg && update.text, myid },
-    { id: member.id, settings: serverSettings(record, member), credential },
-  );
+  const check = checkConfiguration({ zooCfg: zooCfg && update.text, myid }, { id: member.id, settings, credential });
   const imageConf = await planImageConfUpdate(engine, folder, record);
   const aliases = hostAliasesFile(record, await engine.findContainerDomain());
+  const isPending = ({ path, content }: ConfFile): boolean => {
+    if (path === JAVA_SECURITY) return !folder.has(path);
+    return folder.get(path)?.toString('utf8') !== content;
+  };
   return {
     ...check,
     imageWarnings: imageConf.warnings,
@@ -201,7 +205,7 @@ async function inspectConfiguration(
     pendingFiles: [
       ...imageConf.files,
       ...(record.security?.keys ? [credentialFile(credential)] : []),
-      ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
+      ...files.filter(isPending),
       ...(folder.get(aliases.path)?.toString('utf8') === aliases.content ? [] : [aliases]),
       ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
     ],

@@ -7,6 +7,7 @@ import { isSwitchedOn, WITHOUT_LAST_ZXID } from '../model/file-settings.js';
 import { toReadOnlyMount } from '../model/host-files.js';
 import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
+import { toJavaArgument } from '../model/private-values.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { NON_HEAP_MEMORY_BYTES } from '../../runtime/java-memory.js';
@@ -54,8 +55,8 @@ function javaOptions(settings: Settings, heapMib: number): string {
     ...(isSwitchedOn({ set, javaOptions: userOptions }, 'digest.enabled') === false ? [WITHOUT_LAST_ZXID] : []),
     ...logLevelOptions(logLevel),
     ...(hasAdminServer(settings) ? [ADMIN_JAVA_OPTION] : []),
-    ...javaProperties(set),
-    ...(userOptions === null ? [] : [userOptions]),
+    ...javaProperties(set).map(toJavaArgument),
+    ...(userOptions === null ? [] : [userOptions.replaceAll(/\S+/g, toJavaArgument)]),
   ].join(' ');
 }
 

@@ -3,6 +3,7 @@ import type { FileEntry } from '../../engine/index.js';
 import { formatIdentity, formatKeys, formatTrustStore, trustedCaCertificate, type Keys } from '../model/keys.js';
 import type { DesiredMember } from '../model/members.js';
 import { TLS_FILE, INITIALIZE_FILE, MYID_FILE } from '../model/names.js';
+import { formatPrivateFile, privateFilePath, type PrivateValues } from '../model/private-values.js';
 import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { formatJavaSettings } from './client-settings.js';
@@ -37,18 +38,22 @@ const secretFile = (path: string, content: string): ConfFile => ({
   isSecret: true,
 });
 
+export const privateValueFiles = (values: PrivateValues): ConfFile[] =>
+  Array.from(values, ([id, option]) => secretFile(privateFilePath(id), formatPrivateFile(option)));
+
+/** Returns the file that replaces an obsolete value, because an engine cannot delete a file in a stopped container. */
+export const emptiedValueFile = (id: string): ConfFile => secretFile(privateFilePath(id), '');
+
 /**
  * Returns the files that a member needs in /conf, except for zoo.cfg, its host aliases and the files from its image.
  * The result applies both to a single engine and to a swarm. A secure member gets a new certificate on each call.
  */
-export async function confFiles(
-  member: DesiredMember,
-  { security, settings }: EnsembleRecord,
-  secrets: Secrets,
-): Promise<ConfFile[]> {
+export async function confFiles(member: DesiredMember, record: EnsembleRecord, secrets: Secrets): Promise<ConfFile[]> {
+  const { security, settings } = record;
   const commonFiles = [
     publicFile(JAVA_SECURITY, DNS_CACHE_SETTINGS),
     ...logLevelFiles(settings.logLevel).map(({ path, content }) => publicFile(path, content)),
+    ...privateValueFiles(await secrets.privateValues(record)),
   ];
   const keys = await secrets.keys();
   if (!security || !keys) return commonFiles;
@@ -116,7 +121,8 @@ export async function memberFiles(
   additionalFiles: readonly FileEntry[],
 ): Promise<FileEntry[]> {
   const [credential, memberConf] = await Promise.all([secrets.credential(), confFiles(member, record, secrets)]);
-  const zooCfg = formatZooCfg(serverSettings(record, member), members, credential);
+  const settings = serverSettings(record, member, await secrets.privateValues(record));
+  const zooCfg = formatZooCfg(settings, members, credential);
   return [
     directoryEntry('/conf'),
     ...dataFiles(member),

@@ -7,9 +7,11 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { Keys } from '../model/keys.js';
+import type { PrivateValues } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
 import { findKeys } from '../observe/security/keys.js';
+import { requirePrivateValues } from './private-files.js';
 import { superCredential } from './zoo-cfg.js';
 
 export const CREDENTIAL_FILE = '/conf/zkd-super';
@@ -21,6 +23,11 @@ export interface Secrets {
   readonly credential: () => Promise<string>;
   /** Returns the TLS keys, or undefined for a plain ensemble. */
   readonly keys: () => Promise<Keys | undefined>;
+  /**
+   * Returns the values to which the settings of a record refer. That record may be an earlier one of the ensemble.
+   * Rejects with `refused` if a value is lost.
+   */
+  readonly privateValues: (record: EnsembleRecord) => Promise<PrivateValues>;
   /** Returns whether `keys` created new keys because no member had any. */
   readonly hasNewKeys?: () => boolean;
 }
@@ -30,6 +37,8 @@ export interface SecretSources {
   readonly keyContainers: () => readonly string[];
   /** Returns the containers that may already have the credential. */
   readonly credentialContainers: () => readonly string[];
+  /** Returns the private values of a record that can be found. */
+  readonly readPrivateValues: (record: EnsembleRecord) => Promise<PrivateValues>;
   /** Stores new keys, and returns the stored ones, which differ if another process stored its keys first. */
   readonly storeKeys?: (keys: Keys) => Promise<Keys>;
 }
@@ -52,7 +61,15 @@ export function createSecrets(engine: Engine, record: EnsembleRecord, sources: S
     const rotated = keyStateOf(record.security).generation > FIRST_GENERATION && (await keys());
     return rotated ? deriveCredential(rotated) : readOrCreateCredential(engine, sources.credentialContainers());
   };
-  return { keys, credential: () => knownCredential.get(findCredential), hasNewKeys: () => isIssued };
+  let knownValues: PrivateValues = record.privateValues ?? new Map();
+  const privateValues: Secrets['privateValues'] = async (owner) => {
+    const carried = new Map([...knownValues, ...(owner.privateValues ?? [])]);
+    const values = await sources.readPrivateValues({ ...owner, privateValues: carried });
+    requirePrivateValues(owner, values);
+    knownValues = new Map([...values, ...knownValues]);
+    return values;
+  };
+  return { keys, credential: () => knownCredential.get(findCredential), privateValues, hasNewKeys: () => isIssued };
 }
 
 async function readOrCreateCredential(engine: Engine, containers: readonly string[]): Promise<string> {

@@ -9,6 +9,7 @@ import { ADMIN_ZOO_CFG, hasAdminServer } from '../model/admin-server.js';
 import { hasAlias, omitsClientParts } from '../model/alias.js';
 import { TLS_FILE } from '../model/names.js';
 import { isStandalone, serverLines, desiredMembers, type DesiredMember } from '../model/members.js';
+import { revealSecrets, type PrivateValues } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isTlsOnly, type Security } from '../model/security.js';
 import { digestAlgorithm, isJavaProperty } from '../model/server-settings.js';
@@ -52,8 +53,9 @@ export const superCredential = (random: Buffer): string => `super:${random.toStr
 export const serverSettings = (
   { settings, membership, security }: EnsembleRecord,
   { internalPort }: DesiredMember,
+  privateValues: PrivateValues,
 ): ServerSettings => ({
-  ...settings,
+  ...revealSecrets(settings, privateValues),
   ...(membership && { growable: true }),
   internalPort,
   ...(security && { security }),
@@ -115,15 +117,18 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
   ]);
 }
 
-/** Returns the static settings that all members share, without the digest. */
+/** Returns the static settings that all members share, without the digest and other secrets. */
 export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
   const [member] = desiredMembers(record);
-  const entries = member ? staticSettings(serverSettings(record, member), '') : [];
+  const entries = member ? staticSettings(serverSettings(record, member, new Map()), '') : [];
   return Object.fromEntries([...entries].filter(([key]) => key !== DIGEST_KEY && key !== 'secureClientPort'));
 }
 
-// Escape backslashes: ZooKeeper drops a single one, and at the end of a line it would join the next line.
-const formatProperty = ([key, value]: readonly [string, string]): string => `${key}=${value.replaceAll('\\', '\\\\')}`;
+/** Formats one line. Without the escapes, a value could add another line, or join the next one with a backslash. */
+function formatProperty([key, value]: readonly [string, string]): string {
+  const escaped = value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r');
+  return `${key}=${escaped}`;
+}
 
 /** Formats the static settings of zoo.cfg without the digest, for members that add the digest themselves. */
 export const formatSettings = (settings: ServerSettings): string =>

@@ -1,19 +1,27 @@
-/** Checks the combinations of an ensemble's settings. Pure. */
-import { ZkdError } from '../../errors.js';
+/** Checks the settings of an ensemble before they become a part of its record, wherever they come from. Pure. */
+import { InvalidValueError, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { formatBytes } from '../../runtime/text/quantities.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { ADMIN_ZOO_CFG } from './admin-server.js';
-import { assertNoTlsSettings } from './custom-settings.js';
+import { assertNoTlsSettings, findEntryProblem } from './custom-settings.js';
 import type { Settings } from './settings.js';
 
-/** Checks that the settings are consistent with each other. Throws `usage`. */
+/** Checks that the settings are safe to write, and consistent with each other. Throws `usage`. */
 export function checkSettings(settings: Settings): void {
+  checkEntries(settings);
   checkMemory(settings);
   checkFlagCombinations(settings);
   if (settings.secure) assertNoTlsSettings(settings.set, settings.javaOptions);
   checkAdminServer(settings);
   checkPortRange(settings);
+}
+
+function checkEntries({ set }: Settings): void {
+  for (const [key, value] of Object.entries(set)) {
+    const problem = findEntryProblem(key, value);
+    if (problem !== undefined) throw new InvalidValueError('Setting', key, problem);
+  }
 }
 
 function checkMemory({ memoryBytes, heapBytes }: Settings): void {

@@ -1,7 +1,6 @@
 /** Validates the values that users pass directly to ZooKeeper and Java with `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
 import { isJavaProperty, findValueProblem } from './server-settings.js';
-import { SECRET_KEY } from '../../runtime/text/redact.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
@@ -28,44 +27,78 @@ export const javaProperties = (set: Readonly<Record<string, string>>): string[] 
 export const isSettingName = (key: string): boolean => /^[A-Za-z0-9][\w.-]*$/.test(key);
 
 /**
- * Parses one `key=value` for zoo.cfg. Throws `usage` for a key that zkd manages, for the key of a secret, and for a
- * value with a line break. Errors never repeat the value or anything else after the key, because that text may be a
- * mistyped secret.
+ * Returns why an entry must not reach zoo.cfg or Java's command line, or undefined. Every release has applied these
+ * rules to `--set`, so they also hold for stored settings. The result never repeats the value.
+ */
+export function findEntryProblem(key: string, value: string): string | undefined {
+  if (!isSettingName(key) || /[\r\n\0]/.test(value)) return 'is not valid: use key=value on one line, as in zoo.cfg';
+  // The first release stored keys with the prefix "zookeeper.". A managed key has no effect in that form.
+  const alternative = MANAGED_KEYS.find(([pattern]) => pattern.test(key))?.[1];
+  if (alternative !== undefined) return `is not allowed: ${alternative}`;
+  if (isJavaProperty(key) && /\s/.test(value))
+    return 'is not valid: as a Java option, its value must not contain spaces';
+  return undefined;
+}
+
+/**
+ * Parses one `key=value` for zoo.cfg, and throws `usage` if it is not valid. Errors never repeat the value or anything
+ * else after the key, because that text may be a mistyped secret.
  */
 export function parseZooSetting(input: string): readonly [string, string] {
   const match = /^([^=]*)=([^\r\n\0]*)$/.exec(input);
-  const [, key = '', value = ''] = match ?? [];
+  const [, key = '', rawValue = ''] = match ?? [];
   if (!isSettingName(key)) {
     const [start = ''] = /^[^\s=:]*/.exec(input) ?? [];
     throw invalidValue('Setting', start, 'key=value on one line, as in zoo.cfg');
   }
-  const alternative = findAlternative(key);
-  if (alternative !== undefined) throw new InvalidValueError('Setting', key, `is not allowed: ${alternative}`);
-  if (SECRET_KEY.test(key)) {
-    const reason =
-      'settings are stored in labels, which must not contain secrets; use a setting that names a file with the secret, such as ssl.*.passwordPath';
-    throw new InvalidValueError('Setting', key, `is not allowed: ${reason}`);
-  }
   // ZooKeeper itself adds this prefix to the keys of zoo.cfg that it passes on as Java properties.
   const name = key.replace(/^zookeeper\./, '');
-  const problem = findValueProblem(name, value.trim());
-  if (problem !== undefined) throw new InvalidValueError('Setting', key, `is not valid: ${problem}`);
-  return [name, value.trim()];
+  const value = rawValue.trim();
+  const entryProblem = findEntryProblem(name, value);
+  if (entryProblem !== undefined) throw new InvalidValueError('Setting', key, entryProblem);
+  const valueProblem = findValueProblem(name, value);
+  if (valueProblem !== undefined) throw new InvalidValueError('Setting', key, `is not valid: ${valueProblem}`);
+  return [name, value];
 }
 
-/**
- * Parses `--java-options`. Throws `usage` for anything but unquoted options. Also throws `usage` for secrets, because
- * settings are stored in labels.
- */
+/** Parses `--java-options`. Throws `usage` for anything but unquoted options. */
 export function parseJavaOptions(input: string): string | null {
   const text = input.trim();
   if (text === '' || text === 'none') return null;
   const nonOption = text.split(/\s+/).find((option) => !option.startsWith('-'));
   if (nonOption !== undefined || /["'\\]/.test(text))
     throw new ZkdError('usage', 'Java options are not valid: use options that start with "-", without quotes');
-  if (SECRET_KEY.test(text))
-    throw new ZkdError('usage', 'Java options must not contain secrets, because settings are stored in labels');
   return text;
+}
+
+/** Returns the keys and values that Java options give to ZooKeeper, without the prefix "zookeeper.". */
+const listZooKeeperProperties = (javaOptions: string | null): (readonly [string, string])[] =>
+  Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)=?(\S*)/g), ([, key = '', value = '']) => [
+    key,
+    value,
+  ]);
+
+interface CustomSettings {
+  readonly set?: Readonly<Record<string, string>>;
+  readonly javaOptions?: string | null;
+}
+
+/** Returns warnings about values that have a surprising effect, or none. A warning never repeats the value. */
+export function findCustomSettingWarnings({ set = {}, javaOptions = null }: CustomSettings): string[] {
+  const withBackslash = Object.entries(set).filter(([key, value]) => !isJavaProperty(key) && value.includes('\\'));
+  return [
+    ...withBackslash.map(([key]) => `Setting "${key}" has a backslash, which ZooKeeper loses when it rewrites zoo.cfg`),
+    ...findJavaOptionWarnings(javaOptions),
+  ];
+}
+
+function findJavaOptionWarnings(javaOptions: string | null): string[] {
+  return listZooKeeperProperties(javaOptions).flatMap(([key, value]) => {
+    const subject = `Java option -Dzookeeper.${key}`;
+    if (key === 'skipACL' && value === 'yes') return [`${subject} lets every client read and change all znodes`];
+    if (key !== 'DigestAuthenticationProvider.superDigest') return [];
+    return [`${subject} has no effect, because zkd's own super user overrides it. To ignore ACLs, use --super-user`];
+  });
 }
 
 /** Matches the keys that `--secure` sets, and those that could bypass it. */
@@ -74,8 +107,10 @@ const TLS_KEY =
 
 /** Throws `usage` if a setting conflicts with `--secure`. A plain ensemble may use these settings for its own TLS. */
 export function assertNoTlsSettings(set: Readonly<Record<string, string>>, javaOptions: string | null): void {
-  const properties = Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)/g), ([, key = '']) => key);
-  const key = [...Object.keys(set), ...properties].find((name) => TLS_KEY.test(name));
+  const entries = [...Object.entries(set), ...listZooKeeperProperties(javaOptions)];
+  // Kafka's stock file turns the AdminServer off, as zkd does.
+  const isHarmless = (name: string, value: string): boolean => name === 'admin.enableServer' && value === 'false';
+  const [key] = entries.find(([name, value]) => TLS_KEY.test(name) && !isHarmless(name, value)) ?? [];
   if (key === undefined) return;
   throw new ZkdError('usage', `Setting "${key}" cannot be used with --secure: zkd manages the ports and TLS itself`, {
     suggestions: key in set ? [advice`To remove it from an existing ensemble, pass ${cmd`--set ${key}=`}`] : [],

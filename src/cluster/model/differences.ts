@@ -3,6 +3,7 @@
  * defaults apply only when an ensemble is created. Pure.
  */
 import { firstPort } from './members.js';
+import { listReferences } from './private-values.js';
 import type { EnsembleRecord } from './record.js';
 import {
   formatSetting,
@@ -74,5 +75,16 @@ export function findMemberDifferences(own: EnsembleRecord, desired: EnsembleReco
     ...(own.image.id === desired.image.id ? [] : [image]),
     ...[port, ...settings].filter(({ is, wanted }) => is !== wanted),
     ...zooCfg,
+    ...findSecretDifferences(own, desired),
   ];
+}
+
+/** Compares the secrets in the labels of an earlier release, whose references do not change with their values. */
+function findSecretDifferences(own: EnsembleRecord, desired: EnsembleRecord): SettingDifference[] {
+  return listReferences(own.settings).flatMap(({ id, name }) => {
+    const is = own.privateValues?.get(id);
+    const expected = desired.privateValues?.get(id);
+    const isChanged = is !== undefined && expected !== undefined && is !== expected;
+    return isChanged ? [{ setting: name, is: 'a secret', wanted: 'another secret' }] : [];
+  });
 }

@@ -21,6 +21,11 @@ export const ALIAS_SCHEMA = '5';
 export const SECURE_V2_SCHEMA = '6';
 /** The format version of an ensemble with `--volume`. An older zkd would replace its members without those files. */
 export const HOST_FILES_SCHEMA = '7';
+/**
+ * The format version of an ensemble whose settings refer to private values. An older zkd would give the members the
+ * references instead of the values.
+ */
+export const PRIVATE_VALUES_SCHEMA = '8';
 
 export const LABEL = {
   schema: 'zkd.schema',
@@ -78,6 +83,8 @@ export const RECREATED_LABEL = 'zkd.recreated-by';
 
 export const DEFAULT_CLUSTER = 'zk';
 const CLUSTER_NAME = /^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/;
+
+export const isClusterName = (text: string): boolean => CLUSTER_NAME.test(text);
 
 /** An invalid ensemble name. Callers can check whether the user meant something else, such as an image. */
 export class InvalidClusterNameError extends InvalidValueError {}

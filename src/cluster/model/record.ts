@@ -13,20 +13,29 @@ import {
   ALIAS_SCHEMA,
   HOST_FILES_SCHEMA,
   LABEL,
+  PRIVATE_VALUES_SCHEMA,
   RESIZED_SCHEMA,
   SECURE_V2_SCHEMA,
   SCHEMA,
   SECURE_SCHEMA,
   type VolumeKind,
 } from './names.js';
+import { concealStoredSecrets, listReferences, type PrivateValues } from './private-values.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
+import { withoutInvalidEntries } from './stored-settings.js';
 
 /** The description of an ensemble, as stored in labels. */
 export interface EnsembleRecord {
   readonly cluster: string;
   readonly ensemble: string;
+  /** The settings, in which each secret is replaced with a reference. */
   readonly settings: Settings;
+  /**
+   * The secrets that the members' files may not have yet, because they come from the user or from the labels of an
+   * earlier release. They are never written into labels.
+   */
+  readonly privateValues?: PrivateValues;
   readonly ports: Ports;
   readonly image: ImageChoice;
   /** The revision of the settings, starting at 1. Of several records of one ensemble, the highest revision is valid. */
@@ -41,8 +50,17 @@ export interface EnsembleRecord {
   readonly owner?: string;
 }
 
+/** Returns the record with additional secrets that its members may not have yet. */
+export function withPrivateValues(record: EnsembleRecord, values: PrivateValues | undefined): EnsembleRecord {
+  if (!values?.size) return record;
+  const known = new Map([...(record.privateValues ?? []), ...values]);
+  const used = listReferences(record.settings).map(({ id }) => id);
+  return { ...record, privateValues: new Map([...known].filter(([id]) => used.includes(id))) };
+}
+
 /** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
 function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): string {
+  if (listReferences(settings).length > 0) return PRIVATE_VALUES_SCHEMA;
   if (settings.volume.length > 0) return HOST_FILES_SCHEMA;
   const isRotated = (security?.keys?.generation ?? 1) > 1;
   // A member may have loaded users that are not in its labels. Only versions of zkd that add users without a restart
@@ -54,8 +72,11 @@ function schemaOf({ settings, membership, security, hosts }: EnsembleRecord): st
   return membership ? RESIZED_SCHEMA : SCHEMA;
 }
 
+const mayHaveHostFiles = (labels: Labels): boolean =>
+  [HOST_FILES_SCHEMA, PRIVATE_VALUES_SCHEMA].includes(labels[LABEL.schema] ?? '');
+
 const mayHaveAlias = (labels: Labels): boolean =>
-  [ALIAS_SCHEMA, SECURE_V2_SCHEMA, HOST_FILES_SCHEMA].includes(labels[LABEL.schema] ?? '');
+  mayHaveHostFiles(labels) || [ALIAS_SCHEMA, SECURE_V2_SCHEMA].includes(labels[LABEL.schema] ?? '');
 
 const hasSecurity = (labels: Labels): boolean =>
   labels[LABEL.schema] === SECURE_SCHEMA || (mayHaveAlias(labels) && LABEL.tls in labels);
@@ -64,9 +85,9 @@ function readSettings(labels: Labels): Settings {
   const settings = { ...DEFAULT_SETTINGS, ...(JSON.parse(labels[LABEL.settings] ?? '') as Settings) };
   // An older zkd copies the aliases and host paths of a backup into the settings, where they have no effect.
   return {
-    ...settings,
+    ...withoutInvalidEntries(settings),
     ...(!mayHaveAlias(labels) && { alias: [] }),
-    ...(labels[LABEL.schema] !== HOST_FILES_SCHEMA && { volume: [] }),
+    ...(!mayHaveHostFiles(labels) && { volume: [] }),
   };
 }
 
@@ -130,7 +151,9 @@ export const SETTINGS_VOLUME = 'settings';
 /** Returns the record with the highest revision among the labels of one ensemble; undefined if none is readable. */
 export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefined {
   const records = labels.flatMap((labelSet) => readRecord(labelSet) ?? []);
-  return records.toSorted((a, b) => b.revision - a.revision)[0];
+  // Of two records with one revision, that of an earlier release may have the only copy of a secret.
+  const countValues = ({ privateValues }: EnsembleRecord): number => privateValues?.size ?? 0;
+  return records.toSorted((a, b) => b.revision - a.revision || countValues(b) - countValues(a))[0];
 }
 
 const KNOWN_SCHEMAS: readonly string[] = [
@@ -140,6 +163,7 @@ const KNOWN_SCHEMAS: readonly string[] = [
   ALIAS_SCHEMA,
   SECURE_V2_SCHEMA,
   HOST_FILES_SCHEMA,
+  PRIVATE_VALUES_SCHEMA,
 ];
 
 /** Returns whether this version of zkd can read labels of this format version. */
@@ -152,9 +176,13 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${HOST_FILES_SCHEMA})`;
-  const details = { schema: schema ?? null, known: HOST_FILES_SCHEMA };
-  const newer = newerFormatError(`${message}. The ensemble`, { version: schema, known: HOST_FILES_SCHEMA }, details);
+  const message = `Ensemble "${labels[LABEL.cluster]}" has Docker labels in format ${schema ?? 'unknown'}, which this version of zkd cannot read (its latest format is ${PRIVATE_VALUES_SCHEMA})`;
+  const details = { schema: schema ?? null, known: PRIVATE_VALUES_SCHEMA };
+  const newer = newerFormatError(
+    `${message}. The ensemble`,
+    { version: schema, known: PRIVATE_VALUES_SCHEMA },
+    details,
+  );
   throw (
     newer ??
     new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })
@@ -223,10 +251,12 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
     const hosts = labels[LABEL.hosts];
     const membership = labels[LABEL.members];
     const owner = labels[LABEL.run];
+    const { settings, privateValues } = concealStoredSecrets(readSettings(labels), ensemble);
     return {
       cluster,
       ensemble,
-      settings: readSettings(labels),
+      settings,
+      ...(privateValues.size > 0 && { privateValues }),
       ports: JSON.parse(labels[LABEL.ports] ?? '') as Ports,
       image: JSON.parse(labels[LABEL.image] ?? '') as ImageChoice,
       revision: Number(labels[LABEL.revision] ?? '1'),

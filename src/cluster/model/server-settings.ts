@@ -133,7 +133,6 @@ export const digestAlgorithm = (set: Readonly<Record<string, string>>): string =
 
 /** Returns why a setting cannot take effect with this value, or undefined. */
 export function findValueProblem(key: string, value: string): string | undefined {
-  if (isJavaProperty(key) && /\s/.test(value)) return 'as a Java option, its value must not contain spaces';
   // If a number has separators, servers either do not start, or silently use the default.
   if (/^\d{1,3}([,_]\d{3})+$/.test(value)) return 'write the number without separators';
   const isDigest = key.replace(/^zookeeper\./, '') === DIGEST_KEY && value !== '';

@@ -4,11 +4,11 @@
  */
 import type { Labels } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
-import { Redactor } from '../../runtime/text/redact.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from './alias.js';
 import { firstPort } from './members.js';
 import { LABEL } from './names.js';
+import { hasPrivateEntries } from './private-values.js';
 import { readRecord, type EnsembleRecord } from './record.js';
 import { formatSetting, SETTINGS, settingsByChangePolicy, type Settings } from './settings.js';
 
@@ -57,10 +57,8 @@ const HARMLESS_JAVA_OPTION = /^-(XX:[+-]\w+|(XX:\w+=|X[a-z]+)[\d.]+[kmg]?|D[\w.-
 function mayBeSecret(setting: string, { settings }: EnsembleRecord): boolean {
   if (setting === SETTINGS.javaOptions.flag)
     return settings.javaOptions?.split(/\s+/).some((option) => !HARMLESS_JAVA_OPTION.test(option)) ?? false;
-  const redactor = new Redactor([]);
-  return Object.entries(settings.set).some(
-    ([key, value]) => key === keyOf(setting) && redactor.value(key, value) !== value,
-  );
+  const entries = Object.entries(settings.set).filter(([key]) => key === keyOf(setting));
+  return hasPrivateEntries({ set: Object.fromEntries(entries) });
 }
 
 /**

@@ -6,7 +6,8 @@ import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.j
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainerSpec } from '../member/container-spec.js';
 import { canSetDnsOptions } from './dns-options.js';
-import { nextKeysFile } from '../member/files.js';
+import { emptiedValueFile, nextKeysFile, privateValueFiles, recordFile } from '../member/files.js';
+import { collectPrivateValues, readPrivateFile } from '../member/private-files.js';
 import { createSecrets } from '../member/secrets.js';
 import { firstPort, initialServerList, memberIds, type Ports } from '../model/members.js';
 import { volumeTarget, settingsVolumeName } from '../model/names.js';
@@ -25,9 +26,10 @@ import {
 import { explainPortTaken } from './port-owner.js';
 import { TUNE_ZKCLI_SCRIPT } from './zkcli-options.js';
 import { PENDING_REVISION, pendingMarkLabels } from '../model/record-file.js';
-import { writeRecordFiles } from './record-files.js';
+import { writeToVolumes } from './volume-files.js';
 import { copyData } from './copy-data.js';
 import { readFileCredentials } from './credentials.js';
+import type { PrivateValues } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ExplicitSettings } from '../model/settings.js';
 import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
@@ -38,6 +40,12 @@ export const mayChoosePortsAgain = (observed: ObservedEnsemble): boolean =>
 
 const mountsOf = ({ volumes }: ContainerSummary): VolumeMount[] =>
   Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
+
+const readPrivateValues = (
+  engine: Engine,
+  record: EnsembleRecord,
+  containers: readonly string[],
+): Promise<PrivateValues> => collectPrivateValues(record, (id) => readPrivateFile(engine, containers, id));
 
 export const createOneEnginePlacement = (engine: Engine): Placement => ({
   updatesImageConf: true,
@@ -65,7 +73,7 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   async markRecordPending(record) {
     await engine.createVolume(settingsVolumeName(record.cluster, PENDING_REVISION), pendingMarkLabels(record));
   },
-  copyRecordToMembers: (record) => writeRecordFiles(engine, record),
+  copyRecordToMembers: (record) => writeToVolumes(engine, record, 'data', [recordFile(record)]),
   preserveData: (data, observed) => copyData(engine, data, observed),
   async releaseVolumes({ mounts }, cluster) {
     // The snapshot volume must be removed before the log volume. After an interruption, `up` can then clean up, because
@@ -75,7 +83,19 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
 
   readCredentials: (_record, containers) => readFileCredentials(engine, containers),
   secrets: (record, containers) =>
-    createSecrets(engine, record, { keyContainers: containers, credentialContainers: containers }),
+    createSecrets(engine, record, {
+      keyContainers: containers,
+      credentialContainers: containers,
+      readPrivateValues: (owner) => readPrivateValues(engine, owner, containers()),
+    }),
+  readPrivateValues: (record, containers) => readPrivateValues(engine, record, containers),
+  async storePrivateValues(record) {
+    if (record.privateValues?.size)
+      await writeToVolumes(engine, record, 'conf', privateValueFiles(record.privateValues));
+  },
+  async discardPrivateValues(_record, ids, containers) {
+    await Promise.all(containers.map((container) => engine.writeFiles(container, ids.map(emptiedValueFile))));
+  },
   async storeNextKeys(_record, keys, containers) {
     await Promise.all(containers.map((id) => engine.writeFiles(id, [nextKeysFile(keys)])));
   },

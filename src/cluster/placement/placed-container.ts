@@ -2,6 +2,7 @@
  * Describes the container of a member on a Docker Swarm (ADR 23). A manager cannot write into the member's
  * volumes, so the member writes its own configuration at each start, from files that the swarm provides.
  */
+import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
 import type { ContainerSpec, SwarmPlacement } from '../../engine/index.js';
 import { memberContainerSpec } from '../member/container-spec.js';
@@ -9,6 +10,7 @@ import { confFiles } from '../member/files.js';
 import { hostAliasesFile } from '../member/name-resolution.js';
 import { serverLines, initialServerList, type DesiredMember } from '../model/members.js';
 import { LABEL, SCHEMA } from '../model/names.js';
+import { listReferences, privateFilePath } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
 import { isTlsOnly } from '../model/security.js';
@@ -41,7 +43,6 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
   const { host, port } = member;
   if (!host) throw new TypeError(`Member ${member.id} has no host`);
   const spec = memberContainerSpec(member, members, record, network);
-  const settings = serverSettings(record, member);
   const isNew = !observed.volumes.has(volumeKey(member.id, 'data')) || isNeverStarted(observed);
   const secret = buildSuperSecret(record, await request.secrets.credential());
   const placement: SwarmPlacement = {
@@ -64,7 +65,7 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
       // The member may start without data until this Unix time.
       ZKD_NEW_UNTIL: String(isNew ? Math.ceil((Date.now() + EMPTY_START_WINDOW_MS) / 1000) : 0),
       ZKD_ELSEWHERE_EXIT: String(DATA_ELSEWHERE_EXIT_CODE),
-      ZKD_DIGEST: digestAlgorithm(settings.set),
+      ZKD_DIGEST: digestAlgorithm(record.settings.set),
     },
     networkAliases: [host.name],
     ports: [{ containerPort: port, hostAddress: '0.0.0.0', hostPort: port }],
@@ -72,23 +73,30 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
   };
 }
 
+/** Adds a random comment, because the name of a file has a hash of its content, which would allow offline guessing. */
+const withSalt = (content: string): string => `# ${randomBytes(16).toString('hex')}\n${content}`;
+
 /** Builds the start script, and the files from which it writes the member's configuration. */
 async function buildStartFiles(
   member: DesiredMember,
   { record, members, secrets }: SpecRequest,
 ): Promise<SwarmPlacement['files']> {
   const prefix = `zkd-${record.cluster}`;
-  const settings = formatSettings(serverSettings(record, member));
+  const privateValues = await secrets.privateValues(record);
+  const privatePaths = Array.from(privateValues.keys(), privateFilePath);
+  const settings = formatSettings(serverSettings(record, member, privateValues));
+  const hasSecretSettings = listReferences({ set: record.settings.set }).length > 0;
+  const settingsContent = hasSecretSettings ? { content: withSalt(settings), isSecret: true } : { content: settings };
   const servers = serverLines(initialServerList(member, members), isTlsOnly(record));
   const additionalFiles = [...(await confFiles(member, record, secrets)), hostAliasesFile(record, null)];
   return [
     { name: `${prefix}-start`, path: '/zkd/start', content: START_SCRIPT, mode: 0o555 },
-    { name: `${prefix}-settings`, path: '/zkd/settings', content: settings, mode: 0o400 },
+    { name: `${prefix}-settings`, path: '/zkd/settings', ...settingsContent, mode: 0o400 },
     { name: `${prefix}-servers`, path: '/zkd/servers', content: `${servers.join('\n')}\n`, mode: 0o444 },
     ...additionalFiles.map(({ path, content, mode, isSecret = false }) => ({
       name: `${prefix}-${posix.basename(path)}`,
       path: `/zkd${path}`,
-      content,
+      content: privatePaths.includes(path) ? withSalt(content) : content,
       mode,
       isSecret,
     })),

@@ -17,6 +17,7 @@ import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Keys } from '../model/keys.js';
 import type { MemberLocations, Ports, DesiredMember } from '../model/members.js';
+import type { PrivateValues } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ExplicitSettings, Settings } from '../model/settings.js';
 import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
@@ -144,8 +145,16 @@ export interface Placement {
    * members.
    */
   storeNextKeys(record: EnsembleRecord, keys: Keys, containers: readonly string[]): Promise<void>;
-  /** Removes the keys that are stored outside the members' volumes, for these generations or for all. */
-  removeKeys?(record: EnsembleRecord, generations?: readonly number[]): Promise<void>;
+  /** Removes the keys of these generations that are stored outside the members' volumes. */
+  removeKeys?(record: EnsembleRecord, generations: readonly number[]): Promise<void>;
+  /** Removes all keys and private values that are stored outside the members' volumes. */
+  removeSecrets?(record: EnsembleRecord): Promise<void>;
+  /** Returns the values to which the record's settings refer, without those that cannot be found. */
+  readPrivateValues(record: EnsembleRecord, containers: readonly string[]): Promise<PrivateValues>;
+  /** Stores the values that the record carries where `readPrivateValues` finds them. */
+  storePrivateValues(record: EnsembleRecord): Promise<void>;
+  /** Discards the values with these ids. `containers` lists the containers of all members. */
+  discardPrivateValues(record: EnsembleRecord, ids: readonly string[], containers: readonly string[]): Promise<void>;
   /** Makes sure that a stopped member can start. Returns the keys of its configuration that were edited by hand. */
   configure(request: ConfigureRequest): Promise<readonly string[]>;
   /**

@@ -2,10 +2,13 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { collectPrivateValues, readPrivateFile } from '../member/private-files.js';
 import { createSecrets, type Secrets } from '../member/secrets.js';
 import { formatKeys, keysSecretName, type Keys } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
 import { volumeName, OLD_FILES_LABEL } from '../model/names.js';
+import { formatPrivateFile, listReferences, type PrivateValues } from '../model/private-values.js';
+import { readSwarmSecret } from '../topology/swarm-secrets.js';
 import { keyStateOf } from '../model/rotation.js';
 import { findKeys } from '../observe/security/keys.js';
 import { imageForHosts, placeEnsemble, placeAdditionalMembers, settingsOnSwarm } from './place-members.js';
@@ -52,7 +55,10 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
 
   seed: async (record, isNew) => buildLocalSeedRecord(record, await engine.swarm.listHosts(), isNew),
   prerequisites: async () => ['network'],
-  spec: buildSwarmContainerSpec,
+  async spec(member, request) {
+    await storePrivateValues(engine, request.record);
+    return buildSwarmContainerSpec(member, request);
+  },
   changeInPlace: (id, spec, signal) => engine.swarm.changeContainer(id, spec, signal),
   explainPortConflict: async (_bind, _port, { cause }) => cause,
 
@@ -77,6 +83,10 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
   secrets: (record, containers) => createSwarmSecrets(engine, record, containers),
   storeNextKeys: (record, keys) => replaceKeysSecret(engine, record, keys),
   removeKeys: (record, generations) => removeKeysSecrets(engine, record, generations),
+  removeSecrets: (record) => removeSecrets(engine, record),
+  readPrivateValues: (record, containers) => readPrivateValues(engine, record, containers),
+  storePrivateValues: (record) => storePrivateValues(engine, record),
+  discardPrivateValues: (record, ids) => removePrivateValues(engine, record, ids),
 
   // A member writes its own files at each start.
   configure: async () => [],
@@ -103,6 +113,7 @@ function createSwarmSecrets(engine: Engine, record: EnsembleRecord, containers: 
     // The credential is not read from containers, because it cannot be read back on a swarm. A newly generated one does
     // no harm: the swarm keeps the first credential that was stored.
     credentialContainers: () => [],
+    readPrivateValues: (owner) => readPrivateValues(engine, owner, containers()),
     async storeKeys(keys) {
       const isFirst = await engine.swarm.createSecret(keysSecretName(record, keys.generation), formatKeys(keys));
       if (isFirst) return keys;
@@ -122,12 +133,38 @@ async function replaceKeysSecret(engine: Engine, record: EnsembleRecord, keys: K
 async function removeKeysSecrets(
   engine: Engine,
   record: EnsembleRecord,
-  generations: readonly number[] | undefined,
+  generations: readonly number[],
 ): Promise<void> {
+  await Promise.all(generations.map((generation) => engine.swarm.removeSecret(keysSecretName(record, generation))));
+}
+
+async function removeSecrets(engine: Engine, record: EnsembleRecord): Promise<void> {
+  const ids = listReferences(record.settings).map(({ id }) => id);
+  await removePrivateValues(engine, record, ids);
   if (!record.security) return;
   const { generation: current, trusted } = keyStateOf(record.security);
-  const obsolete = new Set(generations ?? [trusted, current, current + 1]);
-  await Promise.all(
-    Array.from(obsolete, (generation) => engine.swarm.removeSecret(keysSecretName(record, generation))),
-  );
+  await removeKeysSecrets(engine, record, [...new Set([trusted, current, current + 1])]);
+}
+
+const valueSecretName = ({ cluster }: EnsembleRecord, id: string): string => `zkd-${cluster}-set-${id}`;
+
+/** Prefers the file of a member on this host, because reading a swarm secret requires running a job. */
+function readPrivateValues(
+  engine: Engine,
+  record: EnsembleRecord,
+  containers: readonly string[],
+): Promise<PrivateValues> {
+  const readFile = async (id: string): Promise<string | undefined> =>
+    (await readPrivateFile(engine, containers, id)) ?? readSwarmSecret(engine, record, valueSecretName(record, id));
+  return collectPrivateValues(record, readFile);
+}
+
+/** Stores each value in a secret of its own, which outlives the services and their files. */
+async function storePrivateValues(engine: Engine, record: EnsembleRecord): Promise<void> {
+  for (const [id, option] of record.privateValues ?? [])
+    await engine.swarm.createSecret(valueSecretName(record, id), formatPrivateFile(option));
+}
+
+async function removePrivateValues(engine: Engine, record: EnsembleRecord, ids: readonly string[]): Promise<void> {
+  await Promise.all(ids.map((id) => engine.swarm.removeSecret(valueSecretName(record, id))));
 }

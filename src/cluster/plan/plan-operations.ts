@@ -5,6 +5,7 @@
 import { LABEL, networkName, volumeName } from '../model/names.js';
 import type { DesiredMember } from '../model/members.js';
 import { quorumOf } from '../../servers/health/index.js';
+import { listReferences } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findLostHosts } from '../topology/lost-hosts.js';
@@ -66,12 +67,14 @@ function classifyMembers(request: OperationRequest): MemberStates {
     (member) => (!observed.members.has(member.id) || unstarted.has(member.id)) && !deferred.includes(member),
   );
   const [first] = missing;
+  const hasStoredSecrets =
+    observed.record?.security !== undefined || listReferences(observed.record?.settings ?? {}).length > 0;
   const beforeConfiguring = [
     // The zkd that created these containers may still be running, so replace all of them before any member is
     // configured.
     ...[...unstarted.keys()].map((id) => `create-${id}`),
-    // New keys are issued only if no member's volume has any, so all containers must exist first.
-    ...(observed.record?.security ? missing.map(({ id }) => `create-${id}`) : []),
+    // Keys and private values count as lost if no member's volume has them, so all containers must exist first.
+    ...(hasStoredSecrets ? missing.map(({ id }) => `create-${id}`) : []),
     // If volumes were kept, all members get the credential stored on the first member's volume.
     ...(first && observed.record !== undefined ? [`configure-${first.id}`] : []),
   ];

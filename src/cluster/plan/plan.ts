@@ -21,7 +21,8 @@ import { describeAliasConsequences, refuseAliasRemoval } from './plan-alias.js';
 import { planOperations } from './plan-operations.js';
 import { ensembleExistsError, refuseEphemeralLoss, refusePortChange, refuseConflicts } from './plan-guards.js';
 import { describeRollOutage, type ClusterHealth } from './plan-roll.js';
-import type { EnsembleRecord } from '../model/record.js';
+import type { PrivateValues } from '../model/private-values.js';
+import { withPrivateValues, type EnsembleRecord } from '../model/record.js';
 import { checkSettings } from '../model/check-settings.js';
 import { DEFAULT_SETTINGS, SETTINGS, mergeSettings, type ExplicitSettings } from '../model/settings.js';
 import type { Consequence } from '../model/consequence.js';
@@ -32,7 +33,9 @@ export interface PlanRequest {
   readonly name: string;
   /** `run` creates a new ensemble; `up` creates or updates one. */
   readonly mode: 'up' | 'run';
+  /** The user's settings, in which each secret is replaced with a reference to one of `privateValues`. */
   readonly explicitSettings: ExplicitSettings;
+  readonly privateValues?: PrivateValues;
   readonly acceptDataLoss: boolean;
   /** Whether additional members are going to join. */
   readonly isGrowing?: boolean;
@@ -65,13 +68,14 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
   if (request.mode === 'run' && !isCreation) throw ensembleExistsError(name, observed);
   const differences = observed.record ? allDifferences(request, observed.record, observed) : [];
   refuseImmutableChanges(name, differences);
-  const record = observed.record
+  const described = observed.record
     ? changedRecord(observed.record, differences, {
         explicitSettings,
         ...request.creation,
         security: request.tls?.security,
       })
     : newRecord(request);
+  const record = withPrivateValues(described, request.privateValues);
   const members = desiredMembers(record);
   // No client depends on the ports of an ensemble that was never started.
   const startedRecord = isNeverStarted(observed) ? undefined : observed.record;

@@ -6,8 +6,6 @@ import {
   formatHostFile,
   imageVersion,
   planRestoredMembers,
-  SETTING_KEYS,
-  SETTINGS,
   mergeSettings,
   type ExplicitSettings,
   type MembersPlan,
@@ -34,12 +32,12 @@ import {
   type OpenedData,
   type SourceContext,
 } from '../data/index.js';
+import { findInheritedSettings } from './inherited-settings.js';
 import { estimateHeapOfState } from './required-heap.js';
 import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
-import { DEFAULT_IMAGE } from '../../engine/images/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
@@ -107,7 +105,9 @@ async function planWithNewestSnapshot(
 ): Promise<RestorePlan> {
   const { name, before, dryRun } = request;
   const { source, backup, ensemble = { cluster: name, zookeeper: null, settings: DEFAULT_SETTINGS } } = opened;
-  const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
+  const chosen = request.settings(
+    await findInheritedSettings(request, { ...opened, ensemble }, target, context.observer),
+  );
   const image = chosen.image ?? target.image;
   if (backup) warnAboutBackup(backup, context.observer);
   const state = await loadData(source, request, () => new DataRequirements(), context);
@@ -270,19 +270,4 @@ function warnAboutHostFiles({ settings }: EnsembleFacts, observer: ActionContext
   observer.warn(
     advice`A restore takes no host paths from a backup. If the servers need their files, add: ${cmd`${flags}`}`,
   );
-}
-
-/**
- * Returns the settings that a new ensemble takes from a backup. Settings that describe where the original ensemble ran
- * are left out.
- */
-function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
-  const localKeys = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
-  // The default image is omitted, because zkd can fall back to another image only if no image is set explicitly.
-  const omittedKeys: readonly string[] = settings.image === DEFAULT_IMAGE ? [...localKeys, 'image'] : localKeys;
-  const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
-  // Applications that connect to the original ensemble must not write to this one.
-  if (name !== cluster) return { ...restored, clientPort: 'auto' };
-  const { clientPort, alias } = settings;
-  return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
 }

@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import {
   bringUp,
+  concealStoredSecrets,
+  type ExplicitSettings,
   UP_WITH_STORED_SETTINGS,
   type RestoreMark,
   type UpContext,
   type UpResult,
 } from '../../cluster/index.js';
-import { Redactor } from '../../runtime/text/redact.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -20,13 +21,17 @@ import type { NamedRequest, RestoreRequest, RestoreResult } from './restore-requ
 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
+/** Replaces secrets with references, which `up` rejects instead of using them as values. */
+const withoutSecrets = (settings: ExplicitSettings): ExplicitSettings =>
+  concealStoredSecrets(settings, 'restore').settings;
+
 /** Returns an id for the restored data, so that running the same command again can finish the work. */
 export const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
   hashOf(JSON.stringify(data) + (before?.text ?? ''));
 
-/** Returns a value that two runs share only if they restore the same state with the same settings. */
+/** Returns a value that two runs share only if they restore the same state with the same public settings. */
 export const outcomeOf = ({ settings }: RestoreRequest, { state }: RestorePlan): string =>
-  hashOf(`${state.zxid} ${JSON.stringify(settings({}))}`);
+  hashOf(`${state.zxid} ${JSON.stringify(withoutSecrets(settings({})))}`);
 
 /** Makes the paths absolute, so that a restore can be repeated from any folder. */
 export function resolveOrigin(from: DataOrigin): DataOrigin {
@@ -37,9 +42,16 @@ export function resolveOrigin(from: DataOrigin): DataOrigin {
 
 /** Returns the arguments that repeat a restore. */
 export function argumentsOf({ from, name, replace, flags = [] }: NamedRequest): string[] {
-  const redactor = new Redactor([]);
-  const otherFlags = flags.map((flag) => redactor.text(flag));
+  const otherFlags = flags.map(concealFlag);
   return [...argumentsOfOrigin(resolveOrigin(from)), name, ...(replace ? ['--replace'] : []), ...otherFlags];
+}
+
+function concealFlag(flag: string): string {
+  const [, javaOptions] = /^--java-options=(.+)$/s.exec(flag) ?? [];
+  if (javaOptions !== undefined) return `--java-options=${withoutSecrets({ javaOptions }).javaOptions}`;
+  const [, key, value = ''] = /^--set=([^=]*)=(.*)$/s.exec(flag) ?? [];
+  if (key === undefined) return flag;
+  return `--set=${key}=${withoutSecrets({ set: { [key]: value } }).set?.[key]}`;
 }
 
 function argumentsOfOrigin(from: DataOrigin): string[] {

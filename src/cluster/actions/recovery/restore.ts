@@ -10,6 +10,8 @@ import { ZkdError } from '../../../errors.js';
 import { rejectOtherRecovery } from '../../apply/process-lock.js';
 import { ensureRecordSaved, saveRecord } from '../../apply/save-record.js';
 import { firstPort } from '../../model/members.js';
+import type { PrivateValues } from '../../model/private-values.js';
+import { readPrivateValues } from '../../gather/private-values.js';
 import type { EnsembleRecord, RestoreMark } from '../../model/record.js';
 import type { ExplicitSettings, Settings } from '../../model/settings.js';
 import { evictFromVolumes } from '../../observe/files/volume-access.js';
@@ -53,6 +55,8 @@ export interface RestoreTarget {
    * are needed because an ephemeral ensemble loses its stored settings together with its containers.
    */
   readonly kept: ExplicitSettings | undefined;
+  /** The secrets to which `kept` refers. */
+  readonly privateValues: PrivateValues;
   /** Whether there are members or data that a restore would replace. */
   readonly exists: boolean;
   /** An earlier restore that did not finish. Its `isFilled` is set if only the last steps are missing. */
@@ -89,6 +93,7 @@ export async function findRestoreTarget(engine: Engine, name: string): Promise<R
     settings: record?.settings,
     exists,
     kept: exists ? settingsToKeep(record) : restore?.kept,
+    privateValues: record?.settings.ephemeral ? await readPrivateValues(engine, observed) : new Map(),
     earlier: restore,
   };
 }

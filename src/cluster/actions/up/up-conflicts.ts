@@ -8,6 +8,7 @@ import { ignoreError } from '../../../runtime/ignore-error.js';
 import { failedRollbacksOf } from '../../../runtime/rollback.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { concurrentChangeError } from '../../apply/name-reservation.js';
+import { concealExplicitSettings } from '../../gather/private-values.js';
 import { findDifferences } from '../../model/differences.js';
 import { readRecord, type EnsembleRecord } from '../../model/record.js';
 import { containersOf, observe, type ObservedEnsemble } from '../../observe/observe.js';
@@ -29,7 +30,8 @@ export async function refuseOverwrittenSettings(
   if (saved.length === 0 || !hasCode(error, 'conflict', 'timeout') || failedRollbacksOf(error).length > 0) return;
   const observed = await observe(engine, name).catch(ignoreError('The original error is handled instead'));
   if (!observed?.record) return;
-  const differing = findDifferences(explicitSettings, observed.record).map(({ setting }) => setting);
+  const { settings } = await concealExplicitSettings(engine, explicitSettings, observed);
+  const differing = findDifferences(settings, observed.record).map(({ setting }) => setting);
   const overwritten = saved.filter((setting) => differing.includes(setting));
   if (overwritten.length === 0) return;
   const message = `Another zkd process has changed ${formatFlags(overwritten)} of ensemble "${name}" while this command was running, and the later change wins`;

@@ -1,7 +1,15 @@
 /** The manifest describes a backup. It is the last file in the archive, so an archive without it is incomplete. */
-import { DEFAULT_SETTINGS, type Settings, type UnacceptedLoss } from '../../../cluster/index.js';
+import {
+  concealStoredSecrets,
+  DEFAULT_SETTINGS,
+  omitReferences,
+  type PrivateValues,
+  type Settings,
+  type UnacceptedLoss,
+} from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
+import { findInvalidField } from './manifest-schema.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 /** Only backups of secure ensembles get version 2, because an older zkd would restore them without TLS. */
@@ -61,6 +69,8 @@ export interface BackupManifest {
   readonly zookeeper: string | null;
   /** The ensemble's settings, which contain no secrets. */
   readonly settings: Settings;
+  /** The settings that were left out because they are secret, such as `--set ssl.keyStore.password`. */
+  readonly omittedSettings?: readonly string[];
   /** The lowest client port of the ensemble. Unknown in backups of earlier versions and for data of other servers. */
   readonly firstPort?: number;
   /**
@@ -95,20 +105,45 @@ export function describeSkippedCheck({ check, reason }: SkippedCheck): string {
   return `zkd has checked the files, but ${omission}: ${reason}`;
 }
 
-export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffer =>
-  Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT_VERSION : 1, ...manifest }, null, 2)}\n`);
+/** Formats a manifest. It only names the secret settings, because an older zkd would use a reference as the value. */
+export function formatManifest(manifest: Omit<BackupManifest, 'version'>): Buffer {
+  const { settings, omitted } = omitReferences(manifest.settings);
+  const omittedSettings = [...(manifest.omittedSettings ?? []), ...omitted];
+  const version = settings.secure ? FORMAT_VERSION : 1;
+  const fields = { version, ...manifest, settings, ...(omittedSettings.length > 0 && { omittedSettings }) };
+  return Buffer.from(`${JSON.stringify(fields, null, 2)}\n`);
+}
 
-/** Parses a manifest. Throws `refused` if a newer zkd wrote it, and `usage` if it is not a manifest. */
-export function parseManifest(text: Uint8Array, file: string): BackupManifest {
+export interface ParsedManifest {
+  readonly manifest: BackupManifest;
+  /** The secrets that zkd 0.5.0 or earlier has written into the settings. The manifest only refers to them. */
+  readonly privateValues: PrivateValues;
+}
+
+/** Parses a manifest. Throws `refused` if a newer zkd wrote it, and `usage` if it is not a valid manifest. */
+export function parseManifestWithSecrets(text: Uint8Array, file: string): ParsedManifest {
   const fields = parseStoredObject(text);
   const versionError =
     fields && newerFormatError(`Backup "${file}"`, { version: fields['version'], known: FORMAT_VERSION });
   if (versionError) throw versionError;
   if (typeof fields?.['cluster'] !== 'string' || !Array.isArray(fields['files'])) throw notABackupError(file);
+  const invalidField = findInvalidField(fields);
+  if (invalidField !== undefined) throw invalidFieldError(file, invalidField);
   const manifest = fields as unknown as BackupManifest;
   // A backup of an earlier release does not have the settings that were added since.
-  return { ...manifest, settings: { ...DEFAULT_SETTINGS, ...manifest.settings } };
+  const stored = { ...DEFAULT_SETTINGS, ...manifest.settings };
+  const { settings, privateValues } = concealStoredSecrets(stored, manifest.cluster);
+  return { manifest: { ...manifest, settings }, privateValues };
 }
+
+export const parseManifest = (text: Uint8Array, file: string): BackupManifest =>
+  parseManifestWithSecrets(text, file).manifest;
+
+const invalidFieldError = (file: string, field: string): ZkdError =>
+  new ZkdError('usage', `Backup "${file}" cannot be read: "${field}" in its manifest is not valid`, {
+    suggestions: ['To use only its data, unpack it, and pass the folder to --from-dir'],
+    details: { file, field },
+  });
 
 export const notABackupError = (file: string): ZkdError =>
   new ZkdError('usage', `"${file}" is not a backup made by "zkd cluster backup"`, {

@@ -4,7 +4,9 @@ import {
   firstPort,
   memberIds,
   parseContainerName,
+  readPrivateValuesOf,
   type BackupMember,
+  type PrivateValues,
 } from '../../../cluster/index.js';
 import { formatMemberIds } from '../../../runtime/text/member-ids.js';
 import type { Bytes } from '../../../runtime/streams/tar.js';
@@ -21,7 +23,7 @@ import { listExternalServers, openExternalServers, type ExternalServers } from '
 import { findData, type NamedLocation } from './find-data.js';
 import { openSnapshotFile } from './local-files.js';
 import { copyIfPipe } from './piped-file.js';
-import { backupSource, readBackup } from './read-backup.js';
+import { backupSource, readBackupWithSecrets } from './read-backup.js';
 import { openMemberFiles } from './member-files.js';
 import { TransferCache } from './transfer-cache.js';
 
@@ -47,6 +49,8 @@ export interface OpenedData {
   /** The ensemble that the data comes from. It is unknown for the data of external servers. */
   readonly ensemble?: EnsembleFacts;
   readonly backup?: BackupManifest;
+  /** Returns the secrets to which the ensemble's settings refer. */
+  readonly readPrivateValues?: () => Promise<PrivateValues>;
 }
 
 export async function openData(
@@ -96,10 +100,15 @@ async function openOrigin(
   const copy = await copyIfPipe(from.file, from.stdin, context);
   const snapshot = !copy && (await openSnapshotFile(from.file));
   if (snapshot) return { source: snapshot };
-  const backup = await readBackup(from.file, copy);
+  const { manifest: backup, privateValues } = await readBackupWithSecrets(from.file, copy);
   if (backup.unconfirmed)
     context.observer.warn(`The backup is unconfirmed. ${describeUnconfirmed(backup.unconfirmed)}`);
-  return { source: backupSource(from.file, backup, copy), ensemble: backup, backup };
+  return {
+    source: backupSource(from.file, backup, copy),
+    ensemble: backup,
+    backup,
+    readPrivateValues: async () => privateValues,
+  };
 }
 
 export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): EnsembleFacts => ({
@@ -121,7 +130,7 @@ async function openEnsemble(name: string, context: SourceContext): Promise<Opene
   const sources = opened.map(({ source }) => cache.wrap(source));
   const warn = (text: string): void => context.observer.warn(text);
   const source = combineMembers(sources, { timeMs, zxid }, { unread: describeUnread(members), warn });
-  return { source, ensemble: factsOf(members[0]) };
+  return { source, ensemble: factsOf(members[0]), readPrivateValues: () => readPrivateValuesOf(engine, name) };
 }
 
 /**

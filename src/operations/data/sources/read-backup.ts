@@ -4,38 +4,58 @@ import { createReadStream, existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../../../errors.js';
+import { readAtMost } from '../../../runtime/streams/read-at-most.js';
 import { readTar, type Bytes } from '../../../runtime/streams/tar.js';
 import { archivePath, decompress, type Folder } from '../../../zookeeper/files/index.js';
-import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
+import {
+  MANIFEST_NAME,
+  notABackupError,
+  parseManifestWithSecrets,
+  type BackupManifest,
+  type ParsedManifest,
+} from '../formats/manifest.js';
 import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
 import type { FileCopy } from './piped-file.js';
 
 /** Matches the files of a backup, also if they were repacked inside another folder. */
 const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
 
+/** This is enough for about 40,000 files. */
+const MAX_MANIFEST_KILOBYTES = 8192;
+
+/** Reads a backup like {@link readBackupWithSecrets}, and returns only its manifest. */
+export const readBackup = async (file: string): Promise<BackupManifest> => (await readBackupWithSecrets(file)).manifest;
+
 /**
  * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
  * not a backup, or is damaged or incomplete. If there is a `copy`, it is read in place of the file.
  */
-export async function readBackup(file: string, copy?: FileCopy): Promise<BackupManifest> {
+export async function readBackupWithSecrets(file: string, copy?: FileCopy): Promise<ParsedManifest> {
   const checksums = new Map<string, string>();
-  let manifest: BackupManifest | undefined;
+  let parsed: ParsedManifest | undefined;
   for await (const { name, read } of withReadErrors(file, readEntries(file, copy))) {
-    if (checksums.has(name)) throw unreadableError(file, `it contains ${name} twice`);
-    const hash = createHash('sha256');
-    const text: Uint8Array[] = [];
-    for await (const chunk of withReadErrors(file, read())) {
-      hash.update(chunk);
-      if (name === MANIFEST_NAME) text.push(chunk);
-    }
-    checksums.set(name, hash.digest('hex'));
-    if (name === MANIFEST_NAME) manifest = parseManifest(Buffer.concat(text), file);
+    const isManifest = name === MANIFEST_NAME;
+    if (checksums.has(name) || (isManifest && parsed)) throw unreadableError(file, `it contains ${name} twice`);
+    const content = withReadErrors(file, read());
+    if (isManifest) parsed = await readManifest(content, file);
+    else checksums.set(name, await hashContent(content));
   }
-  if (!manifest) throw notABackupError(file);
-  const damaged = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
-  if (!damaged) return manifest;
+  if (!parsed) throw notABackupError(file);
+  const damaged = parsed.manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
+  if (!damaged) return parsed;
   const reason = checksums.has(damaged.path) ? 'does not match the checksum in the manifest' : 'is missing';
   throw unreadableError(file, `${damaged.path} ${reason}`);
+}
+
+async function readManifest(content: Bytes, file: string): Promise<ParsedManifest> {
+  const limit = { label: `The manifest of backup "${file}"`, maxKilobytes: MAX_MANIFEST_KILOBYTES };
+  return parseManifestWithSecrets(await readAtMost(content, limit), file);
+}
+
+async function hashContent(content: Bytes): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of content) hash.update(chunk);
+  return hash.digest('hex');
 }
 
 export function backupSource(file: string, backup: BackupManifest, copy?: FileCopy): DataSource {

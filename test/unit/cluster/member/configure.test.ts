@@ -29,14 +29,18 @@ async function memberOf(size: number) {
   return {
     put: (path: string, content: string) => files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 }),
     read: (path: string) => files.get(path)?.content?.toString(),
-    expected: formatZooCfg(serverSettings(record, member), members, CREDENTIAL),
+    expected: formatZooCfg(serverSettings(record, member, new Map()), members, CREDENTIAL),
     configure: (isNew = false) =>
       configureMember(engine, {
         containerId,
         member,
         members,
         record,
-        secrets: { credential: async () => CREDENTIAL, keys: async () => undefined },
+        secrets: {
+          credential: async () => CREDENTIAL,
+          keys: async () => undefined,
+          privateValues: async () => new Map(),
+        },
         isNew,
       }),
     writes: () => engine.calls.filter(({ method }) => method === 'writeFiles').length,
@@ -112,8 +116,11 @@ describe('configuring a member', () => {
 
 describe('the credential of an ensemble', () => {
   const credentialOf = (containers: string[]) =>
-    createSecrets(engine, sampleRecord(), { keyContainers: () => [], credentialContainers: () => containers })
-      .credential;
+    createSecrets(engine, sampleRecord(), {
+      keyContainers: () => [],
+      credentialContainers: () => containers,
+      readPrivateValues: async () => new Map(),
+    }).credential;
 
   it('is read from the first container that has it', async () => {
     const member = await memberOf(3);

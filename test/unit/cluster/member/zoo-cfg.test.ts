@@ -170,7 +170,7 @@ describe('the files of a member', async () => {
         member,
         members,
         record,
-        { credential: async () => CREDENTIAL, keys: async () => undefined },
+        { credential: async () => CREDENTIAL, keys: async () => undefined, privateValues: async () => new Map() },
         [],
       )
     : [];

@@ -56,7 +56,7 @@ describe('Java options', () => {
     expect(javaFlags({ javaOptions })).not.toContain(own);
   });
 
-  it.each(['UseG1GC', '-Da="b c"', '-Djavax.net.ssl.keyStorePassword=x'])('%s is rejected', (text) => {
+  it.each(['UseG1GC', '-Da="b c"'])('%s is rejected', (text) => {
     expect(() => SETTINGS.javaOptions.parse(text)).toThrow('Java options');
   });
 });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
+import { findCustomSettingWarnings, parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
+import { hasPrivateEntries } from '../../../../src/cluster/model/private-values.js';
 import { checkSettings } from '../../../../src/cluster/model/check-settings.js';
 import {
   DEFAULT_SETTINGS,
@@ -175,14 +176,18 @@ describe('a zoo.cfg setting', () => {
     'jaas.clientSecret',
     'credentials',
     'apiToken',
-  ])('rejects %s, whose value would be readable in labels', async (key) => {
-    const failure = await failureOf(() => parseZooSetting(`${key}=hunter2`));
-    expect(failure).toMatchObject({
-      code: 'usage',
-      message: expect.stringContaining(`Setting "${key}" is not allowed`) as string,
-    });
-    expect(failure.message).toContain('must not contain secrets');
-    expect(failure.message).not.toContain('hunter2');
+  ])('accepts %s, and keeps its value private', (key) => {
+    expect(hasPrivateEntries({ set: SETTINGS.set.parse(`${key}=hunter2`) })).toBe(true);
+  });
+
+  it('warns about a backslash, which ZooKeeper loses when it rewrites zoo.cfg', () => {
+    const warnings = findCustomSettingWarnings({ set: { 'my.passwd': 'hunter\\2', 'javax.a': 'b\\c' } });
+    expect(warnings).toEqual([expect.stringMatching(/^Setting "my.passwd" has a backslash/)]);
+  });
+
+  it("warns that a super user's digest in the Java options has no effect", () => {
+    const javaOptions = '-Dzookeeper.DigestAuthenticationProvider.superDigest=super:hunter2';
+    expect(findCustomSettingWarnings({ javaOptions })).toEqual([expect.stringMatching(/superDigest has no effect/)]);
   });
 
   it('accepts the path of a file that holds a password', () => {

@@ -164,22 +164,11 @@ describe('an invalid file', () => {
   });
 
   it('is reported without its secrets', async () => {
-    for (const value of [
-      'hunter2',
-      '"hunter2\\nx"',
-      '[hunter2]',
-      '*hunter2',
-      '@hunter2',
-      '"a" hunter2',
-      '"\\qhunter2"',
-    ]) {
+    for (const value of ['"hunter2\\nx"', '[hunter2]', '*hunter2', '@hunter2', '"a" hunter2', '"\\qhunter2"']) {
       const problems = await problemsOf(`set:\n  ssl.keyStore.password: ${value}\n`);
       expect(problems).toEqual([expect.stringMatching(/^line 2: /)]);
       expect(problems[0]).not.toContain('hunter2');
     }
-    expect(await problemsOf('set:\n  ssl.keyStore.password: x\n')).toEqual([
-      expect.stringMatching(/^line 2: "set\.ssl\.keyStore\.password" is not allowed: .*must not contain secrets/),
-    ]);
   });
 
   it.each(['- size: 3', 'size', '42'])('is reported if it is not a mapping: %j', async (text) => {

@@ -1,0 +1,56 @@
+/** Takes the secrets out of the requested settings, before they become a part of a plan or a record (ADR 40). */
+import { randomBytes } from 'node:crypto';
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import {
+  concealSecrets,
+  hasPrivateEntries,
+  listReferences,
+  PRIVATE_ID_BYTES,
+  type ConcealedSettings,
+  type PrivateReference,
+  type PrivateValues,
+} from '../model/private-values.js';
+import type { ExplicitSettings } from '../model/settings.js';
+import { containersOf, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { placementOf } from '../placement/placement-of.js';
+
+/** Returns the values of the record's references, as far as they can be read without a temporary container. */
+export async function readPrivateValues(engine: Engine, observed: ObservedEnsemble): Promise<PrivateValues> {
+  const { record } = observed;
+  if (!record) return new Map();
+  const containers = containersOf(observed).map(({ container }) => container.id);
+  return placementOf(engine, record.settings).readPrivateValues(record, containers);
+}
+
+export const readPrivateValuesOf = async (engine: Engine, name: string): Promise<PrivateValues> =>
+  readPrivateValues(engine, await observe(engine, name));
+
+/**
+ * Replaces each secret with a reference. A value that the ensemble already has keeps its reference, so that repeating a
+ * command changes nothing. Rejects with `usage` if the settings have a reference that is not one of this ensemble.
+ */
+export async function concealExplicitSettings(
+  engine: Engine,
+  explicit: ExplicitSettings,
+  observed: ObservedEnsemble,
+): Promise<ConcealedSettings<ExplicitSettings>> {
+  if (!hasPrivateEntries(explicit)) return { settings: explicit, privateValues: new Map() };
+  const current = listReferences(observed.record?.settings ?? {});
+  refuseUnknownReferences(listReferences(explicit), current);
+  const values = await readPrivateValues(engine, observed);
+  return concealSecrets(explicit, ({ name, option }, position) => {
+    const reference = current.filter((candidate) => candidate.name === name)[position];
+    const isUnchanged = reference !== undefined && values.get(reference.id) === option;
+    return isUnchanged ? reference.id : randomBytes(PRIVATE_ID_BYTES).toString('hex');
+  });
+}
+
+function refuseUnknownReferences(references: readonly PrivateReference[], current: readonly PrivateReference[]): void {
+  const unknown = references.filter(({ id, name }) => !current.some((own) => own.id === id && own.name === name));
+  if (unknown.length === 0) return;
+  const names = unknown.map(({ name }) => name).join(', ');
+  throw new ZkdError('usage', `These settings refer to secrets that the ensemble does not have: ${names}`, {
+    suggestions: ['Run the same command with their real values'],
+  });
+}

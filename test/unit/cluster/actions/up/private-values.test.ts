@@ -1,0 +1,155 @@
+/** Secrets in `--set` and `--java-options` take effect, but only the members' private files have them. */
+import { describe, expect, it } from 'vitest';
+import { UP_WITH_STORED_SETTINGS } from '../../../../../src/cluster/actions/up/up.js';
+import { bringUp, inspectEnsemble, readStatus, type ExplicitSettings } from '../../../../../src/cluster/index.js';
+import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
+import { failureOf } from '../../../../support/failure-of.js';
+import { useQuickTime } from '../../../../support/run/quick-time.js';
+import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
+import { killAtEachStep, LONG_STRIDE } from '../../../../support/worlds/kill-at-each-step.js';
+import {
+  createReleasedWorld,
+  listPublicTexts,
+  readEffectiveSecrets,
+  SECRET_SETTINGS,
+  SECRETS,
+} from '../../../../support/worlds/private-values.js';
+
+useFakeHostPorts();
+useQuickTime();
+
+const timeoutMs = 20_000;
+const up = (world: World, explicitSettings: ExplicitSettings = {}) =>
+  world.up({ explicitSettings, timeoutMs, yes: true });
+
+async function createEnsemble(settings: ExplicitSettings = {}): Promise<World> {
+  const world = createWorld();
+  await up(world, { ...SECRET_SETTINGS, ...settings });
+  return world;
+}
+
+async function expectSecretsInEffect(world: World, size: number, expected = SECRETS): Promise<void> {
+  expect(await readEffectiveSecrets(world, 'zk')).toEqual(Array(size).fill(expected));
+}
+
+describe('a secret in the settings', () => {
+  it('takes effect, and is in no label, variable, plan or document', async () => {
+    const world = await createEnsemble({ javaOptions: null });
+    const result = await up(world, SECRET_SETTINGS);
+    await expectSecretsInEffect(world, 3);
+    const documents = [
+      result,
+      await readStatus(world.engine, 'zk', world.zooKeeper.probe),
+      await inspectEnsemble(world.engine, 'zk'),
+    ];
+    expect(JSON.stringify([documents, world.progressLines, await listPublicTexts(world)])).not.toContain('hunter');
+    expect(world.engine.container('zkd-zk-1').spec.labels).toMatchObject({ 'zkd.schema': '8' });
+  });
+
+  it('changes nothing if it is passed again, as a value or as the reference that inspect shows', async () => {
+    const world = await createEnsemble();
+    const { set, javaOptions } = (await inspectEnsemble(world.engine, 'zk')).document.settings;
+    expect((await up(world, SECRET_SETTINGS)).changed).toBe(false);
+    expect((await up(world, { set, javaOptions })).changed).toBe(false);
+    const other = await failureOf(() => world.up({ name: 'other', explicitSettings: { set } }));
+    expect(other.code).toBe('usage');
+  });
+
+  it('survives a resize, a lost member, a restart, and down and up', async () => {
+    const world = await createEnsemble();
+    await up(world, { size: 5 });
+    await world.rm({ members: [1], force: true, volumes: true });
+    await up(world);
+    await world.restart({ timeoutMs });
+    await world.down();
+    await up(world);
+    await expectSecretsInEffect(world, 5);
+  });
+
+  it('survives the replacement of ephemeral members', async () => {
+    const world = await createEnsemble({ ephemeral: true, size: 1 });
+    await world.up({ explicitSettings: { cpus: 1 }, timeoutMs, yes: true, acceptDataLoss: true });
+    await expectSecretsInEffect(world, 1);
+  });
+
+  it('is replaced by a new value, and the old one is discarded', async () => {
+    const world = await createEnsemble();
+    await up(world, { set: { 'ssl.keyStore.password': 'hunter9' } });
+    await expectSecretsInEffect(world, 3, ['hunter9', ...SECRETS.slice(1)]);
+    const files = await world.engine.readFiles('zkd-zk-1', '/conf');
+    expect([...files.values()].join()).not.toContain('hunter1');
+  });
+
+  it('is never lost by a killed change that has saved its record', async () => {
+    const request = { ...UP_WITH_STORED_SETTINGS, name: 'zk', timeoutMs, explicitSettings: SECRET_SETTINGS };
+    const prepare = async (): Promise<World> => {
+      const world = createWorld();
+      await up(world);
+      return world;
+    };
+    const check = async (world: World): Promise<void> => {
+      await up(world);
+      const { javaOptions } = (await inspectEnsemble(world.engine, 'zk')).document.settings;
+      await expectSecretsInEffect(world, 3, javaOptions === null ? [] : SECRETS);
+    };
+    await killAtEachStep(prepare, (context) => bringUp(request, context), check, LONG_STRIDE);
+  });
+
+  it('has to be passed again if no member has it any more', async () => {
+    const world = await createEnsemble({ size: 1 });
+    await world.down();
+    await world.engine.removeVolume('zkd-zk-1-conf');
+    const { code, message } = await failureOf(() => up(world));
+    expect([code, message]).toEqual(['refused', expect.stringContaining('--set ssl.keyStore.password')]);
+    await up(world, SECRET_SETTINGS);
+    await expectSecretsInEffect(world, 1);
+  });
+});
+
+describe('a secret in the labels of zkd 0.5.0', () => {
+  it('causes no change, with or without its flag, and is not shown', async () => {
+    const { world, settings } = await createReleasedWorld();
+    expect((await up(world)).changed).toBe(false);
+    expect((await up(world, settings)).changed).toBe(false);
+    expect(JSON.stringify(await readStatus(world.engine, 'zk', world.zooKeeper.probe))).not.toContain('hunter');
+  });
+
+  it('reaches new members only through their files', async () => {
+    const { world, secrets } = await createReleasedWorld();
+    const { id } = world.engine.container('zkd-zk-1');
+    await up(world, { size: 5 });
+    expect(world.engine.container('zkd-zk-1').id).toBe(id);
+    expect(JSON.stringify(world.engine.container('zkd-zk-4').spec)).not.toContain('hunter');
+    await world.down();
+    await up(world);
+    await expectSecretsInEffect(world, 5, secrets);
+  });
+});
+
+describe('a secret of an ensemble on a swarm', () => {
+  it('is only in secrets, which outlive the services and are removed with the volumes', async () => {
+    const world = createWorld();
+    const host = { unavailableReason: null, isManager: true, labels: {} };
+    world.engine.hosts = ['a', 'b', 'c'].map((name, index) => ({
+      ...host,
+      id: name,
+      name,
+      address: `10.0.0.${index + 1}`,
+      isLocal: index === 0,
+    }));
+    await up(world, { ...SECRET_SETTINGS, swarm: true, size: 1, growable: true });
+    await world.down();
+    await up(world);
+    await up(world, { size: 3 });
+    expect((await up(world, SECRET_SETTINGS)).changed).toBe(false);
+    const { placement, ...spec } = world.engine.container('zkd-zk-3').spec;
+    const files = placement?.files ?? [];
+    expect(JSON.stringify([spec, files.filter(({ isSecret }) => !isSecret)])).not.toContain('hunter');
+    expect(files.find(({ path }) => path === '/zkd/settings')?.content).toContain('ssl.keyStore.password=hunter1');
+    const [, id] = /@\/conf\/zkd-set-(\w+)/.exec(spec.env?.['SERVER_JVMFLAGS'] ?? '') ?? [];
+    const readSecret = () => world.engine.swarm.readSecret(`zkd-zk-set-${id}`, { image: spec.image, folders: [] });
+    expect(await readSecret()).toContain('hunter2');
+    await world.down({ volumes: true, force: true });
+    expect(await readSecret()).toBeUndefined();
+  });
+});
