@@ -180,9 +180,13 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   async #readZooCfg(path: string | undefined): Promise<ExplicitSettings> {
     if (path === undefined) return {};
     const { readZooCfgFile } = await import('../input/zoo-cfg-file.js');
-    const { settings, skipped } = await readZooCfgFile(path);
+    const { settings, skipped, activated } = await readZooCfgFile(path);
     for (const [alternative, keys] of skipped)
       this.output.printWarning(`Skipped ${keys.join(', ')} in ${path}: ${alternative}`);
+    for (const key of activated)
+      this.output.printWarning(
+        `ZooKeeper ignores ${key} in ${path}, but zkd applies it. To keep the old behaviour, remove that line`,
+      );
     return settings;
   }
 

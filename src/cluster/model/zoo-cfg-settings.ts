@@ -2,6 +2,7 @@
 import { InvalidValueError } from '../../errors.js';
 import { findAlternative, isSettingName, parseZooSetting } from './custom-settings.js';
 import { SETTINGS, type ExplicitSettings } from './settings.js';
+import { isJavaProperty } from './server-settings.js';
 
 interface ZooCfgEntry {
   readonly line: number;
@@ -13,6 +14,8 @@ export interface ZooCfgSettings {
   readonly settings: ExplicitSettings;
   /** The keys that zkd manages itself, grouped by what to use instead. */
   readonly skipped: ReadonlyMap<string, readonly string[]>;
+  /** The keys that ZooKeeper ignores in a zoo.cfg, but that take effect as settings of an ensemble. */
+  readonly activated: readonly string[];
 }
 
 /** Reports each invalid entry without its value, which may be a secret. Of two entries for a key, the last one wins. */
@@ -22,6 +25,7 @@ export function toZooCfgSettings(
 ): ZooCfgSettings {
   const set = new Map<string, string>();
   const skipped = new Map<string, readonly string[]>();
+  const activated: string[] = [];
   let tickTimeMs: number | undefined;
   for (const { line, name, value } of new Map(entries.map((entry) => [entry.name, entry])).values()) {
     if (!isSettingName(name)) {
@@ -30,6 +34,8 @@ export function toZooCfgSettings(
       continue;
     }
     const alternative = findAlternative(name);
+    // ZooKeeper puts "zookeeper." before each key that it does not know, so nothing reads the resulting property.
+    if (alternative === undefined && isJavaProperty(name) && value.trim() !== '') activated.push(name);
     try {
       // Other settings count in ticks, so they would change their meaning without this one.
       if (name === 'tickTime') tickTimeMs = SETTINGS.tickTimeMs.parse(value.trim());
@@ -40,5 +46,6 @@ export function toZooCfgSettings(
       report(line, error.message);
     }
   }
-  return { settings: { set: Object.fromEntries(set), ...(tickTimeMs !== undefined && { tickTimeMs }) }, skipped };
+  const settings = { set: Object.fromEntries(set), ...(tickTimeMs !== undefined && { tickTimeMs }) };
+  return { settings, skipped, activated };
 }

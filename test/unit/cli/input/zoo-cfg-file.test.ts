@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseZooCfgFile } from '../../../../src/cli/input/zoo-cfg-file.js';
+import { checkSettings } from '../../../../src/cluster/model/check-settings.js';
+import { hasPrivateEntries } from '../../../../src/cluster/model/private-values.js';
+import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { failureOf } from '../../../support/failure-of.js';
 
@@ -26,8 +29,28 @@ describe('a file for --zoo-cfg', () => {
     expect([...skipped.values()]).toEqual([['dataDir'], ['server.1', 'server.2']]);
   });
 
+  it('names the keys that ZooKeeper ignores in the file, and applies them', () => {
+    const text = 'zookeeper.forceSync=no\njute.maxbuffer=4194304\nsnapCount=5\nzookeeper.skipACL=yes';
+    const { settings, activated } = parseZooCfgFile(text, 'zoo.cfg');
+    expect(activated).toEqual(['zookeeper.forceSync', 'jute.maxbuffer']);
+    expect(settings.set).toEqual({ forceSync: 'no', 'jute.maxbuffer': '4194304', snapCount: '5' });
+  });
+
+  it('may have connection_throttle_tokens, which is no secret', () => {
+    const { settings } = parseZooCfgFile('connection_throttle_tokens=100', 'zoo.cfg');
+    expect([settings.set, hasPrivateEntries(settings)]).toEqual([{ connection_throttle_tokens: '100' }, false]);
+  });
+
+  it("may be Kafka's stock file, also for a secure ensemble", () => {
+    const text = 'dataDir=/tmp/zookeeper\nclientPort=2181\nmaxClientCnxns=0\nadmin.enableServer=false';
+    const check = (file: string) => () =>
+      checkSettings({ ...DEFAULT_SETTINGS, ...parseZooCfgFile(file, 'zookeeper.properties').settings, secure: true });
+    expect(check(text)).not.toThrow();
+    expect(check('admin.enableServer=true')).toThrow('cannot be used with --secure');
+  });
+
   it.each([
-    ['a=1\nssl.keyStore.password=hunter2', 'line 2: Setting "ssl.keyStore.password"'],
+    ['a=1\njavax.net.ssl.keyStorePassword=a hunter2', 'line 2: Setting "javax.net.ssl.keyStorePassword"'],
     ['Server {\n  user_shop="hunter2";\n};', 'line 3'],
     ['Server { a.DigestLoginModule required user_shop="hunter2"; };', 'it is a JAAS file'],
     ['\u0005\u0002\0\0hunter2', 'it is a binary file'],
