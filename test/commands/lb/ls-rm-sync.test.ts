@@ -283,6 +283,22 @@ describe('lb sync --watch', () => {
     send = signalsFromNow();
   });
   const stop = (): void => void setTimeout(() => send('SIGINT'), 20);
+  /**
+   * Returns a step that acts when the watcher first queries HAProxy. Only then has it read the registry, which it does
+   * after it has printed "Watching".
+   */
+  function atFirstPass(act: () => unknown): [RegExp, () => void] {
+    const { engine } = world;
+    const answer = engine.onExec;
+    const waitForQuery = (): void => {
+      engine.onExec = async (container, options) => {
+        engine.onExec = answer;
+        await act();
+        return answer?.(container, options) ?? {};
+      };
+    };
+    return [/Watching/, waitForQuery];
+  }
   /** Blocks all commands in this container until the returned function is called. */
   function blockCommands(name: string): () => void {
     const { engine } = world;
@@ -369,23 +385,16 @@ describe('lb sync --watch', () => {
       swapAddresses('web-1', 'other-1');
       world.engine.emitEvent('other-1', 'start');
     };
-    const { stdout } = await watch([
-      [/Watching/, () => setTimeout(restart, 100)],
-      [/removed/, stop],
-    ]);
+    const { stdout } = await watch([atFirstPass(restart), [/removed/, stop]]);
     expect(stdout).toBe(`zkd-lb-web: removed ${address}\n`);
   });
 
   it('does not hold servers whose containers were stopped, even if no others are left', async () => {
     const { stdout } = await watch([
-      [
-        /Watching/,
-        async () => {
-          await new Promise((resolve) => setTimeout(resolve, 100));
-          for (const name of ['web-1', 'web-2']) await world.engine.stopContainer(name, { timeoutMs: 0 });
-          world.forget('web');
-        },
-      ],
+      atFirstPass(async () => {
+        for (const name of ['web-1', 'web-2']) await world.engine.stopContainer(name, { timeoutMs: 0 });
+        world.forget('web');
+      }),
       [/removed/, stop],
     ]);
     expect(stdout).not.toContain('held');
@@ -394,8 +403,8 @@ describe('lb sync --watch', () => {
 
   it('removes a held server as soon as its container gets its stop signal', async () => {
     const { stdout } = await watch([
-      [/Watching/, () => setTimeout(() => world.forget('web'), 100)],
-      [/held/, () => setTimeout(() => world.engine.emitEvent('web-1', 'kill', { signal: '15' }), 100)],
+      atFirstPass(() => world.forget('web')),
+      [/held/, () => world.engine.emitEvent('web-1', 'kill', { signal: '15' })],
       [/removed/, stop],
     ]);
     expect(stdout).toContain(`zkd-lb-web: removed ${await server('web-1')}`);
@@ -403,10 +412,7 @@ describe('lb sync --watch', () => {
   });
 
   it('holds servers whose records disappear while their containers run, and reports that once', async () => {
-    const { stdout } = await watch([
-      [/Watching/, () => setTimeout(() => world.forget('web'), 100)],
-      [/held/, () => setTimeout(stop, 100)],
-    ]);
+    const { stdout } = await watch([atFirstPass(() => world.forget('web')), [/held/, () => setTimeout(stop, 100)]]);
     expect(stdout).toMatch(/^zkd-lb-web: held .*:80, .*:80\n$/);
     expect(world.servers()).toHaveLength(2);
   });
