@@ -5,19 +5,31 @@ import type { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 import { ignoreError } from './runtime/ignore-error.js';
 
+/** A repeated kill is only a precaution, so it can wait for a busy engine to show whether the run is over. */
+const REPEAT_CHECK_TIMEOUT_MS = 5000;
+
 /**
  * Returns the functions that stop and kill the container. It connects to the engine in advance, because there is no
  * time to connect when the container has to be killed.
  */
 export async function createContainerTarget(
-  { id, engine: options }: WatchedTarget & { readonly kind: 'container' },
+  { id, term, engine: options }: WatchedTarget & { readonly kind: 'container' },
   tree: ProcessTree,
 ) {
-  const [engine, { killLeaderWork }] = await Promise.all([openEngine(options), loadContainerWork()]);
+  const [engine, { isRunOver, killLeaderWork }] = await Promise.all([openEngine(options), loadContainerWork()]);
+  let isOver = false;
+  let wasKilled = false;
   return {
     end(graceMs: number): void {
       engine.stopContainer(id, { timeoutMs: graceMs }).catch(ignoreError('The container is killed at the deadline'));
     },
-    kill: () => killLeaderWork(engine, id, tree),
+    /** Unless the kill is overdue, no other leader can have started the container, and there is no time to check. */
+    async kill(isOverdue: boolean): Promise<void> {
+      const timeoutMs = wasKilled ? REPEAT_CHECK_TIMEOUT_MS : undefined;
+      if (isOverdue && !isOver) isOver = await isRunOver(engine, id, term, timeoutMs);
+      wasKilled = true;
+      if (isOver) tree.kill();
+      else await killLeaderWork(engine, id, tree);
+    },
   };
 }

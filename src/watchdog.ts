@@ -26,13 +26,16 @@ const MAX_CHECK_INTERVAL_MS = 200;
 const POLL_INTERVAL_MS = 1000;
 /** How long to keep trying to kill the processes after zkd has exited, if they cannot be listed. */
 const KILL_RETRY_TIMEOUT_MS = 30_000;
+/** A kill that comes this long after it was due is a repetition, or follows a pause of the watchdog. */
+const OVERDUE_MS = 200;
 /** How long the removal of an ensemble may take. An engine that does not respond must not keep the watchdog alive. */
 const REMOVAL_TIMEOUT_MS = 120_000;
 
 interface Target {
   /** Asks the target to exit within the grace period. */
   end(graceMs: number): void;
-  kill(): Promise<void>;
+  /** `isOverdue` means that the lock may have had another holder for a while. */
+  kill(isOverdue: boolean): Promise<void>;
 }
 
 function report(message: WatchdogReport): void {
@@ -176,7 +179,7 @@ class Watchdog {
     if (action !== 'run') this.#requestStop(action === 'kill' ? 0 : rules.graceMs);
     if (this.#killAtMs !== undefined && performance.now() >= this.#killAtMs) {
       const retryUntilMs = this.#killAtMs + KILL_RETRY_TIMEOUT_MS;
-      await this.#target.kill();
+      await this.#target.kill(this.#timeToKillMs() < -OVERDUE_MS);
       const isDone = this.#tree.listError === null || performance.now() >= retryUntilMs;
       if (this.#hasParentExited && isDone) await this.#exit();
     } else {

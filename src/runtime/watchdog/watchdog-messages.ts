@@ -16,9 +16,15 @@ export type WatchedTarget =
   | { readonly kind: 'process'; readonly hasOwnGroup: boolean; readonly mark: string }
   /**
    * A container on the engine that `engine` selects. Local processes that carry `mark` in their environment are stopped
-   * together with it.
+   * together with it. `term` is the name of the volume that records the leader's term.
    */
-  | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
+  | {
+      readonly kind: 'container';
+      readonly id: string;
+      readonly term: string;
+      readonly engine: EngineOptions;
+      readonly mark: string;
+    };
 
 /** A temporary ensemble on the engine that `engine` selects. */
 export interface WatchedEnsemble {

@@ -1,5 +1,6 @@
 /** Failover of a container between two engines. For rejected containers, see test/commands/leader/run.test.ts. */
 // @module-tag root
+import { writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
@@ -62,7 +63,7 @@ const queued = (count: number) =>
 /** Waits for the term with this number, expects it on the engine `id`, and returns its start time. */
 async function term(number: number, id: string): Promise<number> {
   const found = await retryUntil(async () => (await log.terms())[number - 1], { timeoutMs: 60_000, intervalMs: 20 });
-  expect(found?.id, `term ${number}\n${stderr}`).toMatch(new RegExp(`^${id}-`));
+  expect(found?.id ?? '', `term ${number}\n${stderr}`).toMatch(new RegExp(`^${id}-`));
   return found?.firstMs ?? 0;
 }
 
@@ -92,4 +93,27 @@ it('a container moves to the other engine in time if its zkd or its engine fails
   const terms = await log.terms();
   expect(terms).toHaveLength(4);
   expectNoOverlap(terms);
+});
+
+it('a suspended leader leaves a shared container alone once the next leader has started it', async () => {
+  await queued(0);
+  const earlierTerms = (await log.terms()).length;
+  // A candidate joins the election only while the container is not running, so the first one waits for the second.
+  const gate = `${log.file}.gate`;
+  const first = await candidate(1, '--on-elected', `until [ -e ${gate} ]; do sleep 0.1; done`);
+  const second = await candidate(2);
+  await writeFile(gate, '');
+  await term(earlierTerms + 1, 'here');
+  first.zkd.kill('SIGSTOP');
+  await queued(1);
+  await term(earlierTerms + 2, 'here');
+  const waitMessage = 'waiting until it stops';
+  stderr = '';
+  first.zkd.kill('SIGCONT');
+  await expect.poll(() => stderr, { timeout: 30_000 }).toContain(waitMessage);
+  expect(stderr).not.toContain('exited with code');
+  expect(await log.terms()).toHaveLength(earlierTerms + 2);
+  first.zkd.kill('SIGTERM');
+  second.zkd.kill('SIGTERM');
+  await Promise.all([first.zkd, second.zkd]);
 });

@@ -4,7 +4,7 @@ import { hasCode, messageOf, ZkdError } from '../../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../../runtime/process/container-processes.js';
 import { isShutdownSignal } from '../../../runtime/process/forward-signals.js';
 import type { ProcessTree } from '../../../runtime/process/process-tree.js';
-import { findAbandoned, recordTerm, type ElectionContext } from './term-record.js';
+import { createTermName, findAbandoned, hasRunEnded, recordTerm, type ElectionContext } from './term-record.js';
 import type { ChildExit } from '../../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../../runtime/watchdog/watchdog-messages.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
@@ -104,15 +104,17 @@ async function killAbandoned(election: ElectionContext, warn: ContainerRequest['
 
 export function createContainerWork(request: ContainerRequest): GuardedWork {
   const { engine, container, engineOptions, tree, warn } = request;
-  let recordVolume: string | undefined;
+  const term = createTermName();
+  let isRecorded = false;
   return {
-    target: { kind: 'container', id: container.id, engine: engineOptions, mark: tree.mark },
+    target: { kind: 'container', id: container.id, term, engine: engineOptions, mark: tree.mark },
     tree,
     async prepare(session, acquired) {
       const election = { engine, session: async () => session, path: acquired.path, container: container.id };
       await killAbandoned(election, warn);
       try {
-        recordVolume = await recordTerm(election, acquired);
+        await recordTerm(election, term, acquired);
+        isRecorded = true;
       } catch (error) {
         warn(
           `Cannot record this leadership term, so the next leader cannot stop "${container.name}" if zkd and its watchdog are both killed: ${messageOf(error)}`,
@@ -122,7 +124,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
     async cleanUp() {
       const remove = async (): Promise<void> => {
         const current = await engine.findContainer(container.id);
-        if (recordVolume && !(current && isUp(current))) await engine.removeVolume(recordVolume);
+        if (isRecorded && !(current && isUp(current))) await engine.removeVolume(term);
       };
       await waitAtMost(ENGINE_WAIT_MS, remove().catch(ignoreError('The next leader removes the record of this term')));
     },
@@ -139,7 +141,7 @@ export function createContainerWork(request: ContainerRequest): GuardedWork {
         if (!hasCode(error, 'engine-unavailable')) throw error;
         return failedToStart(messageOf(error));
       }
-      return trackContainer(request, waitForExitCode(events, container.id), finished);
+      return trackContainer(request, term, waitForExitCode(events, container.id), finished);
     },
   };
 }
@@ -160,6 +162,7 @@ const failedToStart = (startError: string): StartedWork => ({
  */
 function trackContainer(
   { engine, container, tree }: ContainerRequest,
+  term: string,
   reportedExitCode: Promise<number | undefined>,
   finished: AbortController,
 ): StartedWork {
@@ -172,17 +175,32 @@ function trackContainer(
     finished.abort();
     return { exitCode: exitCode ?? UNKNOWN_EXIT_CODE, startError: null };
   };
+  let hasExited = false;
+  void reportedExitCode.then((exitCode) => {
+    hasExited = exitCode !== undefined;
+  }, ignoreError('The records of the terms also show whether the run is over'));
+  const isOver = async (): Promise<boolean> => {
+    const isRecordedAsOver = !hasExited && (await isRunOver(engine, id, term));
+    // After a pause of this process, the event of the exit is read during that query.
+    return isRecordedAsOver || hasExited;
+  };
+  const sendSignal = async (name: NodeJS.Signals): Promise<void> => {
+    if (await isOver()) return;
+    await (isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3)));
+  };
   return {
     pid: undefined,
     end: waitForExit(),
     // The engine stops the container with the container's own stop signal and timeout; the lock stays held meanwhile.
     // If the lock is lost, the watchdog kills the container sooner.
     signal(name) {
-      const request = isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3));
-      request.catch(ignoreError('The end of the container is awaited separately'));
+      sendSignal(name).catch(ignoreError('The end of the container is awaited separately'));
       return true;
     },
-    kill: () => killLeaderWork(engine, id, tree),
+    async kill() {
+      if (await isOver()) tree.kill();
+      else await killLeaderWork(engine, id, tree);
+    },
     otherUserProcesses: () => [],
     leavesProcesses: () => false,
   };
@@ -220,6 +238,20 @@ async function waitForProcessesToExit(engine: Engine, id: string, signal: AbortS
     await pause(POLL_INTERVAL_MS, signal);
   }
   return undefined;
+}
+
+/**
+ * Whether a term must leave its container alone, because the run that it started is over. False if the engine does not
+ * show that in time: it is better to stop the next leader's container than to let two leaders run.
+ */
+export async function isRunOver(
+  engine: Engine,
+  id: string,
+  term: string,
+  timeoutMs = ENGINE_WAIT_MS,
+): Promise<boolean> {
+  const hasEnded = hasRunEnded(engine, id, term).catch(ignoreError('The container counts as that of this term'));
+  return (await waitAtMost(timeoutMs, hasEnded)) === true;
 }
 
 /** Kills the leader's container and the processes that were started under the same lock. */

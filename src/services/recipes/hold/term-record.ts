@@ -53,8 +53,10 @@ async function readElectionId({ session, path }: ElectionContext): Promise<strin
   return stat ? `${stat.czxid} ${stat.ctime}` : '';
 }
 
-/** Records the term, and returns the name of the volume. Call it before the container is started. */
-export async function recordTerm(context: ElectionContext, { node }: AcquiredLock): Promise<string> {
+export const createTermName = (): string => `zkd.term.${randomUUID()}`;
+
+/** Records the term in a volume with this name. Call it before the container is started. */
+export async function recordTerm(context: ElectionContext, name: string, { node }: AcquiredLock): Promise<void> {
   const { engine, path, container } = context;
   const [election, leaderContainer, ownContainer] = await Promise.all([
     readElectionId(context),
@@ -73,10 +75,22 @@ export async function recordTerm(context: ElectionContext, { node }: AcquiredLoc
     pid: String(process.pid),
     'pid-start': readOwnStartTime() ?? '',
   };
-  const name = `zkd.term.${randomUUID()}`;
   const labels = Object.entries<string>({ ...term }).map(([key, value]) => [`${TERM_LABEL}.${key}`, value] as const);
   await engine.createVolume(name, { [TERM_LABEL]: FORMAT_VERSION, ...Object.fromEntries(labels) });
-  return name;
+}
+
+/**
+ * Whether the records show that the container has exited since this term started it. Several candidates may share a
+ * container, so it may be running for another leader by now.
+ */
+export async function hasRunEnded(engine: Engine, container: string, term: string): Promise<boolean> {
+  const [volumes, current] = await Promise.all([
+    engine.listVolumes({ labels: { [TERM_LABEL]: FORMAT_VERSION, [`${TERM_LABEL}.container`]: container } }),
+    engine.findContainer(container),
+  ]);
+  const ofCurrentRun = volumes.filter(({ labels }) => labels[`${TERM_LABEL}.after`] === (current?.finishedAt ?? ''));
+  // The term's own record is missing if the next leader has removed it, or if it could not be written.
+  return volumes.length > 0 && ofCurrentRun.every(({ name }) => name !== term);
 }
 
 /** Returns the containers that an earlier term has left running, and removes the records of finished terms. */
