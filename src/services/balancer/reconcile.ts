@@ -3,7 +3,7 @@
  * event, and every thirty seconds. A failing or slow balancer does not affect the others. If the engine or the ensemble
  * is unavailable, it waits and retries.
  */
-import type { Engine } from '../../engine/index.js';
+import { guardChanges, type Engine } from '../../engine/index.js';
 import { hasReason, messageOf } from '../../errors.js';
 import {
   ContainerObserver,
@@ -18,6 +18,7 @@ import {
 } from '../registry/index.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { ReconcileLoop, RESYNC_MS } from '../../runtime/async/reconcile-loop.js';
+import { PauseDetector } from '../../runtime/process/pause-detector.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';
 import { follows } from './model/settings.js';
@@ -91,6 +92,7 @@ class Reconciler {
   readonly #nextPassAtMs = new Map<string, number>();
   #lastPassAtMs = 0;
   readonly #loop = new ReconcileLoop();
+  readonly #pauses: PauseDetector;
 
   constructor(request: ReconcileRequest) {
     this.#request = request;
@@ -107,6 +109,7 @@ class Reconciler {
       if (isBalancer || hasTakenAddress || (this.#isHolding() && !this.#observer.isUp(id))) this.#loop.wake();
     };
     this.#observer = new ContainerObserver(request.engine, { onChange, stopGraceMs: STOP_GRACE_MS });
+    this.#pauses = new PauseDetector(request.windowMs / 2, () => this.#discardViews());
   }
 
   async run(): Promise<void> {
@@ -118,6 +121,7 @@ class Reconciler {
     });
     const nextPassAtMs = (): number => Math.min(this.#lastPassAtMs + RESYNC_MS, ...this.#nextPassAtMs.values());
     await this.#loop.run({ pass: () => this.#pass(), nextPassAtMs }, signal);
+    this.#pauses.stop();
     for (const { controller } of this.#roots.values()) controller.abort();
     // Wait for changes that are still being applied in a container.
     await Promise.all([events, ...[...this.#roots.values()].map(({ done }) => done)]);
@@ -169,19 +173,20 @@ class Reconciler {
   async #reconcile(balancer: Balancer): Promise<number> {
     const { name, container, creation } = balancer;
     const { engine, windowMs, log, signal } = this.#request;
-    const view = this.#roots.get(creation.registry.root)?.view;
+    const watched = this.#roots.get(creation.registry.root);
+    const view = watched?.view;
     const wasUnresponsive = this.#unresponsive.delete(name);
     try {
       if (container.state === 'exited') await startAfterBoot(engine, container.id);
       // An event will trigger a pass when the container starts.
-      if (!view || container.state !== 'running') return Infinity;
+      if (!watched || !view || container.state !== 'running') return Infinity;
       const instances = findServiceInstances(view, creation.registry.root, creation.service);
       if (!instances)
         throw new Error(
           `no permission to read the instances of "${creation.service}", so the servers are left unchanged`,
         );
       const ended = this.#listStoppedServers();
-      const synced = await syncBalancer(engine, {
+      const synced = await syncBalancer(this.#bindToView(watched), {
         name,
         containerId: container.id,
         network: creation.network,
@@ -196,6 +201,8 @@ class Reconciler {
       if (synced.how !== 'unchanged' || this.#isNewlyHeld(name, synced)) log.synced(balancer, synced);
       return synced.againAtMs ?? Infinity;
     } catch (error) {
+      // The next view starts another pass.
+      if (watched?.controller.signal.aborted) return Infinity;
       // A container that is just being stopped or replaced is not an error.
       const isStopping = hasReason(error, 'not-running', 'no-such-container');
       // HAProxy exits before the engine reports that, so only a second missing response is an error.
@@ -204,6 +211,23 @@ class Reconciler {
       if (!signal.aborted && !isStopping && !mayBeStopping) this.#reportFailure(name, error);
       return this.#nextRetryAtMs(name);
     }
+  }
+
+  /** Returns an engine that makes changes only as long as the root's view has not been discarded. */
+  #bindToView({ controller }: WatchedRoot): Engine {
+    return guardChanges(this.#request.engine, () => {
+      this.#pauses.check();
+      controller.signal.throwIfAborted();
+    });
+  }
+
+  /**
+   * Reads the registry again after this process was suspended. Its sessions may have expired unnoticed, and another
+   * process may have given the balancers newer servers.
+   */
+  #discardViews(): void {
+    this.#followRoots(new Set());
+    this.#loop.wake();
   }
 
   #nextRetryAtMs(name: string): number {

@@ -1,5 +1,5 @@
 /** Updates the balancers of an engine once. */
-import type { Engine } from '../../engine/index.js';
+import { guardChanges, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import {
   findRegistryId,
@@ -63,8 +63,10 @@ export function planSyncAll(
   balancers: readonly Balancer[],
   only?: SyncRequest['only'],
 ): ChangePlan<SyncedBalancer[]> {
+  // If this process is suspended until its session expires, the instances that it has read are outdated.
+  const guarded = guardChanges(engine, () => session.sync('/'));
   const update = async (request: SyncRequest): Promise<SyncOutcome> => {
-    const synced = await syncBalancer(engine, { ...request, only });
+    const synced = await syncBalancer(guarded, { ...request, only });
     // Wait for the health checks of new servers, because the caller may send requests next.
     if (synced.added.length > 0) await readStateAfterChecks(engine, request.containerId);
     return synced;
