@@ -101,7 +101,16 @@ type DataReason =
   | 'no-key';
 type TreeReason = 'no-quota' | 'nested-quota' | 'invalid-quota' | 'invalid-folder';
 type DeliveryReason = 'gone' | 'no-agent' | 'unwell';
-type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
+/** A command has stopped, because it may no longer hold the lease for its changes. */
+type LeaseReason = 'lease-lost';
+type ModuleReason =
+  | LeaseReason
+  | EnsembleReason
+  | BalancerReason
+  | RecipeReason
+  | LossReason
+  | DataReason
+  | DeliveryReason;
 
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';

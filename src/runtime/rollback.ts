@@ -36,8 +36,10 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
     } catch (failure) {
       // Somebody else has removed the container, so there is nothing to restore.
       if (hasReason(failure, 'no-such-container')) continue;
+      // The work and its rollback were stopped for the same reason.
+      if (failure === error && hasReason(error, 'lease-lost')) continue;
       failures.push({ step: rollback.description, error: messageOf(failure) });
-      suggestions.push(...(rollback.suggestions ?? []));
+      suggestions.push(...suggestRemedies(rollback, failure));
     }
   }
   if (failures.length === 0) return error;
@@ -48,6 +50,11 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
     suggestions: uniqueSuggestions([...suggestions, ...original.suggestions]),
     details: { ...original.details, failedRollbacks: [...failedRollbacksOf(original), ...failures] },
   });
+}
+
+/** Returns what to do after a failed rollback. Without the lease, a manual one could undo its next holder's work. */
+function suggestRemedies({ suggestions = [] }: Rollback, failure: unknown): readonly Suggestion[] {
+  return failure instanceof ZkdError && hasReason(failure, 'lease-lost') ? failure.suggestions : suggestions;
 }
 
 /** Runs `work`. If it fails, runs the rollbacks and rethrows the error. */

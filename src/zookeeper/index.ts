@@ -75,6 +75,7 @@ export {
   transactionSize,
 } from './session/request-checks.js';
 export { withManagedFipsAdvice } from './sasl-problems.js';
+export { sendProof } from './session-proof.js';
 export { sequenceExhaustedError } from './sequence-exhausted.js';
 export {
   compareSequence,

@@ -27,6 +27,7 @@ import {
   type FailedDeliveryRollback,
   type DeliverySpec,
   type ReconcileRequest,
+  type Turn,
 } from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
@@ -138,16 +139,17 @@ Containers are updated one at a time, and each must be healthy again before the 
           onMissing: (error) => this.output.printWarning(messageOf(error)),
         });
       let plan = await makePlan();
-      const deliver = async (hasWaited: boolean): Promise<DeliveryOutcome[]> => {
-        if (hasWaited) plan = await makePlan();
+      const deliver = async (turn: Turn): Promise<DeliveryOutcome[]> => {
+        // Until the lease was acquired, another process could deliver newer content.
+        if (selector.kind === 'service') plan = await makePlan();
         signal.throwIfAborted();
-        const delivering = new GuardedDelivery().deliver(session, engine, plan);
+        const delivering = new GuardedDelivery().deliver(session, turn.engine, plan);
         this.#delivering = delivering;
         return delivering;
       };
       const onWait = (holder: string): void => this.#printWait(holder);
       const apply = (): Promise<DeliveryOutcome[]> =>
-        new DeliveryLease(request).run({ session, engine: plan.engine, signal, onWait }, deliver);
+        new DeliveryLease(request, engine).run({ session, engine: plan.engine, signal, onWait }, deliver);
       const preview = (): Promise<DeliveryOutcome[]> => previewDelivery(session, engine, plan);
       const results = await this.execute({ preview, apply });
       return { version: plan.content.version, outcomes: results };

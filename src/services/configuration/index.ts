@@ -8,7 +8,7 @@ export { planDelivery, type DeliverySpec } from './delivery/plan-delivery.js';
 export type { DeliveryOutcome, DeliveryRules } from './delivery/container-rollout.js';
 export { previewDelivery } from './delivery/deliver.js';
 export type { DeliveryRequest } from './delivery/container-rollout.js';
-export { DeliveryLease } from './delivery/delivery-lease.js';
+export { DeliveryLease, type Turn } from './delivery/delivery-lease.js';
 export { GuardedDelivery } from './delivery/guarded-delivery.js';
 export { keysSource, templateSource, type DeliverySource } from './delivery/delivery-source.js';
 export {

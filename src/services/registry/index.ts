@@ -71,7 +71,15 @@ export {
   type RunRequest,
   type DesiredApp,
 } from './run/run-plan.js';
-export { acquireLease, releaseLease, findLeaseHolder, agentLeasePath } from './agent/leader-lease.js';
+export {
+  acquireLease,
+  releaseLease,
+  findLeaseHolder,
+  agentLeasePath,
+  isNextLease,
+  type LeaderLease,
+} from './agent/leader-lease.js';
+export { bindToLease } from './agent/leased-engine.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
 export { fullNetworkName } from './records/compose.js';
 export { describeSuccessor } from './run/successor.js';

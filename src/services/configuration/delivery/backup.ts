@@ -5,6 +5,7 @@
  */
 import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { versionOf } from './delivery-source.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
@@ -94,6 +95,7 @@ export async function removeFilesInContainer(
   try {
     return (await engine.exec(containerId, { command: ['rm', '-f', ...paths], user: '0' })).exitCode === 0;
   } catch (error) {
+    if (hasReason(error, 'lease-lost')) throw error;
     logIgnoredError('The caller handles files that could not be removed', error);
     return false;
   }

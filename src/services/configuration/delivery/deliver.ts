@@ -4,7 +4,7 @@
  * the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
  */
 import type { Engine } from '../../../engine/index.js';
-import { ZkdError } from '../../../errors.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { examine, rejectionOf, type Examination } from './canary.js';
 import {
@@ -172,7 +172,8 @@ class Rollout {
     replica.progress = hasFailed ? 'failed' : 'done';
     if (isChecked && !replica.hasContent && hasFile(replica.outcome)) this.#isVerified = true;
     if (!replica.isOutOfService && replica.outcome.outcome === 'delivered') this.#hasProgressed = true;
-    if (hasFailed && rejection) {
+    // A process that has lost its lease may have seen the effects of another delivery, or a timeout of its own pause.
+    if (hasFailed && rejection && !hasReason(replica.outcome.error, 'lease-lost')) {
       this.#isRejected = true;
       await onRejected?.(rejection);
     }

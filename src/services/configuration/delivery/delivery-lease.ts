@@ -2,9 +2,10 @@
  * Lets only one process at a time deliver a file to a service. Otherwise each would try a new version in its own
  * containers, and together they would exceed `--max-unavailable`.
  */
+import type { Engine } from '../../../engine/index.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { joinPath, nodeName, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { acquireLease, releaseLease } from '../../registry/index.js';
+import { acquireLease, bindToLease, isNextLease, releaseLease, type LeaderLease } from '../../registry/index.js';
 import type { DeliveryRequest } from './container-rollout.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { rejectionPath } from './rejections.js';
@@ -17,19 +18,30 @@ interface LeaseContext extends Pick<DeliveryRequest, 'engine' | 'signal'> {
   readonly onWait: (holder: string) => void;
 }
 
+export interface Turn {
+  /** The engine for the delivery. It changes containers only while this process holds the lease. */
+  readonly engine: Engine;
+  /** Whether this turn directly follows this process's last one. If not, another may have delivered newer content. */
+  readonly isConsecutive: boolean;
+}
+
 export class DeliveryLease {
   /** Whether this process may still be in the queue, because ZooKeeper was unavailable. */
   isUnreleased = false;
+  #lastSession: ZooKeeperSession | undefined;
+  #lastLease: LeaderLease | undefined;
 
-  constructor(private readonly spec: DeliverySpec) {}
+  constructor(
+    private readonly spec: DeliverySpec,
+    private readonly engine: Engine,
+  ) {}
 
   /** Runs `work` once no other process is delivering the file. Containers that were selected by name need no lease. */
-  async run<T>(
-    { session, engine, signal, onWait }: LeaseContext,
-    work: (hasWaited: boolean) => Promise<T>,
-  ): Promise<T> {
+  async run<T>({ session, engine, signal, onWait }: LeaseContext, work: (turn: Turn) => Promise<T>): Promise<T> {
     const { selector, roots } = this.spec;
-    if (selector.kind !== 'service') return work(false);
+    const isSameSession = session === this.#lastSession;
+    this.#lastSession = session;
+    if (selector.kind !== 'service') return work({ engine: this.engine, isConsecutive: isSameSession });
     const file = rejectionPath({ ...selector, container: '', engine, registry: roots.registry });
     const base = joinPath(LEASES_PATH, nodeName(file));
     const release = async (): Promise<void> => {
@@ -38,13 +50,11 @@ export class DeliveryLease {
     };
     if (this.isUnreleased) await release();
     this.isUnreleased = true;
-    let hasWaited = false;
     try {
-      await acquireLease(session, base, signal, (holder) => {
-        hasWaited = true;
-        onWait(holder);
-      });
-      return await work(hasWaited);
+      const lease = await acquireLease(session, base, signal, onWait);
+      const isConsecutive = this.#lastLease !== undefined && isNextLease(this.#lastLease, lease);
+      this.#lastLease = lease;
+      return await work({ engine: bindToLease(this.engine, session, lease), isConsecutive });
     } finally {
       await release().catch(ignoreError('The lease ends with the session, or before the next delivery'));
     }

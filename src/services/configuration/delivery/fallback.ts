@@ -26,7 +26,6 @@ interface FallbackResult {
 }
 
 export class Fallback {
-  readonly #engine: Engine;
   #lastGood: RenderedContent | undefined;
   /** When this process last completed a delivery (ISO 8601, UTC). */
   #completedAt = '';
@@ -35,10 +34,6 @@ export class Fallback {
   readonly #failed = new Set<string>();
   /** The ids of containers that became unhealthy with the file that they got from here. */
   readonly #rejectedBy = new Set<string | undefined>();
-
-  constructor(engine: Engine) {
-    this.#engine = engine;
-  }
 
   /** Takes note of a delivery of the newest content. */
   record({ content, isSecret }: DeliveryRequest, outcomes: readonly DeliveryOutcome[]): void {
@@ -52,9 +47,11 @@ export class Fallback {
   }
 
   /** Delivers a good file to each target of the request that needs one. */
-  async deliver(session: ZooKeeperSession, request: DeliveryRequest): Promise<FallbackResult> {
+  async deliver(session: ZooKeeperSession, engine: Engine, request: DeliveryRequest): Promise<FallbackResult> {
     const { content: newest } = request;
-    const states = await Promise.all(request.targets.map((target) => this.#readState(session, request, target)));
+    const states = await Promise.all(
+      request.targets.map((target) => this.#readState(session, engine, request, target)),
+    );
     const accepting = states.filter(({ applied }) => applied?.version === newest.version);
     const others = states.filter((state) => !accepting.includes(state));
     if (!this.#lastGood || haveMovedOn(others, this.#completedAt))
@@ -62,14 +59,16 @@ export class Fallback {
     const lastGood = this.#lastGood;
     const isNewestGood = lastGood?.version === newest.version;
     // A container that was healthy with the newest content keeps it, and so does its replacement.
-    const outcomes = await this.#supply(session, request, accepting);
+    const outcomes = await this.#supply(session, engine, request, accepting);
     if (lastGood) {
       const onContainer = (outcome: DeliveryOutcome): void => {
         const warning = hasFile(outcome) && !isNewestGood ? PREVIOUS_FILE_WARNING : null;
         request.onContainer?.({ ...outcome, warning: outcome.warning ?? warning });
       };
       const isSecret = request.isSecret || this.#wasSecret;
-      outcomes.push(...(await this.#supply(session, { ...request, content: lastGood, isSecret, onContainer }, others)));
+      outcomes.push(
+        ...(await this.#supply(session, engine, { ...request, content: lastGood, isSecret, onContainer }, others)),
+      );
     }
     const withoutFile = lastGood ? [] : others.filter(({ bytes }) => !bytes).map(({ target }) => target.container);
     return { hasFailed: !outcomes.every(hasFile), withoutFile };
@@ -78,6 +77,7 @@ export class Fallback {
   /** Skips the containers that have the content, because a user may be trying the rejected one there again. */
   async #supply(
     session: ZooKeeperSession,
+    engine: Engine,
     request: DeliveryRequest,
     states: readonly TargetState[],
   ): Promise<DeliveryOutcome[]> {
@@ -91,7 +91,7 @@ export class Fallback {
     for (const { containerId, applied, bytes } of selected) {
       if (containerId && applied && bytes) request.appliedVersions?.set(containerId, applied.version);
     }
-    const outcomes = await deliver(session, this.#engine, {
+    const outcomes = await deliver(session, engine, {
       ...request,
       targets: selected.map(({ target }) => target),
       isKnownGood: true,
@@ -104,12 +104,17 @@ export class Fallback {
     return outcomes;
   }
 
-  async #readState(session: ZooKeeperSession, { engine }: DeliveryRequest, target: Target): Promise<TargetState> {
-    const record = await readRecord(session, recordPath({ ...target, engine }));
-    const container = await this.#engine.findContainer(target.container);
+  async #readState(
+    session: ZooKeeperSession,
+    engine: Engine,
+    request: DeliveryRequest,
+    target: Target,
+  ): Promise<TargetState> {
+    const record = await readRecord(session, recordPath({ ...target, engine: request.engine }));
+    const container = await engine.findContainer(target.container);
     const applied = record?.applied ?? undefined;
     const hasReceived = container !== undefined && container.id === applied?.containerId;
-    const bytes = hasReceived ? await this.#engine.readFile(container.id, target.path) : undefined;
+    const bytes = hasReceived ? await engine.readFile(container.id, target.path) : undefined;
     return { target, containerId: container?.id, applied, bytes };
   }
 }

@@ -24,7 +24,7 @@ import {
   type FileWithBackup,
 } from './backup.js';
 import type { RestartDrain } from './restart-drain.js';
-import { restoreOldFiles, rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
+import { restoreAfterExit, rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
 import type { Rejection } from './rejections.js';
 
 export interface ContainerDelivery {
@@ -231,11 +231,10 @@ async function replaceFiles(
 ): Promise<string | undefined> {
   const { paths, content, after, timeoutMs, isSecret, signal } = delivery;
   const { id: containerId } = container;
-  const replacement: FileReplacement = { containerId, found, version: versionOf(content) };
-  const backups =
-    areFilesCurrent || after.kind === 'nothing'
-      ? []
-      : found.map((file) => createBackupEntry(file, replacement.version));
+  const version = versionOf(content);
+  const hasBackups = !areFilesCurrent && after.kind !== 'nothing';
+  const replacement: FileReplacement = { containerId, found, version, hasBackups };
+  const backups = hasBackups ? found.map((file) => createBackupEntry(file, version)) : [];
   if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replacement);
   const waitUntilServing = async (): Promise<void> => {
     if (after.kind !== 'nothing' && (isUnfinished || delivery.isCanary || !delivery.isOutOfService))
@@ -256,7 +255,7 @@ async function replaceFiles(
     else await waitUntilServing();
   } catch (error) {
     // The next container may reject the file, so a stopped one must not start with it. Its backup stays in any case.
-    if (delivery.isUnverified && hasReason(error, 'not-running')) await restoreOldFiles(engine, replacement);
+    if (delivery.isUnverified && hasReason(error, 'not-running')) await restoreAfterExit(engine, replacement);
     if (!shouldRollBack(error, signal)) throw error;
     if (hasReason(error, 'unwell')) {
       isNotified = true;
@@ -273,13 +272,14 @@ async function replaceFiles(
     const { summary, details } = await rollBack(engine, replacement, isNotified ? after : undefined);
     throw new ZkdError('failure', `${messageOf(error)}; ${summary}`, { cause: error, details });
   }
-  if (isUnfinished || backups.length > 0) await removeBackups(engine, containerId, paths);
+  if (isUnfinished || hasBackups) await removeBackups(engine, containerId, paths);
   return warning;
 }
 
 /** Whether the error may have been caused by the new file. False for an outage, a missing container, or an abort. */
 function shouldRollBack(error: unknown, signal: AbortSignal): boolean {
-  if (hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'unreachable') || isGone(error)) return false;
+  if (hasCode(error, 'zookeeper-unavailable') || hasReason(error, 'unreachable', 'lease-lost') || isGone(error))
+    return false;
   // After an abort, a failure with another cause is still rolled back.
   const isAbort = signal.aborted && error === signal.reason;
   return !isAbort;
@@ -310,7 +310,7 @@ export async function writeOrRestore(
   try {
     await engine.writeFiles(replacement.containerId, files);
   } catch (error) {
-    if (isGone(error) || hasReason(error, 'unreachable')) throw error;
+    if (isGone(error) || hasReason(error, 'unreachable', 'lease-lost')) throw error;
     const message = messageOf(error);
     const reason = WRITE_FAILURES.find(([text]) => text.test(message))?.[1] ?? message;
     // The engine removes the old file before it writes the new one, so a full disk can leave neither.

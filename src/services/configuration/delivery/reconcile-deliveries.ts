@@ -11,7 +11,7 @@ import { ReconcileLoop, RESYNC_MS } from '../../../runtime/async/reconcile-loop.
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import { hasSecrets } from '../store/secrets.js';
-import { followSources } from '../templates/sources.js';
+import { followSources, readSources } from '../templates/sources.js';
 import type { Sources } from '../templates/template-data.js';
 import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-rollout.js';
 import { renderContent, sourcesRequestOf } from './delivery-source.js';
@@ -23,7 +23,7 @@ import { FailureReporter } from '../../../runtime/async/failure-reporter.js';
 import { systemClock } from '../../../runtime/async/retry-until.js';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { conditionOf } from './canary.js';
-import { DeliveryLease } from './delivery-lease.js';
+import { DeliveryLease, type Turn } from './delivery-lease.js';
 import { Fallback } from './fallback.js';
 import { GuardedDelivery } from './guarded-delivery.js';
 import { describeRejection, type Rejection } from './rejections.js';
@@ -73,11 +73,13 @@ class Reconciler {
   /** The latest delivery. */
   delivering: Promise<unknown> = Promise.resolve();
   #sources: Sources | undefined;
+  /** Whether another process may have delivered content that is newer than the sources. */
+  #mayBeBehind = false;
   #session: ZooKeeperSession | undefined;
   readonly #appliedVersions = new Map<string, string>();
   readonly #guard = new GuardedDelivery();
   readonly #lease: DeliveryLease;
-  readonly #fallback: Fallback;
+  readonly #fallback = new Fallback();
   readonly #failures: FailureReporter;
   /** The last reported failure of each container, by name. */
   readonly #containerFailures = new Map<string, string>();
@@ -93,8 +95,7 @@ class Reconciler {
   constructor(request: ReconcileRequest, context: ReconcileContext) {
     this.#request = request;
     this.#context = context;
-    this.#lease = new DeliveryLease(request);
-    this.#fallback = new Fallback(context.engine);
+    this.#lease = new DeliveryLease(request, context.engine);
     this.#failures = new FailureReporter(context.onError);
     this.#tracker = new TargetTracker(request, {
       ...context,
@@ -133,7 +134,9 @@ class Reconciler {
       const session = await this.#openSession();
       const context = { session, engine: await engine.identify(), signal, onWait };
       // The sources may change during the wait for the lease.
-      const problem = await this.#lease.run(context, () => this.#deliverLatest(session, this.#sources ?? sources));
+      const problem = await this.#lease.run(context, (turn) =>
+        this.#deliverLatest(session, turn, this.#sources ?? sources),
+      );
       if (this.#lease.isUnreleased) this.#scheduleRetry();
       if (problem) this.#failures.report(problem);
       else this.#failures.reset();
@@ -145,15 +148,22 @@ class Reconciler {
   }
 
   /** Renders and delivers the latest content. Returns a problem that a retry would not solve, if there is one. */
-  async #deliverLatest(session: ZooKeeperSession, sources: Sources): Promise<ZkdError | undefined> {
+  async #deliverLatest(session: ZooKeeperSession, turn: Turn, sources: Sources): Promise<ZkdError | undefined> {
     const { signal } = this.#context;
+    const { engine } = turn;
+    if (!turn.isConsecutive) this.#mayBeBehind = true;
     const [view, content, isSecret] = await Promise.all([
       this.#tracker.viewEngine(),
       renderContent(this.#request.source, sources, signal),
       hasSecrets(session, sources.configuration),
     ]);
+    if (this.#mayBeBehind && content.version !== (await this.#readCurrentVersion(session))) {
+      this.#scheduleRetry();
+      return undefined;
+    }
+    this.#mayBeBehind = false;
     const { targets: running, missing } = await this.#tracker.findTargets(view);
-    const stranded = await findStrandedTargets(session, { engine: this.#context.engine, view }, this.#request);
+    const stranded = await findStrandedTargets(session, { engine, view }, this.#request);
     const targets = [...running, ...stranded];
     this.#targets = targets;
     this.#forgetOutdated(content.version, view);
@@ -164,11 +174,20 @@ class Reconciler {
     };
     const pass = { targets, content, isSecret, engine: view.engine, signal, onContainer };
     const request = { ...this.#request, ...pass, appliedVersions: this.#appliedVersions };
-    const delivering = this.#deliver(session, request, view);
+    const delivering = this.#deliver(session, engine, request, view);
     this.delivering = delivering;
     const problem = await delivering;
     await Promise.all(admissions);
     return problem ?? missing[0];
+  }
+
+  /** Returns the version of the content in ZooKeeper. The watch lags behind it, especially after a suspension. */
+  async #readCurrentVersion(session: ZooKeeperSession): Promise<string> {
+    const { source, roots } = this.#request;
+    const { signal } = this.#context;
+    const sources = await readSources(session, sourcesRequestOf(source, roots), signal);
+    const { version } = await renderContent(source, sources, signal);
+    return version;
   }
 
   /** Forgets the failures of earlier content, and the containers that were removed. */
@@ -183,11 +202,16 @@ class Reconciler {
   }
 
   /** Delivers the newest content if it may be tried, and otherwise the last good one. Returns the rejection, if any. */
-  async #deliver(session: ZooKeeperSession, request: DeliveryRequest, view: EngineView): Promise<ZkdError | undefined> {
+  async #deliver(
+    session: ZooKeeperSession,
+    engine: Engine,
+    request: DeliveryRequest,
+    view: EngineView,
+  ): Promise<ZkdError | undefined> {
     const rejection = await this.#findFinalRejection(session, request);
     if (!rejection && Date.now() >= this.#pausedUntilMs) {
       const hasNewTarget = (): boolean => this.#tracker.hasNewInstance(view);
-      const outcomes = await this.#guard.deliver(session, this.#context.engine, { ...request, hasNewTarget });
+      const outcomes = await this.#guard.deliver(session, engine, { ...request, hasNewTarget });
       this.#fallback.record(request, outcomes);
       if (outcomes.every(hasFile)) {
         this.#containerFailures.clear();
@@ -201,7 +225,7 @@ class Reconciler {
     }
     // No event reports that a user has ended the rejection, or that its container is healthy again.
     this.#schedulePass(rejection ? Date.now() + RESYNC_MS : this.#pausedUntilMs);
-    const { hasFailed, withoutFile } = await this.#fallback.deliver(session, request);
+    const { hasFailed, withoutFile } = await this.#fallback.deliver(session, engine, request);
     if (hasFailed) this.#scheduleRetry();
     return rejection && rejectedError(rejection, withoutFile);
   }

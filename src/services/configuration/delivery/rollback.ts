@@ -4,6 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { notifyProgram, type AfterDelivery } from './after-delivery.js';
 import {
@@ -23,6 +24,8 @@ export interface FileReplacement {
   readonly found: readonly FileWithBackup[];
   /** The version of the new content. */
   readonly version: string;
+  /** Whether the backups list that version. They do so until a delivery of it is completed. */
+  readonly hasBackups?: boolean;
 }
 
 export interface FailedDeliveryRollback {
@@ -49,6 +52,9 @@ export async function rollBack(
   notified: AfterDelivery | undefined,
 ): Promise<RollbackReport> {
   const { containerId, found } = replacement;
+  const isReplaced = await wasReplaced(engine, replacement);
+  if (isReplaced)
+    return { summary: 'nothing was rolled back, because another process has replaced the file', details: {} };
   const restoreError = await restoreOldFiles(engine, replacement);
   if (restoreError !== undefined) return reportFailure(engine, replacement, restoreError);
   const removeError = await removeNewFiles(engine, replacement);
@@ -58,6 +64,28 @@ export async function rollBack(
   const summary = found.some(({ backup }) => backup) ? 'the old file was restored' : 'the new file was removed';
   const cleanupError = await discardBackups(engine, replacement);
   return { summary: cleanupError === undefined ? summary : `${summary}, but ${cleanupError}`, details: {} };
+}
+
+/** Restores the old files of a container that has exited, which reads them at its next start. The backups remain. */
+export async function restoreAfterExit(engine: Engine, replacement: FileReplacement): Promise<void> {
+  if (!(await wasReplaced(engine, replacement))) await restoreOldFiles(engine, replacement);
+}
+
+/** Whether another process has written one of the files since this delivery did, or has completed the delivery. */
+async function wasReplaced(
+  engine: Engine,
+  { containerId, found, version, hasBackups }: FileReplacement,
+): Promise<boolean> {
+  const isReplaced = async ({ path, backup }: FileWithBackup): Promise<boolean> => {
+    const { current, unproven } = await readWithBackup(engine, containerId, path);
+    if (!current || isSameFile(current, backup)) return false;
+    const isCompleted = hasBackups === true && !unproven.includes(version);
+    return isCompleted || versionOf(current.content) !== version;
+  };
+  const results = await Promise.all(found.map(isReplaced)).catch(
+    ignoreError('The rollback reads the files too, and reports the error', { fallback: [] }),
+  );
+  return results.some(Boolean);
 }
 
 /** Restores the old files after the new ones could not be written. Returns undefined if nothing went wrong. */
@@ -73,12 +101,13 @@ export async function undoFailedWrite(
   return cleanupError === undefined ? undefined : { summary: cleanupError, details: {} };
 }
 
-/** Runs a step. Returns a description of its failure, or undefined if it succeeds. */
+/** Runs a step. Returns a description of its failure, or undefined if it succeeds. Rejects without the lease. */
 async function describeFailure(problem: string, work: () => Promise<void>): Promise<string | undefined> {
   try {
     await work();
     return undefined;
   } catch (error) {
+    if (hasReason(error, 'lease-lost')) throw error;
     return `${problem}: ${messageOf(error)}`;
   }
 }
@@ -87,7 +116,7 @@ async function describeFailure(problem: string, work: () => Promise<void>): Prom
  * Writes the old files back. Files that are still intact are skipped: on a read-only file system the delivery has
  * changed nothing, and writing them again would fail.
  */
-export function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
+function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
   return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {
       if (!backup || isSameFile(await engine.readEntry(containerId, path), backup)) continue;

@@ -10,7 +10,7 @@ import type { LossReason } from '../../../reasons.js';
 import { evaluateDeadline } from '../../../runtime/watchdog/deadline.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../../runtime/timestamp.js';
 import {
-  joinPath,
+  sendProof,
   type NodeData,
   type ServerTicks,
   type Watch,
@@ -83,23 +83,6 @@ export function nodeRemovedError(node: string): ZkdError {
 interface WatchedNode {
   readonly node: NodeData | null;
   readonly watch: Watch;
-}
-
-/**
- * Verifies that the session is alive, and returns the time when the request was sent. The request tries to create a
- * child of the contender's ephemeral node, which fails with `no-children-for-ephemerals`. That error is the proof: only
- * the leader returns it, after a quorum write, and only while the node exists. Other errors prove nothing, because with
- * `enableEagerACLCheck` even a partitioned server checks access on its own. Rejects with `no-node` if the node no
- * longer exists.
- */
-async function sendProof(session: ZooKeeperSession, node: string): Promise<Timestamp> {
-  const sentAt = currentTimestamp();
-  try {
-    await session.create(joinPath(node, 'proof'), new Uint8Array());
-  } catch (error) {
-    if (!hasReason(error, 'no-children-for-ephemerals')) throw error;
-  }
-  return sentAt;
 }
 
 class LockKeeper implements HeldLock {

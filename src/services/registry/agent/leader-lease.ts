@@ -58,6 +58,12 @@ export async function acquireLease(
   }
 }
 
+const sequenceOf = ({ path }: LeaderLease): number => Number(nodeName(path).slice(PREFIX.length));
+
+/** Whether no other process has joined the queue between these two leases. */
+export const isNextLease = (earlier: LeaderLease, later: LeaderLease): boolean =>
+  sequenceOf(later) === sequenceOf(earlier) + 1;
+
 /** Removes this session from the queue below `base`, whether it holds the lease or waits for it. */
 export async function releaseLease(session: ZooKeeperSession, base: string): Promise<void> {
   const ignoreMissing = ignoreError('The node is gone', { only: (error) => hasReason(error, 'no-node') });

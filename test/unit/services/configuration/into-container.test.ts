@@ -61,6 +61,20 @@ describe('a file for a container', () => {
     expect(fileAt()).toMatchObject({ mode: 0o400, uid: 3, gid: 8 });
   });
 
+  it.each([
+    ['has replaced it', { path: PATH, content: 'newer' }, 'newer'],
+    ['has completed its delivery', { path: '/etc/.app.conf.zkd-before', content: '' }, 'new'],
+  ])('is not rolled back if another process %s', async (_, written, expected) => {
+    await engine.writeFiles('app', [{ ...file, content: 'old' }]);
+    const overtaken = interceptEngine(engine, async ({ method }) => {
+      if (method !== 'attachExec') return;
+      await engine.writeFiles('app', [{ ...file, ...written }]);
+      throw new ZkdError('timeout', 'The command did not finish');
+    });
+    await failureOf(deliver({ after: { kind: 'command', line: 'reload' } }, overtaken));
+    expect(fileAt()?.content?.toString()).toBe(expected);
+  });
+
   it('causes one notification for several paths, and none if it was already applied', async () => {
     expect(await deliver({ paths: [PATH, '/etc/other'] })).toMatchObject({ isChanged: true });
     expect(fileAt('/etc/other')?.content?.toString()).toBe('new');
