@@ -24,7 +24,7 @@ const ACCEPTED_CODES = [0, 3, 4, 10, 130];
 
 it('each example is accepted, and reaches the ZooKeeper', { timeout: 1_200_000 }, async () => {
   const node = await startKubernetes(ensembles);
-  await deployZooKeeper(node, { namespace: 'prod', size: 1 });
+  await deployZooKeeper(node, { namespace: 'prod', size: 1, config: ['4lw.commands.whitelist=*'] });
   env = node.env;
   await writeFile('config.yaml', 'shop:\n  pool.size: 5\n');
   await writeFile('shop.hbs', 'pool={{get "shop/pool.size"}}\n');
