@@ -128,6 +128,10 @@ describe('a command line', () => {
     ['up -e JVMFLAGS=-Xmx1g', 'cluster up --heap=1g --java-options=none'],
     ['up --env=JVMFLAGS=-Xmx1g\t-Da=b', 'cluster up --heap=1g --java-options=-Da=b'],
     ['up -e ZOO_CFG_EXTRA=a=1\tb=2 -e ZK_SERVER_HEAP=512', 'cluster up --set=a=1 --set=b=2 --heap=512m'],
+    [
+      'cluster restore zk --from-container old -e ZOO_HEAP_SIZE=512 -p 2181:2181 -v ./a:/a:ro',
+      'cluster restore zk --from-container old --heap=512m --client-port 2181 --volume ./a:/a:ro',
+    ],
     ['cluster up -h', 'cluster up --help'],
     ['lock run -w 5 /a -- grep -n -w 5', 'lock run --wait 5s /a -- grep -n -w 5'],
     ['flock -n /a tar -czf a.tgz a', 'lock run --no-wait /a -- tar -czf a.tgz a'],

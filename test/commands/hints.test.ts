@@ -43,6 +43,7 @@ describe('a rejected flag or argument', () => {
     ['cluster up -p 2888:2888', '--client-port PORT'],
     ['cluster up -p127.0.0.1:2181:2181', '--client-port PORT'],
     ['cluster up -e TZ=UTC', '--set KEY=VALUE'],
+    ['cluster restore zk.tar.gz -e TZ=UTC', '--set KEY=VALUE'],
     ['cluster up -it', 'zkd cluster shell'],
     ['cluster up docker-compose.yml', 'docs/compose.md'],
     ['cluster up --rm', '--ephemeral'],

@@ -6,7 +6,7 @@ import { pluralize } from '../../runtime/text/plural.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
 import { ARGUMENT_HINTS, EXTRA_PATH_HINTS } from './table/arguments.js';
 import { FLAG_ALIASES, FLAG_HINTS, hintForAlias, type FlagHint } from './table/flags.js';
-import { createsEnsemble, type CommandSummary } from './table/scope.js';
+import { takesEnsembleSettings, type CommandSummary } from './table/scope.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
@@ -32,7 +32,8 @@ export function findHints(error: unknown, command: CommandSummary, argv: readonl
 /** Replaces the error about an unknown `-e`, which is known for other variables, with one that names the variables. */
 export function nameUnsupportedVariables(error: Error, command: CommandSummary, argv: readonly string[]): Error {
   const unknown = unknownFlagsOf(error);
-  if (!createsEnsemble(command) || unknown.length === 0 || !unknown.every((flag) => ENV_FLAG.test(flag))) return error;
+  if (!takesEnsembleSettings(command) || unknown.length === 0 || !unknown.every((flag) => ENV_FLAG.test(flag)))
+    return error;
   const assignments = argv.flatMap((word, index) =>
     ENV_FLAG.test(word) ? [argv[index + 1] ?? ''] : (/^(?:-e=?|--env=)(.+)/s.exec(word)?.slice(1) ?? []),
   );

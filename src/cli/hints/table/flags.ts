@@ -4,7 +4,7 @@
  */
 import { USE_AUTH } from './commands.js';
 import { translateImageVariable } from './image-variables.js';
-import { createsEnsemble, hasFlag, isCommand, type Scope } from './scope.js';
+import { createsEnsemble, hasFlag, isCommand, takesEnsembleSettings, type Scope } from './scope.js';
 
 /** Converts the value of an alias into the words that follow its replacement. Undefined if it has another meaning. */
 type Conversion = (value: string) => readonly string[] | undefined;
@@ -97,9 +97,9 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
   ignored('-i -t', isCommand('cluster shell')),
   ignored('-a --all', isClusterCommand('ps ls')),
   alias('--name', takesEnsembleName, '--cluster', anyValue),
-  alias('-p --publish --port', createsEnsemble, '--client-port', clientPort),
-  alias('-v', createsEnsemble, '--volume', anyValue),
-  alias('-e --env', createsEnsemble, '', translateImageVariable),
+  alias('-p --publish --port', takesEnsembleSettings, '--client-port', clientPort),
+  alias('-v', takesEnsembleSettings, '--volume', anyValue),
+  alias('-e --env', takesEnsembleSettings, '', translateImageVariable),
   alias('--expose', isCommand('containers run'), '--port', wholeNumber),
   alias('-p --port', isCommand('lb up'), '--publish', anyValue),
   alias('-p', isCommand('ui'), '--port', wholeNumber),
@@ -164,20 +164,24 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 /** The hints for unknown flags, and for aliases with another value. The first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
   // docker run
-  instead('-p --publish --port', createsEnsemble, 'use --client-port PORT, and --bind ADDRESS for another address'),
+  instead(
+    '-p --publish --port',
+    takesEnsembleSettings,
+    'use --client-port PORT, and --bind ADDRESS for another address',
+  ),
   {
     flags: ['-e', '--env'],
-    appliesTo: createsEnsemble,
+    appliesTo: takesEnsembleSettings,
     suggest: (flag) => `${flag} does not accept this variable: ${USE_SETTINGS}`,
   },
-  instead('--env-file', createsEnsemble, USE_SETTINGS),
+  instead('--env-file', takesEnsembleSettings, USE_SETTINGS),
   instead(
     '--mount',
-    createsEnsemble,
+    takesEnsembleSettings,
     'use --volume MOUNT for a file, such as ./jaas.conf:/conf/jaas.conf:ro. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
   ),
   instead('--hostname', hasFlag('alias'), 'use --alias NAME'),
-  instead('--version --tag', createsEnsemble, 'use --image REFERENCE, such as zookeeper:3.9'),
+  instead('--version --tag', takesEnsembleSettings, 'use --image REFERENCE, such as zookeeper:3.9'),
   instead(
     '-i -t -it -ti -dit -itd --interactive --tty',
     createsEnsemble,

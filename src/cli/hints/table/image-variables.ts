@@ -1,4 +1,4 @@
-/** Translates the variables of the official, Bitnami and Confluent images into flags of `cluster up`. Pure. */
+/** Translates the variables of the official, Bitnami and Confluent images into an ensemble's flags. Pure. */
 
 type Translation = (value: string) => readonly string[] | undefined;
 

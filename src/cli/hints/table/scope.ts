@@ -20,3 +20,5 @@ export const hasFlag =
     flags.includes(flag);
 
 export const createsEnsemble = isCommand('cluster up', 'cluster run');
+
+export const takesEnsembleSettings = isCommand('cluster up', 'cluster run', 'cluster restore');
