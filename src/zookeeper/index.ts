@@ -74,8 +74,8 @@ export {
   requestTooLargeError,
   transactionSize,
 } from './session/request-checks.js';
-export { withManagedFipsAdvice } from './sasl-problems.js';
 export { sendProof } from './session-proof.js';
+export { SET_SASL_PROVIDER, withManagedFipsAdvice } from './sasl-problems.js';
 export { sequenceExhaustedError } from './sequence-exhausted.js';
 export {
   compareSequence,

@@ -7,6 +7,10 @@ import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import type { SaslProblem } from './client.js';
 import type { LoginFailure } from './errors.js';
 
+/** Without this setting, a server accepts SASL logins, but no ACL entry matches them. */
+const SASL_PROVIDER = 'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
+export const SET_SASL_PROVIDER = `Set ${SASL_PROVIDER} in zoo.cfg and restart the servers. If zkd manages them, pass it to --set of "zkd cluster up"`;
+
 const FIPS_MODE = 'Since ZooKeeper 3.9.6, FIPS mode (the default) rejects SASL passwords';
 const USE_JAAS = 'Start the servers with a JAAS file that has a DigestLoginModule. ';
 const EDIT_ZOO_CFG = `${FIPS_MODE}. To accept them, set fips-mode=false in zoo.cfg and restart the servers`;
@@ -37,7 +41,7 @@ export function withManagedFipsAdvice(error: unknown, cluster: string): unknown 
   if (!(error instanceof ZkdError)) return error;
   const disable = advice`${FIPS_MODE}. To accept them: ${cmd`zkd cluster up ${cluster} --set fips-mode=false`}`;
   const loadJaas = '--java-options=-Djava.security.auth.login.config=/conf/jaas.conf';
-  const configure = cmd`zkd cluster up ${cluster} --volume ./jaas.conf:/conf/jaas.conf:ro ${loadJaas} --set fips-mode=false`;
+  const configure = cmd`zkd cluster up ${cluster} --volume ./jaas.conf:/conf/jaas.conf:ro ${loadJaas} --set fips-mode=false --set ${SASL_PROVIDER}`;
   const managed = new Map<Suggestion, Suggestion>([
     [DISABLE_IF_DIGEST, advice`${IF_DIGEST}${disable}`],
     [CONFIGURE_SASL, advice`Write a jaas.conf with a DigestLoginModule, and run: ${configure}`],

@@ -9,7 +9,13 @@ import {
 import { ZkdError } from '../../errors.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { aboutCredentials, advice, cmd, isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
-import { parentPath, RequestError, type Permission, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  parentPath,
+  RequestError,
+  SET_SASL_PROVIDER,
+  type Permission,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 
 export interface DeniedCommand extends ConnectedSession {
   /** Whether the servers belong to an ensemble that zkd manages on the engine, so that `--super-user` can work. */
@@ -85,8 +91,16 @@ async function withIdentity(error: ZkdError, session: ZooKeeperSession): Promise
   const identities = await session.listIdentities().catch(ignoreError('The denial is reported without the identity'));
   const id = identities?.find(({ scheme }) => scheme === 'sasl')?.id;
   if (id === undefined) return error;
-  const identity = `sasl:${id}`;
   const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
+  // A server reports an empty name for a scheme that has no provider.
+  if (id === '') {
+    return new ZkdError(error.code, `${error.message}. The server has no SASL provider, so ACLs ignore your login`, {
+      cause: error.cause,
+      details: error.details,
+      suggestions: [SET_SASL_PROVIDER, ...others],
+    });
+  }
+  const identity = `sasl:${id}`;
   return new ZkdError(error.code, `${error.message}. The server knows you as ${identity}`, {
     cause: error.cause,
     details: { ...error.details, identity },

@@ -138,6 +138,7 @@ describe('the ensemble', () => {
     const openError = new ZkdError('denied', explanation, { suggestions });
     const { stderr } = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
     expect(stderr).toMatch(/zkd cluster up dev --volume \S+ --java-options=\S+jaas\.conf.? --set fips-mode=false/);
+    expect(stderr).toContain('--set authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider');
   });
 
   it('causes exit code 6 if it cannot be reached', async () => {

@@ -56,6 +56,16 @@ it('a server takes its logins from a mounted file, which a restore does not moun
   await up(name);
 });
 
+it('a server that accepts a SASL login, but ignores it in ACLs, gets the advice to set the provider', async () => {
+  const name = ensembles.name();
+  await up(name, ...SINGLE, '--file', join(folder, 'zkd.yaml'), '--set', 'fips-mode=false');
+  const asShop = (...args: string[]) =>
+    zkd(['znode', ...args, '--cluster', name], { env: { ZKD_AUTH: 'sasl:shop:secret' } });
+  expect(await asShop('create', '/private', '--acl', 'world:anyone:a', '--yes')).toMatchObject({ exitCode: 0 });
+  const { exitCode, stderr } = await asShop('get', '/private');
+  expect([exitCode, stderr]).toEqual([11, expect.stringContaining('authProvider.sasl=')]);
+});
+
 it('a file that the servers could not read is reported before anything is created', async () => {
   const name = ensembles.name();
   await writeFile(join(folder, 'private'), JAAS, { mode: 0o000 });
