@@ -7,14 +7,7 @@ import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { HistoryDocument } from '../../src/cli/render/history.js';
 import type { CounterReport } from '../../src/znodes/index.js';
 import { OPEN_ACL, parseAcl, type TransactionStep, type ZooKeeperSession } from '../../src/zookeeper/index.js';
-import {
-  createTable,
-  insertRow,
-  installClickHouse,
-  keepInserting,
-  startReplica,
-  type Replica,
-} from '../support/clients/clickhouse.js';
+import { createTable, insertRow, keepInserting, startReplicas, type Replica } from '../support/clients/clickhouse.js';
 import { docker, useEnsembles } from '../support/scenario.js';
 import { runPlainServers, type PlainServers } from '../support/scenarios/plain-servers.js';
 import { zkd } from '../support/zkd.js';
@@ -106,11 +99,9 @@ async function deleteCompletely(table: string, stopInserting: () => Promise<void
 }
 
 beforeAll(async () => {
-  await installClickHouse();
   servers = await runPlainServers(ensembles, 1, '--env', 'ZOO_CFG_EXTRA=preAllocSize=256');
   session = await servers.open();
-  const start = (name: string) => startReplica(ensembles, name, servers.connect);
-  replicas = await Promise.all([start('r1'), start('r2')]);
+  replicas = await startReplicas(ensembles, servers.connect);
 }, 600_000);
 
 it.each(['/clickhouse/dropped1', '/clickhouse'])('a DROP TABLE is undone exactly with the path %s', async (path) => {

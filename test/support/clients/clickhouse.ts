@@ -20,7 +20,7 @@ export interface Replica {
 }
 
 /** Installs the libraries, but only unpacks the server, because its package would start a service. */
-export async function installClickHouse(): Promise<void> {
+async function installClickHouse(): Promise<void> {
   if (existsSync(SERVER)) return;
   await execa('apt-get', ['install', '--yes', '--no-install-recommends', 'clickhouse-common', 'libjemalloc2']);
   await mkdir(FOLDER, { recursive: true });
@@ -29,8 +29,7 @@ export async function installClickHouse(): Promise<void> {
   await execa('dpkg-deb', ['--extract', archive, '.'], { cwd: FOLDER });
 }
 
-/** `address` is that of one ZooKeeper server. */
-export async function startReplica(ensembles: Ensembles, name: string, address: string): Promise<Replica> {
+async function startReplica(ensembles: Ensembles, name: string, address: string): Promise<Replica> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-clickhouse-'));
   const [host, port] = address.split(':');
   const httpPort = await freePort();
@@ -44,6 +43,7 @@ export async function startReplica(ensembles: Ensembles, name: string, address: 
     <path>${folder}/data/</path>
     <mark_cache_size>10000000</mark_cache_size>
     <zookeeper><node><host>${host}</host><port>${port}</port></node></zookeeper>
+    <macros><replica>${name}</replica></macros>
     <profiles><default/></profiles>
     <quotas><default/></quotas>
     <users><default>
@@ -71,6 +71,12 @@ export async function startReplica(ensembles: Ensembles, name: string, address: 
   return { name, query };
 }
 
+/** Starts the replicas r1 and r2. `address` is that of one ZooKeeper server. */
+export async function startReplicas(ensembles: Ensembles, address: string): Promise<[Replica, Replica]> {
+  await installClickHouse();
+  return Promise.all([startReplica(ensembles, 'r1', address), startReplica(ensembles, 'r2', address)]);
+}
+
 /** Creates a table that cleans up its parts, its log and its checksums every second. */
 export async function createTable(replica: Replica, table: string): Promise<void> {
   await replica.query(`CREATE TABLE ${table} (id UInt64)
@@ -81,9 +87,12 @@ export async function createTable(replica: Replica, table: string): Promise<void
 
 let lastId = 0;
 
-export async function insertRow(replica: Replica, table: string): Promise<void> {
+/** Returns the id of the new row, once ClickHouse has acknowledged it. */
+export async function insertRow(replica: Replica, table: string): Promise<number> {
   lastId += 1;
-  await replica.query(`INSERT INTO ${table} VALUES (${lastId})`);
+  const id = lastId;
+  await replica.query(`INSERT INTO ${table} VALUES (${id})`);
+  return id;
 }
 
 /** Inserts on all replicas, and ignores failures, until the returned function is called. */
