@@ -1,5 +1,5 @@
 /** Follows a page of the manual in a real terminal, as a reader would, and compares the output with the page. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -25,6 +25,13 @@ const PROMPT = /<exit (\d+)>/;
 const STEP_TIMEOUT_MS = 120_000;
 /** Commands that change nothing. They are repeated, because a reader is slower than a job in the background. */
 const REPEATABLE = /^zkd \w+ (ls|inspect|status)\b/;
+
+/** Returns the text below a `##` heading. `page` is relative to the root of the project. */
+export async function readSection(page: string, heading: string): Promise<string> {
+  const markdown = await readFile(new URL(`../../../${page}`, import.meta.url), 'utf8');
+  const section = markdown.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
+  return section?.slice(heading.length) ?? expect.unreachable(`${page} has no section "${heading}"`);
+}
 
 function stepsOfBlock(language: string, block: string): Step[] {
   const separator = language === 'sh' ? /\n/ : /^\$ /m;
