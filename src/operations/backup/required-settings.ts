@@ -6,7 +6,7 @@ import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
 import type { DataVisitor, LoadedState } from '../data/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { isSolrPath } from './solr.js';
+import { ENDANGERED_APPLICATIONS, type EndangeredApplication } from './endangered-applications.js';
 import { TreeSize } from './tree-size.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
@@ -19,16 +19,17 @@ const EXTRA_SIZE_RELEASE = '3.5.7';
 export class DataRequirements implements DataVisitor {
   hasTtl = false;
   hasNonAsciiNames = false;
-  hasSolrData = false;
   largestZnodeBytes = 0;
   /** The znodes in which zkd keeps its own state. */
   readonly ownPaths = new Set<string>();
+  readonly applications = new Set<EndangeredApplication>();
   readonly size = new TreeSize();
 
   visit(change: LoggedChange): void {
     this.size.visit(change);
     this.hasNonAsciiNames ||= /[^ -~]/.test(change.path);
-    this.hasSolrData ||= isSolrPath(change.path);
+    for (const application of ENDANGERED_APPLICATIONS)
+      if (application.paths.test(change.path)) this.applications.add(application);
     if ('data' in change) this.largestZnodeBytes = Math.max(this.largestZnodeBytes, change.data.length);
     if (change.type === 'created') this.hasTtl ||= change.kind === 'ttl';
     if (change.type === 'created' && change.path.startsWith('/zkd/')) this.ownPaths.add(change.path);

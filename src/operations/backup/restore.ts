@@ -30,7 +30,7 @@ import {
 } from './resume-restore.js';
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
-import { warnAboutSolr } from './solr.js';
+import { warnAboutApplications } from './endangered-applications.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { USE_YES, requireConsent } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -98,7 +98,8 @@ async function executeRestore(
   const { name, dryRun, yes } = request;
   const { backup } = plan;
   // An unfinished restore may already have removed the members, but Solr is still waiting for them.
-  if (target.exists || (earlier && request.replace)) await warnAboutSolr(name, plan.state.visitor.hasSolrData, context);
+  if (target.exists || (earlier && request.replace))
+    await warnAboutApplications(name, plan.state.visitor.applications, context);
   if (target.exists && request.replace) await confirmOtherEnsemble(request, backup.cluster, context);
   const finished = earlier?.isFilled && (await finishRestore(request, plan, earlier, context));
   if (finished) return finished;

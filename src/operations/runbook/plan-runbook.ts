@@ -7,6 +7,7 @@ import { checkReplaceable } from '../../runtime/replace-file.js';
 import { step } from '../../runtime/step-observer.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { describeCopy } from '../../zookeeper/files/index.js';
+import { ENDANGERED_APPLICATIONS } from '../backup/index.js';
 import type { SourceContext } from '../data/index.js';
 import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
@@ -35,8 +36,7 @@ interface RunbookServer {
 
 const SET_FOLDERS =
   'Fill in DATA_DIRS and LOG_DIRS at the top of the script, because the servers use different folders';
-const STOP_SOLR =
-  'If Solr uses this ensemble, stop Solr: it deletes the documents of every collection that is missing from the backup';
+const APPLICATION_WARNINGS = ENDANGERED_APPLICATIONS.map(({ warning }) => warning);
 
 /** Rejects with `refused` if a stop could destroy data, and with `negative` if no rescue is needed. */
 export async function planRunbook(request: RunbookRequest, context: SourceContext): Promise<ChangePlan<RunbookResult>> {
@@ -66,7 +66,7 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
 function listPreparations({ recovery }: RunbookRequest, survey: Survey): string[] {
   const known = survey.servers.map((server) => foldersOf(server, survey).length > 0);
   const hasSomeFolders = known.includes(true) && known.includes(false);
-  return [...(hasSomeFolders ? [SET_FOLDERS] : []), ...(recovery.kind === 'restore' ? [STOP_SOLR] : [])];
+  return [...(hasSomeFolders ? [SET_FOLDERS] : []), ...(recovery.kind === 'restore' ? APPLICATION_WARNINGS : [])];
 }
 
 const toWriteError = (cause: unknown): ZkdError =>

@@ -354,8 +354,11 @@ it('a dry run is rejected like the restore if the current data cannot be backed 
   expect(await failureOf(world.restore(request))).toMatchObject({ code: 'refused' });
 });
 
-describe('the warning about Solr', () => {
-  const isWarning = (line: string): boolean => /^warning: .*Solr/.test(line);
+describe.each([
+  ['Solr', '/search/live_nodes/10.0.0.1:8983_solr', '/overseer_elect'],
+  ['ClickHouse', '/clickhouse/events/replicas/r1/is_active', '/block_numbers'],
+])('the warning about %s', (application, ephemeralPath, persistentPath) => {
+  const isWarning = (line: string): boolean => line.startsWith('warning: ') && line.includes(application);
 
   /** Returns a world with a client that has this ephemeral znode. */
   async function createWorldWith(path: string): Promise<BackupWorld> {
@@ -365,8 +368,8 @@ describe('the warning about Solr', () => {
     return world;
   }
 
-  it.each([true, false])('precedes any change if Solr is connected, with dryRun %s', async (dryRun) => {
-    const world = await createWorldWith('/search/live_nodes/10.0.0.1:8983_solr');
+  it.each([true, false])('precedes any change if it is connected, with dryRun %s', async (dryRun) => {
+    const world = await createWorldWith(ephemeralPath);
     await world.restore({ file, replace: true, dryRun });
     const lines = world.progressLines;
     expect(lines.filter(isWarning)).toHaveLength(1);
@@ -380,10 +383,10 @@ describe('the warning about Solr', () => {
     expect(world.progressLines.filter(isWarning)).toHaveLength(1);
   });
 
-  it("appears for Solr's data, because Solr may be about to reconnect", async () => {
+  it('appears for its data, because it may be about to reconnect', async () => {
     const world = await createBackupWorld();
-    const log = logOf(1n, [stepsOf(1n).create('/overseer_elect')]);
-    const name = await writeFolder(inFolder('solr'), { 'snapshot.0': snapshotOf('of Solr'), 'log.1': log });
+    const log = logOf(1n, [stepsOf(1n).create(persistentPath)]);
+    const name = await writeFolder(inFolder(application), { 'snapshot.0': snapshotOf(application), 'log.1': log });
     const from = { places: [{ kind: 'dir', name } as const] };
     await world.restore({ from, replace: true, folder: inFolder('.'), dryRun: true });
     expect(world.progressLines.filter(isWarning)).toHaveLength(1);
