@@ -115,7 +115,7 @@ module.exports = {
       name: 'errors-import-nothing',
       severity: 'error',
       from: { path: '^src/(errors|exit-codes|reasons)' },
-      to: { path: '^src/', pathNot: '^src/(exit-codes|reasons|runtime/text/suggestion)' },
+      to: { path: '^src/', pathNot: '^src/(exit-codes|reasons|runtime/text/(suggestion|credentials))' },
     },
     {
       name: 'doctor-knows-no-engine',
