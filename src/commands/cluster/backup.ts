@@ -47,7 +47,7 @@ export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override summary = 'Back up an ensemble to a file.';
   static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server. Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
-To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. That needs no engine. ZKD_CONNECT does not select the servers.`;
+To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. That needs no engine, but without a local ZooKeeper image, zkd checks only the files. ZKD_CONNECT does not select the servers.`;
   static override examples = [
     { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
     {
