@@ -80,6 +80,9 @@ export function hasSystemCode(error: unknown, ...codes: readonly string[]): bool
 /** Whether ZooKeeper or the engine is unavailable, so that waiting may help. */
 export const isUnavailable = (error: unknown): boolean => hasCode(error, 'zookeeper-unavailable', 'engine-unavailable');
 
+/** Whether a signal has ended the work. */
+export const isInterruption = (error: unknown): boolean => hasCode(error, 'interrupted', 'terminated');
+
 /** Whether ZooKeeper may have executed the request although it has failed for the client. */
 export function mayBeDone(error: unknown): boolean {
   return error instanceof ZkdError && error.details['outcome'] === 'unknown';

@@ -1,7 +1,7 @@
 /**
  * Undoes the steps of a change that has failed. If a rollback fails, too, its failure is added to the original error.
  */
-import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { hasReason, isInterruption, messageOf, ZkdError } from '../errors.js';
 import { uniqueSuggestions, type Suggestion } from './text/suggestion.js';
 
 export interface Rollback {
@@ -26,8 +26,12 @@ export function failedRollbacksOf(error: unknown): readonly FailedRollback[] {
   return (failures as readonly FailedRollback[] | undefined) ?? [];
 }
 
-/** Runs the rollbacks in order, even after one has failed. Returns `error`, with the failed rollbacks added. */
+/**
+ * Runs the rollbacks in order, even after one has failed. Returns `error`, with the failed rollbacks added. After the
+ * loss of a lease, it only returns that loss, because a rollback could undo the work of the lease's next holder.
+ */
 export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): Promise<unknown> {
+  if (hasReason(error, 'lease-lost')) return error;
   const failures: FailedRollback[] = [];
   const suggestions: Suggestion[] = [];
   for (const rollback of rollbacks) {
@@ -36,10 +40,9 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
     } catch (failure) {
       // Somebody else has removed the container, so there is nothing to restore.
       if (hasReason(failure, 'no-such-container')) continue;
-      // The work and its rollback were stopped for the same reason.
-      if (failure === error && hasReason(error, 'lease-lost')) continue;
+      if (hasReason(failure, 'lease-lost')) return isInterruption(error) ? error : failure;
       failures.push({ step: rollback.description, error: messageOf(failure) });
-      suggestions.push(...suggestRemedies(rollback, failure));
+      suggestions.push(...(rollback.suggestions ?? []));
     }
   }
   if (failures.length === 0) return error;
@@ -50,11 +53,6 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
     suggestions: uniqueSuggestions([...suggestions, ...original.suggestions]),
     details: { ...original.details, failedRollbacks: [...failedRollbacksOf(original), ...failures] },
   });
-}
-
-/** Returns what to do after a failed rollback. Without the lease, a manual one could undo its next holder's work. */
-function suggestRemedies({ suggestions = [] }: Rollback, failure: unknown): readonly Suggestion[] {
-  return failure instanceof ZkdError && hasReason(failure, 'lease-lost') ? failure.suggestions : suggestions;
 }
 
 /** Runs `work`. If it fails, runs the rollbacks and rethrows the error. */

@@ -30,7 +30,7 @@ import {
   type Turn,
 } from '../../services/configuration/index.js';
 import type { Engine } from '../../engine/index.js';
-import { messageOf, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../servers/sessions/index.js';
@@ -249,7 +249,14 @@ function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome
   if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${causes}`, { details });
   const waitingCount = outcomes.length - doneCount - failed.length;
   const progress = `${formatCount(doneCount, 'container')} done, ${failed.length} failed, ${waitingCount} not started`;
-  return new ZkdError('partial', `The delivery stopped: ${progress}\n  ${causes}`, {
+  const message = `The delivery stopped: ${progress}\n  ${causes}`;
+  const loss = failed.find(({ error }) => hasReason(error, 'lease-lost'))?.error;
+  if (loss)
+    return new ZkdError('partial', message, {
+      details: { ...details, reason: 'lease-lost' },
+      suggestions: loss.suggestions,
+    });
+  return new ZkdError('partial', message, {
     details,
     suggestions: [
       ...failed.flatMap(({ error }) => error?.suggestions ?? []),

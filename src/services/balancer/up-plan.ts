@@ -1,6 +1,6 @@
 /** Plans `lb up`: validates the request and predicts the changes, without making any. */
 import { previewImage } from '../../engine/images/index.js';
-import { acquireLease, bindToLease, findRegistryId, identifyRegistry } from '../registry/index.js';
+import { acquireLease, bindToLease, findRegistryId, identifyRegistry, runUnderLease } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -85,7 +85,7 @@ export async function planBalancer(
       // Two concurrent calls would undo each other's changes. The lease ends with the session.
       const lease = await acquireLease(session, leasePath(engineId, service, name), signal, onWait);
       const leased: UpContext = { ...context, engine: bindToLease(engine, session, lease) };
-      const result = await bringUpBalancer(withRegistryId(registryId), leased);
+      const result = await runUnderLease(leased.engine, () => bringUpBalancer(withRegistryId(registryId), leased));
       return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
     },
   };

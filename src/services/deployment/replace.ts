@@ -2,7 +2,7 @@
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { effectiveHealth, nextName, ORDER_LABEL, readMarks, SERVICE_LABEL } from '../registry/index.js';
+import { effectiveHealth, nextName, ORDER_LABEL, readMarks, runUnderLease, SERVICE_LABEL } from '../registry/index.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -55,7 +55,7 @@ export async function replaceContainer(
   if (order === 'stop-first') await awaitAgent(old, context);
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
   const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
-  const next = await handOver(replacement, id, context).catch(async (error: unknown) => {
+  const next = await runUnderLease(engine, () => handOver(replacement, id, context)).catch(async (error: unknown) => {
     throw await rollBackReplacement(error, replacement, id, context);
   });
   // The old container's anonymous volumes are kept, as with "docker rm".

@@ -2,7 +2,7 @@
 import { listInheritedPaths } from '../configuration/index.js';
 import { hasCode, hasReason, ZkdError } from '../../errors.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../engine/images/index.js';
-import { acquireLease, bindToLease, encodeName } from '../registry/index.js';
+import { acquireLease, bindToLease, encodeName, runUnderLease } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -66,9 +66,9 @@ export async function planRollout(
       const leased: DeploymentContext = { ...context, engine: bindToLease(engine, session, lease) };
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
-      const current = await buildSchedule(request, chosenImage?.id, leased);
+      const current = await runUnderLease(leased.engine, () => buildSchedule(request, chosenImage?.id, leased));
       const result = report(current);
-      await runSchedule(request, current, leased);
+      await runUnderLease(leased.engine, () => runSchedule(request, current, leased));
       return { ...result, changed: result.changed || current.replacements.hasReplaced };
     },
   };

@@ -1,6 +1,7 @@
 /** Adds a replica to a service, or removes one. */
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
+import { runUnderLease } from '../registry/index.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { acceptsConnections, awaitServing } from './await-serving.js';
 import { copyNetworksAndFiles } from './carry-over.js';
@@ -36,7 +37,10 @@ export async function addReplica(
   };
   const stepName = `start ${name}, and wait until it is ready`;
   const startAsStep = () => step(context, stepName, start, { title: `start ${name}` });
-  return withRollback(startAsStep, [{ description: `remove container ${name}`, run: remove }]);
+  return withRollback(
+    () => runUnderLease(engine, startAsStep),
+    [{ description: `remove container ${name}`, run: remove }],
+  );
 }
 
 /** Drains, stops and removes a container. Its anonymous volumes are kept, as with "docker rm". */

@@ -9,6 +9,7 @@ import { signalsFromNow } from '../../support/signals.js';
 import { createBalancerWorld, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
+import { ZkdError } from '../../../src/errors.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 
 // On a busy machine, loading the commands would take longer than the first hook may.
@@ -82,10 +83,22 @@ beforeEach(async () => {
   await succeed('config set shop/pool 1', SYNC, 'config set shop/pool 2', 'lb up web --publish 8080');
 });
 
+function expectLostLease({ stdout }: RunResult, exitCode: number): void {
+  expect(JSON.parse(stdout)).toMatchObject({
+    error: {
+      exitCode,
+      message: expect.stringContaining('its lease') as string,
+      suggestions: [expect.stringContaining('run the same command again')],
+      details: { reason: 'lease-lost' },
+    },
+  });
+  expect(stdout).not.toMatch(/rollback|rolled back/i);
+}
+
 describe.each([
-  ['whose session has expired', expireSessions],
-  ['whose lease was removed', removeLeases],
-])('a command %s', (_, loseLease) => {
+  ['whose session has expired', expireSessions, 6],
+  ['whose lease was removed', removeLeases, 4],
+])('a command %s', (_, loseLease, lossExitCode) => {
   it.each([
     [SYNC, 'writeFiles'],
     ['containers rollout web --env A=1', 'createContainer'],
@@ -96,6 +109,30 @@ describe.each([
     expect(changes, stderr).toEqual([]);
     expect(exitCode).not.toBe(0);
     expect(stderr).not.toContain('lb rm');
+  });
+
+  const failWithoutLease = (): never => {
+    loseLease();
+    throw new ZkdError('failure', 'the call has failed');
+  };
+
+  it.each([
+    ['containers rollout web --env A=1', 'startContainer'],
+    ['containers rollout web --replicas 2', 'startContainer'],
+    ['lb up web --publish 8081', 'startContainer'],
+  ])('reports the loss instead of a failure and its rollback: %s', async (line, method) => {
+    expectLostLease(await start(`${line} --json`, method, failWithoutLease), lossExitCode);
+    expect(changes).toEqual([]);
+  });
+
+  it('reports the loss instead of a failed delivery and its rollback', async () => {
+    expectLostLease(await start(`${SYNC} --exec reload --json`, 'exec', failWithoutLease), 9);
+    expect(changes).toEqual([]);
+  });
+
+  it('leaves the drain of a restart to the next holder of the lease', async () => {
+    expectLostLease(await start(`${SYNC} --restart --json`, 'writeFiles', loseLease), 9);
+    expect(world.znodes.tree.paths.filter((path) => path.includes('/restarting-'))).toHaveLength(1);
   });
 });
 

@@ -11,7 +11,7 @@ import type { ContainerDelivery, ContainerOutcome } from './into-container.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
 import type { MaxUnavailable, RolloutTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
-import { announceRestart } from '../../registry/index.js';
+import { announceRestart, runUnderLease } from '../../registry/index.js';
 
 /** Delivery settings that do not depend on the content. */
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
@@ -171,7 +171,7 @@ export async function deliverToContainer(
   const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
   const drainOf = (containerId: string): RestartDrain | undefined =>
     request.createDrain?.({ ...context, containerId, paths: outcome.paths });
-  try {
+  const deliverAndRecord = async (): Promise<DeliveryOutcome> => {
     const delivery: ContainerDelivery = {
       ...deliveryOf(request, rollout),
       drainOf,
@@ -189,6 +189,9 @@ export async function deliverToContainer(
     };
     await Promise.all(records.map((record) => writeRecord(session, { ...record, applied }, { isNew: false })));
     return { ...outcome, outcome: 'delivered', warning };
+  };
+  try {
+    return await runUnderLease(engine, deliverAndRecord);
   } catch (error) {
     return { ...outcome, outcome: 'failed', error: asZkdError(error) };
   }

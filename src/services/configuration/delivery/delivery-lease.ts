@@ -5,7 +5,14 @@
 import type { Engine } from '../../../engine/index.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { joinPath, nodeName, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { acquireLease, bindToLease, isNextLease, releaseLease, type LeaderLease } from '../../registry/index.js';
+import {
+  acquireLease,
+  bindToLease,
+  isNextLease,
+  releaseLease,
+  runUnderLease,
+  type LeaderLease,
+} from '../../registry/index.js';
 import type { DeliveryRequest } from './container-rollout.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { rejectionPath } from './rejections.js';
@@ -54,7 +61,8 @@ export class DeliveryLease {
       const lease = await acquireLease(session, base, signal, onWait);
       const isConsecutive = this.#lastLease !== undefined && isNextLease(this.#lastLease, lease);
       this.#lastLease = lease;
-      return await work({ engine: bindToLease(this.engine, session, lease), isConsecutive });
+      const leased = bindToLease(this.engine, session, lease);
+      return await runUnderLease(leased, () => work({ engine: leased, isConsecutive }));
     } finally {
       await release().catch(ignoreError('The lease ends with the session, or before the next delivery'));
     }

@@ -6,7 +6,7 @@
 import type { ContainerDetails, Engine, FileEntry } from '../../../engine/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../../errors.js';
 import type { Reason } from '../../../reasons.js';
-import { RUN_LABEL } from '../../registry/index.js';
+import { RUN_LABEL, runUnderLease } from '../../registry/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { retryUntil, waitUntil } from '../../../runtime/async/retry-until.js';
 import { withRollback } from '../../../runtime/rollback.js';
@@ -215,7 +215,7 @@ async function deliverToRunningContainer(
     suggestions: [cmd`zkd containers undrain ${name}`],
     run: async () => drain?.release(),
   };
-  const work = (): Promise<string | undefined> => withRollback(update, [release]);
+  const work = (): Promise<string | undefined> => withRollback(() => runUnderLease(engine, update), [release]);
   const announce = delivery.after.kind === 'restart' ? delivery.announceRestart : undefined;
   const warning = await (announce ? announce(containerId, work) : work());
   const warnings = [warning, ...(drain?.warnings ?? [])].filter((text) => text !== undefined);

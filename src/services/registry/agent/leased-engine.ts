@@ -4,12 +4,15 @@
  * either. So ZooKeeper's leader has to confirm the lease before each change.
  */
 import { guardChanges, type Engine } from '../../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { hasReason, isInterruption, messageOf, ZkdError } from '../../../errors.js';
 import { currentTimestamp, elapsedMs } from '../../../runtime/timestamp.js';
 import { sendProof, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { LeaderLease } from './leader-lease.js';
 
 const MAX_PROOF_ATTEMPTS = 3;
+
+/** The check of the lease for each engine that is bound to one. */
+const leaseChecks = new WeakMap<Engine, () => Promise<void>>();
 
 /**
  * Returns an engine whose changes reject with the reason `lease-lost` unless ZooKeeper confirms the lease. After the
@@ -18,14 +21,30 @@ const MAX_PROOF_ATTEMPTS = 3;
  */
 export function bindToLease(engine: Engine, session: ZooKeeperSession, { path }: LeaderLease): Engine {
   let loss: ZkdError | undefined;
-  return guardChanges(engine, async () => {
+  const check = async (): Promise<void> => {
     try {
       if (!loss) await confirmLease(session, path);
     } catch (error) {
       loss ??= leaseLostError(path, error);
     }
     if (loss) throw loss;
-  });
+  };
+  const bound = guardChanges(engine, check);
+  leaseChecks.set(bound, check);
+  return bound;
+}
+
+/**
+ * Runs `work`. If it fails and `engine` is bound to a lease that is lost, rejects with the reason `lease-lost` instead,
+ * which prevents rollbacks. The original error is dropped, because a suspension or the next holder may be its cause.
+ */
+export async function runUnderLease<T>(engine: Engine, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!isInterruption(error) && !hasReason(error, 'lease-lost')) await leaseChecks.get(engine)?.();
+    throw error;
+  }
 }
 
 async function confirmLease(session: ZooKeeperSession, path: string): Promise<void> {
