@@ -32,12 +32,19 @@ export async function createNode(
 }
 
 /** Finds the risks of creating a node with the default ACL, which is open whatever the ACL of its parent is. */
-export async function findCreationRisks(session: ZooKeeperSession, path: string): Promise<Risk[]> {
+export async function findCreationRisks(session: ZooKeeperSession, path: string, data: Uint8Array): Promise<Risk[]> {
+  return data.length === 0 ? [] : findOpenChild(session, path);
+}
+
+/** Returns a risk if the nearest existing ancestor of a new, open node is closed. */
+export async function findOpenChild(session: ZooKeeperSession, path: string): Promise<Risk[]> {
   const directParent = parentPath(path) ?? '/';
   const acls = await readAclsToRoot(session, directParent);
   const index = acls.findIndex((acl) => acl !== null);
   const parent = listPathsToRoot(directParent)[index];
-  return parent !== undefined && isSecretUnder([acls[index] ?? undefined]) ? [{ kind: 'open-child', parent }] : [];
+  return parent !== undefined && isSecretUnder([acls[index] ?? undefined])
+    ? [{ kind: 'open-child', parent, path }]
+    : [];
 }
 
 /** Returns the error for a missing parent. It has no cause, because the server's error names the child instead. */

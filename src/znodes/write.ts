@@ -27,11 +27,11 @@ export interface WriteResult {
 /** Maximum number of attempts if another client keeps creating and removing the node. */
 const MAX_ATTEMPTS = 5;
 
-export function planWrite(session: ZooKeeperSession, { path, create }: WriteRequest): CheckedPlan {
+export function planWrite(session: ZooKeeperSession, { path, data, create }: WriteRequest): CheckedPlan {
   return {
     async findRisks() {
       const isNew = create && (await readStat(session, path)) === null;
-      return isNew ? findCreationRisks(session, path) : [];
+      return isNew ? findCreationRisks(session, path, data) : [];
     },
   };
 }

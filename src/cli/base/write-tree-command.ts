@@ -1,8 +1,9 @@
 /** The base class of `znode import`, `cp` and `restore`, which write a tree and report the outcome. */
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { CounterReport, NodeAction, WriteTreeOptions, WriteTreeResult } from '../../znodes/index.js';
+import type { CheckedWriteOptions, CounterReport, NodeAction, WriteTreeResult } from '../../znodes/index.js';
 import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
+import { describeRisk } from '../render/risks.js';
 import { describeParent, listPaths } from '../render/znode.js';
 import { trackNodes } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
@@ -20,7 +21,9 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly skipped?: readonly string[];
 }
 
-type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished'>>;
+type WriteHooks = Required<
+  Pick<CheckedWriteOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished' | 'onRisk'>
+>;
 type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
@@ -89,6 +92,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
         onNode?.(path, action);
       },
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
+      onRisk: (risk) => this.output.printWarning(describeRisk(risk)),
       onUnfinished: (paths) =>
         this.output.printWarning(
           `These unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +

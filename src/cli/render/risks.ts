@@ -34,7 +34,9 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
     case 'opens-secrets':
       return 'Data that is secret now will be readable by everyone';
     case 'open-child':
-      return `The new znode does not inherit the ACL that protects "${risk.parent}", so it is readable by everyone`;
+      return `The new znode "${risk.path}" does not inherit the ACL that protects "${risk.parent}", so it is readable by everyone`;
+    case 'ignored-acl':
+      return `With --ignore-acl, everyone can read "${risk.path}", although its data is protected in the source`;
     case 'opened-meanwhile':
       return `"${risk.path}" no longer has the ACL that has protected its data, so your text may become readable by everyone`;
     case 'lock-out':

@@ -127,7 +127,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
         throw flags.ttl === undefined ? error : explainTtlError(error);
       });
       // Nothing is asked here, so the check need not cost a round trip of its own.
-      const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path);
+      const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path, request.data);
       const [path, risks = []] = await Promise.all([
         creating,
         checking?.catch(ignoreError('A failed check must not hide that the znode was created')),

@@ -5,12 +5,19 @@ import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/znode/write-tr
 import { znodePath } from '../../cli/flags/znode/znode.js';
 import type { Flags } from '../../cli/base/session-command.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { listPaths } from '../../cli/render/znode.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { isFolder } from '../../runtime/folders.js';
 import { openInput } from '../../runtime/streams/open-input.js';
-import { checkFolderFits, importFolder, importTree, scanFolder, type WriteTreeOptions } from '../../znodes/index.js';
+import {
+  checkFolderFits,
+  planFolderImport,
+  planImport,
+  scanFolder,
+  type WriteTreeOptions,
+} from '../../znodes/index.js';
 
 export default class ZnodeImport extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -52,11 +59,11 @@ export default class ZnodeImport extends WriteTreeCommand {
     if (args.file !== '-' && (await isFolder(args.file)))
       return this.#importFolder(args.file, args.path, flags, writeOptions);
     const chunks = await openInput(args.file, this.context.stdin);
-    return this.inSession(flags, (session) =>
-      this.writeTree(`import ${args.file}`, (options) =>
-        importTree(session, chunks, args.path, { ...writeOptions, ...options }),
-      ),
-    );
+    return this.inSession(flags, async (session) => {
+      const plan = planImport(session, chunks, args.path, writeOptions);
+      const warnings = await listWarnings(plan);
+      return this.writeTree(`import ${args.file}`, (options) => plan.write({ ...writeOptions, ...options }), warnings);
+    });
   }
 
   async #importFolder(
@@ -72,9 +79,9 @@ export default class ZnodeImport extends WriteTreeCommand {
     if (skipped.length > 0) this.output.printInfo(`Names that start with a dot are skipped: ${listPaths(skipped)}`);
     const result = await this.inSession(flags, async (session) => {
       await checkFolderFits(session, scan, target);
-      return this.writeTree(`import ${folder}`, (options) =>
-        importFolder(session, scan, target, { ...writeOptions, ...options }),
-      );
+      const plan = planFolderImport(session, scan, target);
+      const warnings = await listWarnings(plan);
+      return this.writeTree(`import ${folder}`, (options) => plan.write({ ...writeOptions, ...options }), warnings);
     });
     return { ...result, skipped };
   }

@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { joinPath, NULL_DATA, OPEN_ACL, requestSize, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { ExposureCheck, type ImportPlan } from '../transfer/exposure-check.js';
 import { EMPTY_OR_NULL } from '../transfer/record-format.js';
 import { reservedPathError } from '../transfer/write-tree-errors.js';
-import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from '../transfer/write-tree-options.js';
-import { writeTree } from '../transfer/write-tree.js';
+import type { PlannedRecord } from '../transfer/write-tree-options.js';
 import { absolutePath, isReserved } from '../tree/tree-path.js';
 import { rejectProblems, type DataFile, type FolderEntry, type FolderScan } from './scan-folder.js';
 
@@ -19,17 +19,21 @@ interface SizedFile {
 }
 
 /**
- * Writes a scanned folder to `target`, with the guarantees of {@link writeTree}. Existing znodes keep their ACLs, and
- * also their data if their folder has no data file. A mirror keeps the znodes of hidden files.
+ * Plans to write a scanned folder to `target`. Existing znodes keep their ACLs, and also their data if their folder has
+ * no data file. A mirror keeps the znodes of hidden files.
  */
-export function importFolder(
+export function planFolderImport(
   session: ZooKeeperSession,
   { entries, hidden }: FolderScan,
   target: string,
-  options: WriteTreeOptions,
-): Promise<WriteTreeResult> {
+): ImportPlan {
   const excluded = new Set(hidden.map((path) => absolutePath(target, path)));
-  return writeTree(session, target, readRecords(entries), { ...options, ignoreAcl: true, excluded });
+  const check = new ExposureCheck({ session, path: target }, true);
+  const hasData = entries.some(({ file }) => file !== undefined && file.size > 0);
+  return {
+    findRisks: () => check.findRisks({ isSecret: false, hasData }),
+    write: (options) => check.write(readRecords(entries), { ...options, ignoreAcl: true, excluded }),
+  };
 }
 
 /** Rejects if the servers would not accept all files of the folder. */

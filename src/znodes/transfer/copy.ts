@@ -3,11 +3,12 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { isUnmaskedAcl, isWorldReadable, OPEN_ACL, type AclEntry, type Stat } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
+import { ExposureCheck, type CheckedWriteOptions } from './exposure-check.js';
 import { readTree } from './read-tree.js';
 import { reservedPathError } from './write-tree-errors.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { CheckedPlan, Risk } from '../tree/risk.js';
-import { findTransferExposure, isClosed, listPathsToRoot, type TreeLocation } from '../tree/secrecy.js';
+import { findTransferExposure, isClosed, isSecret, listPathsToRoot, type TreeLocation } from '../tree/secrecy.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
@@ -17,7 +18,7 @@ interface ParentCallbacks {
 }
 
 type CopyRequest = Pick<WriteTreeOptions, 'mode' | 'ephemerals' | 'ignoreAcl'>;
-type CopyOptions = WriteTreeOptions & Partial<ParentCallbacks>;
+type CopyOptions = CheckedWriteOptions & Partial<ParentCallbacks>;
 
 interface CopyPlan extends CheckedPlan {
   /**
@@ -35,13 +36,16 @@ export async function planCopy(from: TreeLocation, to: TreeLocation, request: Co
   if (isReserved(to.path, to.session.chroot)) throw reservedPathError(to.path);
   // A caller may hold the tree as it was at the first call, so later calls check only the ACLs of the parents again.
   let reading: Promise<CopyFacts> | undefined;
+  const check = request.ignoreAcl === true ? new ExposureCheck(to, true) : undefined;
   return {
     async findRisks() {
       reading ??= readFacts(from, to, request);
-      const { risks, isOpen } = await reading;
+      const { risks, isOpen, hasData } = await reading;
+      if (check)
+        return [...risks, ...(await check.findRisks({ isSecret: await isSecret(from.session, from.path), hasData }))];
       return [...risks, ...(await findTransferExposure(from, to, isOpen))];
     },
-    write: (options) => writeCopy(from, to, { ...request, ...options }),
+    write: (options) => writeCopy(from, to, { ...request, ...options }, check),
   };
 }
 
@@ -55,18 +59,21 @@ interface CopyFacts {
   readonly risks: readonly Risk[];
   /** Whether the copy gets no protection of its own, although the user has not asked for that with `ignoreAcl`. */
   readonly isOpen: boolean;
+  /** Whether any znode of the copy may have data. */
+  readonly hasData: boolean;
 }
 
 async function readFacts(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyFacts> {
   const [source, target] = await Promise.all([readStat(from.session, from.path), readStat(to.session, to.path)]);
-  if (source === null) return { risks: [], isOpen: false };
+  if (source === null) return { risks: [], isOpen: false, hasData: false };
   if (source !== 'denied' && source.kind === 'ephemeral' && request.ephemerals !== true)
-    return { risks: [{ kind: 'ephemeral-source', path: from.path }], isOpen: false };
+    return { risks: [{ kind: 'ephemeral-source', path: from.path }], isOpen: false, hasData: false };
   const risks: Risk[] = [];
   if (target !== null && request.mode === 'create') risks.push({ kind: 'target-exists', path: to.path });
-  if (request.ignoreAcl === true) return { risks, isOpen: false };
+  const hasData = source !== 'denied' && (source.dataLength > 0 || source.numChildren > 0);
+  if (request.ignoreAcl === true) return { risks, isOpen: false, hasData };
   const isProtected = (await isClosed(from.session, from.path)) || (await getsClosedParent(from, to));
-  return { risks, isOpen: !isProtected };
+  return { risks, isOpen: !isProtected, hasData };
 }
 
 /** Whether the copy creates a parent that gets a closed ACL from the source's parent with the same path. */
@@ -81,12 +88,18 @@ async function getsClosedParent(from: TreeLocation, to: TreeLocation): Promise<b
 
 const isParentOf = (tree: TreeLocation, path: string): boolean => path !== tree.path && isWithin(path, tree.path);
 
-function writeCopy(from: TreeLocation, to: TreeLocation, options: CopyOptions): Promise<WriteTreeResult> {
+function writeCopy(
+  from: TreeLocation,
+  to: TreeLocation,
+  options: CopyOptions,
+  check: ExposureCheck | undefined,
+): Promise<WriteTreeResult> {
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, signal });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
     isParentOf(from, path) && options.ignoreAcl !== true ? readParentAcl(from, path, options) : OPEN_ACL;
-  return writeTree(to.session, to.path, records, { ...options, ephemerals, parentAcl });
+  const writeOptions = { ...options, ephemerals, parentAcl };
+  return check ? check.write(records, writeOptions) : writeTree(to.session, to.path, records, writeOptions);
 }
 
 /**

@@ -16,7 +16,9 @@ export type Risk =
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }
   /** A new znode is open, although its parent is closed. */
-  | { readonly kind: 'open-child'; readonly parent: string }
+  | { readonly kind: 'open-child'; readonly path: string; readonly parent: string }
+  /** `path` is the open znode in the target, whose data is secret in the source. */
+  | { readonly kind: 'ignored-acl'; readonly path: string }
   | { readonly kind: 'opened-meanwhile'; readonly path: string }
   /** Only `admins` can change the new ACL. */
   | { readonly kind: 'lock-out'; readonly admins: readonly AclEntry[] }

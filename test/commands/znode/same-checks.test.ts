@@ -3,17 +3,18 @@
  * The web UI rejects some changes that the commands only warn about, because released command lines keep working.
  */
 import { randomUUID } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { exitNumber } from '../../../src/exit-codes.js';
 import { detectLanguage } from '../../../src/runtime/text/languages.js';
 import type { Suggestion } from '../../../src/runtime/text/suggestion.js';
-import type { ChangeRequest, Preview } from '../../../src/ui/changes/plan.js';
+import type { ChangeRequest, Outcome, Preview } from '../../../src/ui/changes/plan.js';
 import type { UiContext } from '../../../src/ui/context.js';
 import { findProblem } from '../../../src/ui/page/editor/chunk/validate.js';
 import { withSecretFilter } from '../../../src/ui/secret-filter.js';
 import { handleChange } from '../../../src/ui/write.js';
+import { temporaryAclOf } from '../../../src/znodes/transfer/temporary-acl.js';
 import { digestId, formatHex, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { writeFolder } from '../../support/data-files.js';
@@ -207,6 +208,17 @@ const CASES: Readonly<Record<string, Case>> = {
     problems: [/will stay deleted/],
     commandFails: 'denied',
   },
+  'an undelete below an unfinished parent that another client has written': {
+    async prepare(tree) {
+      const zxid = tree.remove('/app/vault/key');
+      const session = await connect(tree);
+      await session.setAcl('/app/vault', temporaryAclOf(parseAcl(OPEN), 'above'));
+      await session.set('/app/vault', Buffer.from('other'));
+      return undelete('/app/vault/key', zxid);
+    },
+    problems: [/The restore will be incomplete/],
+    commandFails: 'partial',
+  },
   'an undelete in /zookeeper': refused(undelete('/zookeeper/quota', '0x5'), /its own data/),
 
   'a revert to data that was secret': exposing(async (tree) => {
@@ -237,6 +249,7 @@ function createUi(tree: LoggedTree, folder = ''): UiContext {
   const connection = { open: () => connect(tree) };
   return withSecretFilter({
     mayWrite: true,
+    report() {},
     connect: async () => ({ session: await connect(tree), connection }),
     findDataOrigin: async () => ({ places: [{ kind: 'dir', name: folder }] }),
     stopSignal: new AbortController().signal,
@@ -313,13 +326,103 @@ describe('a new znode below a closed parent', () => {
   });
 
   it.each([
-    ['create', '/app/new'],
-    ['create', `/app/vault/new --acl ${CLOSED}`],
+    ['create', '/app/new data'],
+    ['create', '/app/vault/empty'],
+    ['set', '/app/vault/empty  --create'],
+    ['create', `/app/vault/new secret --acl ${CLOSED}`],
     ['set', '/app/vault/key new --create'],
   ])('is not reported by %s %s', async (id, line) => {
     const tree = createTree('/app/vault/key');
     await closeVault(tree);
     expect(listWarnings((await tree.world.run(id, line.split(' '), { env: ENV })).stderr)).toEqual([]);
+  });
+});
+
+describe('the web UI', () => {
+  it('warns that a move is unfinished if it fails after its first step', async () => {
+    const tree = createTree('/app/vault/key');
+    await setAcl(tree, '/app/vault', `digest:${digestId(CREDENTIAL)}:rda`);
+    const ui = createUi(tree);
+    const id = randomUUID();
+    await handleChange('preview', { ...move('/app', '/moved').request, id }, ui);
+    tree.put('/app/vault/key', 'changed');
+    const { problem, warnings } = (await handleChange('apply', { id }, ui)) as Outcome;
+    expect([problem?.code, warnings]).toEqual(['partial', [expect.stringContaining('The move is unfinished')]]);
+  });
+});
+
+describe('a tree that is written without the protection of an ACL', () => {
+  const OPEN_CHILD = 'does not inherit the ACL that protects "/app/vault"';
+  const IGNORED = 'although its data is protected in the source';
+
+  /** Closes /app/vault, and replaces FOLDER and each FILE:PATH in the line with a folder and an export. */
+  async function prepare(line: string) {
+    const tree = createTree('/app/vault/key', '/app/vault/other', '/public/a', '/public/b');
+    tree.put('/empty', '');
+    await closeVault(tree);
+    const expand = async (word: string): Promise<string> => {
+      const local = inFolder(randomUUID());
+      if (word === 'FOLDER' || word === 'EMPTY') {
+        await mkdir(`${local}/vault`, { recursive: true });
+        for (const name of ['a', 'b']) await writeFile(`${local}/vault/${name}`, word === 'EMPTY' ? '' : 'secret');
+        return local;
+      }
+      if (!word.startsWith('FILE:')) return word;
+      await writeFile(local, (await tree.world.run('export', [word.slice('FILE:'.length)], { env: ENV })).stdout);
+      return local;
+    };
+    const [id = '', ...argv] = await Promise.all(line.split(' ').map(expand));
+    return async () => {
+      let warningsBeforeWrite: string[] = [];
+      const { length } = tree.znodes.tree.paths;
+      const { exitCode, stderr } = await tree.world.run(id, argv, {
+        env: ENV,
+        onOutput(soFar) {
+          if (tree.znodes.tree.paths.length === length) warningsBeforeWrite = listWarnings(soFar.stderr);
+        },
+      });
+      expect(exitCode, stderr).toBe(0);
+      return { warnings: listWarnings(stderr), warningsBeforeWrite };
+    };
+  }
+
+  it.each([
+    ['import FOLDER /app/vault/new', OPEN_CHILD],
+    ['import FILE:/public /app/vault/far/new', OPEN_CHILD],
+    ['import FILE:/app/vault /copy --ignore-acl', IGNORED],
+    ['cp /app/vault /copy --ignore-acl', IGNORED],
+    ['cp /app/vault/key /copy --ignore-acl', IGNORED],
+    ['cp /app/vault /copy --ignore-acl --dry-run', IGNORED],
+    ['cp /public /app/vault/new --ignore-acl', OPEN_CHILD],
+  ])('is reported once by %s, before the first write', async (line, text) => {
+    const run = await prepare(line);
+    const expected = [expect.stringContaining(text)];
+    expect(await run()).toEqual({ warnings: expected, warningsBeforeWrite: expected });
+  });
+
+  it.each([
+    ['import FOLDER /app/vault', OPEN_CHILD],
+    ['import FOLDER /app', OPEN_CHILD],
+    ['import FILE:/app /copy --ignore-acl', IGNORED],
+    ['cp /app /copy --ignore-acl', IGNORED],
+    ['cp /app/vault/key /public/a --ignore-acl --mode overwrite', IGNORED],
+  ])('is reported once by %s, and not by a repetition that writes nothing', async (line, text) => {
+    const run = await prepare(line);
+    expect((await run()).warnings).toEqual([expect.stringContaining(text)]);
+    expect((await run()).warnings.filter((warning) => warning.includes('everyone'))).toEqual([]);
+  });
+
+  it.each([
+    'import FOLDER /copy',
+    'import EMPTY /app/vault/new',
+    'import FILE:/app /copy',
+    'import FILE:/empty /app/vault/new',
+    'import FILE:/app/vault /app/vault/new',
+    'cp /public /copy --ignore-acl',
+    'cp /app/vault/key /app/vault --ignore-acl --mode overwrite',
+  ])('is not reported by %s', async (line) => {
+    const run = await prepare(line);
+    expect((await run()).warnings).toEqual([]);
   });
 });
 

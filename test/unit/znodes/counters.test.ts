@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   diffTrees,
   exportTree,
-  importTree,
+  planImport,
   planRevert,
   readExport,
   readTree,
@@ -70,7 +70,10 @@ async function exported(): Promise<string> {
 
 async function imported(options: Options = {}, session?: ZooKeeperSession, text?: string): Promise<WriteTreeResult> {
   const chunks = each([text ?? (await exported())]);
-  return importTree(session ?? (await connect(target)), chunks, undefined, { mode: 'create', ...options });
+  return planImport(session ?? (await connect(target)), chunks, undefined, options).write({
+    mode: 'create',
+    ...options,
+  });
 }
 
 /** Restores a child of /app, or /app itself, to its state in the source. */

@@ -4,7 +4,7 @@ import { ZkdError } from '../../../src/errors.js';
 import type { WriteTreeOptions, WriteTreeResult } from '../../../src/znodes/index.js';
 import { diffTrees, type Difference } from '../../../src/znodes/transfer/diff.js';
 import { exportTree, type ExportOptions } from '../../../src/znodes/transfer/export.js';
-import { importTree } from '../../../src/znodes/transfer/import.js';
+import { planImport } from '../../../src/znodes/transfer/import.js';
 import { readExport } from '../../../src/znodes/transfer/read-export.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import { formatEnd, formatHeader, formatRecord, type TreeRecord } from '../../../src/znodes/transfer/record-format.js';
@@ -34,7 +34,8 @@ const imported = (
   text: string,
   target?: string,
   options: Partial<WriteTreeOptions> = {},
-): Promise<WriteTreeResult> => importTree(session, inPieces(text), target, { mode: 'create', ...options });
+): Promise<WriteTreeResult> =>
+  planImport(session, inPieces(text), target, options).write({ mode: 'create', ...options });
 
 type Tree = AsyncGenerator<TreeRecord, void, undefined>;
 
