@@ -43,10 +43,12 @@ Pass a secret on stdin or with --file, because other users can see the arguments
       this.context.stdin,
     );
     if (input === undefined) {
+      // In KEY=VALUE, the value may be a password.
+      const [name = key] = key.split('=');
       throw new ZkdError('usage', 'No value was specified: pass VALUE, - for stdin, or --file', {
         suggestions: [
-          cmd`zkd config set ${key} VALUE ${repeatedFlags}`,
-          cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,
+          cmd`zkd config set ${name} VALUE ${repeatedFlags}`,
+          cmd`zkd config set ${name} --file FILE ${repeatedFlags}`,
         ],
       });
     }

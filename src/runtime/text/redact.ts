@@ -9,7 +9,7 @@ export const REDACTED = '<redacted>';
  * Matches keys whose values are secrets. Keys such as `ssl.keyStore.passwordPath` name a file, so they do not match.
  * Neither does ZooKeeper's `connection_throttle_tokens`, which is a number.
  */
-const SECRET_KEY = /(password|passwd|secret|credential|(?<!throttle_)token)(?!s?path)/i;
+const SECRET_KEY = /(password|passwd|passphrase|secret|credential|(?<!throttle_)token)(?!s?path)/i;
 
 /** Returns whether a key's value is a secret. The super user's digest is one, because it allows offline guessing. */
 export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);

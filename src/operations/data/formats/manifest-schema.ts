@@ -66,7 +66,7 @@ const MANIFEST: Schema = {
   unconfirmed: optional(objectOf(UNCONFIRMED)),
   zookeeper: nullable(isText),
   settings: isObject,
-  omittedSettings: optional(listOf(isText)),
+  omittedSettings: optional(listOf(matching(/^\P{Cc}+$/u))),
   firstPort: optional((value) => isCount(value) && (value as number) <= 65535),
   hasDisputedDigests: optional((value) => typeof value === 'boolean'),
   zxid: isZxid,

@@ -66,6 +66,7 @@ describe('a manifest', () => {
     ['files', [null]],
     ['settings', null],
     ['unconfirmed', {}],
+    ['omittedSettings', ['--set a\nnext: rm -rf']],
   ])('is rejected if its field %s is %j', async (field, value) => {
     const file = await writeEditedBackup({ [field]: value });
     expect(await failureOf(() => readBackup(file))).toMatchObject({ code: 'usage', details: { field } });

@@ -55,6 +55,27 @@ describe('a secret in the settings', () => {
     expect(other.code).toBe('usage');
   });
 
+  it.each([
+    ['-XX:OnError=alert,token=hunter2', '-XX:OnError'],
+    ['-javaagent:/conf/agent.jar=password=hunter2', '-javaagent'],
+    ['-Dkey.passphrase=hunter2', '-Dkey.passphrase'],
+  ])('keeps the name of the option %s, so that it can be passed again', async (javaOptions, name) => {
+    const world = await createEnsemble({ size: 1, javaOptions });
+    const { settings } = (await inspectEnsemble(world.engine, 'zk')).document;
+    expect(settings.javaOptions?.split('=<private:')[0]).toBe(name);
+    expect((await up(world, { javaOptions })).changed).toBe(false);
+  });
+
+  it.each([
+    '-Djava.security.auth.login.config=/etc/kafka/secrets/jaas.conf',
+    '-Dcom.sun.management.jmxremote.password.file=/conf/jmx.pw',
+    '-XX:HeapDumpPath=/data/secrets',
+    '-Xlog:gc:file=/data/token.log',
+  ])('is not assumed in %s, which only names a file', async (javaOptions) => {
+    const world = await createEnsemble({ size: 1, javaOptions });
+    expect((await inspectEnsemble(world.engine, 'zk')).document.settings).toMatchObject({ javaOptions });
+  });
+
   it('survives a resize, a lost member, a restart, and down and up', async () => {
     const world = await createEnsemble();
     await up(world, { size: 5 });
