@@ -33,8 +33,7 @@ it("the README's three commands work as written, and print what they show", asyn
   const service = `${name}-shop`;
   ensembles.defer(() => removeContainers(`${service}-`));
   const stepsOf = (text: string) => readSteps(text.replaceAll(/\bzk\b/g, name).replaceAll(/\bshop\b/g, service));
-  const section = sectionOf(await readPage('README.md'), 'Three commands');
-  const shown = stepsOf(section.replaceAll('zkd/zookeeper:3.9', IMAGE));
+  const shown = stepsOf(sectionOf(await readPage('README.md'), 'Three commands'));
   expect(shown).toHaveLength(3);
   const steps = [...shown.toSpliced(1, 0, ...stepsOf(PREPARATION)), ...stepsOf(CLEAN_UP)];
   expect(await followSteps(steps, { ...SETTINGS, ZKD_CLUSTER: name })).toEqual([]);

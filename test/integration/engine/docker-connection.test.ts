@@ -355,7 +355,7 @@ describe('a reachable engine', () => {
     const engine = await openEngine({ dockerHost: 'ssh://ann@far' });
     const error = await rejection(engine, engine.info(), 'unreachable');
     expect(error.message).toContain('ann@far: Permission denied (publickey).');
-    expect(error.suggestions[0]).toBe('ssh ann@far docker version');
+    expect(String(error.suggestions[0])).toBe('ssh ann@far docker version');
     expect(engine.endpoint.remoteHost).toBe('far');
   });
 

@@ -200,13 +200,18 @@ describe('following the logs', () => {
   });
 
   it('continues through a down that is immediately followed by an up', async () => {
-    const { sees, end } = follow();
+    // At a hundred times the speed, a short pause of this process would pass for the removal of the ensemble.
+    let pausedAt: number | undefined;
+    const { sees, end } = follow({}, over.signal, { ...quick, now: () => pausedAt ?? quick.now() });
     writeLog(1, 'before');
     await sees('1 before');
+    pausedAt = quick.now();
     await world.down();
+    await quick.sleep(10_000);
     await world.up();
     writeLog(1, 'after');
     await sees('1 after');
+    pausedAt = undefined;
     await world.down();
     await end;
   });
