@@ -11,6 +11,7 @@ export const isUp = ({ state }: Pick<ContainerSummary, 'state'>): boolean =>
 
 /** Completes a sentence about a container with its state: "has exited", "is paused". */
 export function describeState(state: string): string {
+  if (state === 'created') return 'has not been started';
   return state === 'exited' ? 'has exited' : `is ${state}`;
 }
 

@@ -143,13 +143,14 @@ Containers are updated one at a time, and each must be healthy again before the 
         // Until the lease was acquired, another process could deliver newer content.
         if (selector.kind === 'service') plan = await makePlan();
         signal.throwIfAborted();
-        const delivering = new GuardedDelivery().deliver(session, turn.engine, plan);
+        const delivering = new GuardedDelivery().deliver(turn.session, turn.engine, plan);
         this.#delivering = delivering;
         return delivering;
       };
       const onWait = (holder: string): void => this.#printWait(holder);
+      const onDelay = (warning: string): void => this.output.printWarning(warning);
       const apply = (): Promise<DeliveryOutcome[]> =>
-        new DeliveryLease(request, engine).run({ session, engine: plan.engine, signal, onWait }, deliver);
+        new DeliveryLease(request, engine).run({ session, engine: plan.engine, signal, onWait, onDelay }, deliver);
       const preview = (): Promise<DeliveryOutcome[]> => previewDelivery(session, engine, plan);
       const results = await this.execute({ preview, apply });
       return { version: plan.content.version, outcomes: results };
@@ -177,6 +178,7 @@ Containers are updated one at a time, and each must be healthy again before the 
           void this.#writeEvent(outcome).catch(ignoreError('The command exits after an interruption anyway')),
         onError: (error) => this.output.printWarning(messageOf(error)),
         onWait: (holder) => this.#printWait(holder),
+        onDelay: (warning) => this.output.printWarning(warning),
         onConnection: (isConnected) =>
           this.output.printInfo(
             isConnected ? 'Connected again' : 'The connection to ZooKeeper was lost; the containers keep their files',

@@ -1,13 +1,21 @@
 /** Plans `lb up`: validates the request and predicts the changes, without making any. */
+import { describeState, type Engine } from '../../engine/index.js';
 import { previewImage } from '../../engine/images/index.js';
-import { acquireLease, bindToLease, findRegistryId, identifyRegistry, runUnderLease } from '../registry/index.js';
+import {
+  acquireLease,
+  bindToLease,
+  findRegistryId,
+  identifyRegistry,
+  runUnderLease,
+  type Clients,
+} from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { imageRequest } from './containers.js';
 import { findNetworksToJoin } from './describe.js';
 import { parseServers } from './haproxy/configuration.js';
-import { containerNameOf, leasePath } from './model/names.js';
+import { containerNameOf, leasePath, successorName } from './model/names.js';
 import { DEFAULTS } from './model/settings.js';
 import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
 import { resolveRequest, type UpOptions } from './resolve-request.js';
@@ -48,10 +56,12 @@ export async function planBalancer(
 ): Promise<ChangePlan<UpOutcome | UpPreview>> {
   const { engine, signal } = actionContext;
   const { service, registry } = options;
-  const context: UpContext = {
+  const contextFor = (clients: Clients): UpContext => ({
     ...actionContext,
-    instances: () => unlessAborted(readInstances(session, registry.root, service), signal),
-  };
+    engine: clients.engine,
+    instances: () => unlessAborted(readInstances(clients.session, registry.root, service), signal),
+  });
+  const context = contextFor({ engine, session });
   const resolved = await resolveRequest(options, engine, session);
   const name = options.name ?? containerNameOf(service);
   const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
@@ -84,11 +94,28 @@ export async function planBalancer(
       const { id: engineId } = await engine.identify();
       // Two concurrent calls would undo each other's changes. The lease ends with the session.
       const lease = await acquireLease(session, leasePath(engineId, service, name), signal, onWait);
-      const leased: UpContext = { ...context, engine: bindToLease(engine, session, lease) };
-      const result = await runUnderLease(leased.engine, () => bringUpBalancer(withRegistryId(registryId), leased));
+      const onDelay = (warning: string): void => context.observer.warn(warning);
+      const leased = contextFor(
+        bindToLease({ engine, session }, lease, { timeoutMs: request.timeoutMs, signal, onDelay }),
+      );
+      const result = await runUnderLease(
+        leased.engine,
+        () => bringUpBalancer(withRegistryId(registryId), leased),
+        () => describeLeftContainers(engine, name),
+      );
       return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
     },
   };
+}
+
+/** Describes the container of a balancer and its successor, after the loss of the lease. */
+async function describeLeftContainers(engine: Engine, name: string): Promise<string[]> {
+  const found = await Promise.all([name, successorName(name)].map((one) => engine.findContainer(one)));
+  const containers = found.filter((container) => container !== undefined);
+  const lines = containers.map((container) => `Container "${container.name}" ${describeState(container.state)}`);
+  const isRunning = containers.some(({ state }) => state === 'running');
+  const result = isRunning ? 'may have outdated settings and servers' : 'accepts no connections';
+  return [...lines, `Balancer "${name}" ${result}`];
 }
 
 /** Describes the changes to a balancer that keeps running. */

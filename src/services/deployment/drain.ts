@@ -27,13 +27,18 @@ export interface DrainResult {
 async function planMark(
   { container, view, registrations, services }: Instance,
   mark: 'drained' | 'replaced' | null,
-  { session }: DeploymentContext,
+  { session, drainedIds }: DeploymentContext,
 ): Promise<ChangePlan<DrainResult>> {
   const plan = await planDrainMark(session, view, { containerId: container.id, registrations, mark });
   const resultOf = (changed: boolean): DrainResult => ({ container: container.name, services, changed });
   return {
     preview: async () => resultOf(await plan.preview()),
-    apply: async () => resultOf(await plan.apply()),
+    async apply() {
+      if (mark !== null) drainedIds?.add(container.id);
+      const changed = await plan.apply();
+      if (mark === null) drainedIds?.delete(container.id);
+      return resultOf(changed);
+    },
   };
 }
 

@@ -21,6 +21,8 @@ export interface DeploymentContext extends Scope, Pick<ActionContext, 'engine' |
   readonly timeoutMs: number;
   /** What new containers need to reach the ensemble. Only a rollout on an ensemble that zkd manages has it. */
   readonly access?: { readonly connect: string; readonly caCertificate: string | undefined };
+  /** Collects the containers that a rollout has drained, because it cannot read the marks after losing its session. */
+  readonly drainedIds?: Set<string>;
 }
 
 export interface Instance {

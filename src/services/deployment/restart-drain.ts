@@ -19,6 +19,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import { isAgentRunning } from './condition.js';
 
 export class InstanceRestartDrain implements RestartDrain {
+  isActive = false;
   readonly warnings = new Set<string>();
   readonly #engineId: string;
   readonly #containerId: string;
@@ -134,8 +135,12 @@ export class InstanceRestartDrain implements RestartDrain {
     );
   }
 
-  #changeMark(registrations: readonly AddressedRegistration[], isSet: boolean): Promise<boolean> {
+  async #changeMark(registrations: readonly AddressedRegistration[], isSet: boolean): Promise<boolean> {
     const change = { containerId: this.#containerId, registrations, mark: this.#mark, isSet };
-    return changeRestartMark(this.#context.session, this.#engineId, change);
+    // A request that fails may still have set the mark.
+    this.isActive ||= isSet;
+    const staysDrained = await changeRestartMark(this.#context.session, this.#engineId, change);
+    this.isActive = isSet;
+    return staysDrained;
   }
 }

@@ -10,6 +10,7 @@ import { adviseOnBrokenBalancers } from './balancer-guards.js';
 import { isAgentRunning } from './condition.js';
 import { writeHistory, type History } from './history.js';
 import type { DeploymentContext } from './instance.js';
+import { describeLeftContainers } from './left-state.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
 import { buildSchedule, type Schedule } from './schedule.js';
@@ -63,12 +64,18 @@ export async function planRollout(
       const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
       const onWait = (holder: string): void => observer.warn(`Waiting for another rollout: ${holder}`);
       const lease = await acquireLease(session, leasePath, signal, onWait);
-      const leased: DeploymentContext = { ...context, engine: bindToLease(engine, session, lease) };
+      const onDelay = (warning: string): void => observer.warn(warning);
+      const clients = bindToLease(context, lease, { timeoutMs: context.timeoutMs, signal, onDelay });
+      const leased: DeploymentContext = { ...context, ...clients, drainedIds: new Set() };
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
       const current = await runUnderLease(leased.engine, () => buildSchedule(request, chosenImage?.id, leased));
       const result = report(current);
-      await runUnderLease(leased.engine, () => runSchedule(request, current, leased));
+      await runUnderLease(
+        leased.engine,
+        () => runSchedule(request, current, leased),
+        () => describeLeftContainers(service, leased),
+      );
       return { ...result, changed: result.changed || current.replacements.hasReplaced };
     },
   };

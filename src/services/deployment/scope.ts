@@ -46,15 +46,24 @@ function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
   return root === scope.root && ownershipOf(ownerOf(container), scope) === 'own';
 }
 
+async function inspectContainers(service: string, engine: Engine): Promise<ContainerDetails[]> {
+  const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
+  const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
+  return inspected.filter((container) => container !== undefined);
+}
+
+/** Lists the containers of the service that may be in the scope. It does not use ZooKeeper. */
+export async function listServiceContainers(service: string, context: ScopeContext): Promise<ContainerDetails[]> {
+  const all = await inspectContainers(service, context.engine);
+  return all.filter((container) => findOtherOwner(container, context) === undefined);
+}
+
 /**
  * Finds the containers in the scope that `containers run` has created for the service. Rejects with `not-found` if
  * there are none, and with `refused` if they may belong to different ensembles.
  */
 export async function findServiceContainers(service: string, context: ScopeContext): Promise<ServiceContainers> {
-  const { engine } = context;
-  const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
-  const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
-  const all = inspected.filter((container) => container !== undefined);
+  const all = await inspectContainers(service, context.engine);
   const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
   const created = candidates.filter((container) => wasCreatedFor(container, context));
   // Earlier releases did not store the root in a label. A container without that label counts as belonging to a

@@ -8,6 +8,7 @@ import { useQuickTime } from '../../support/run/quick-time.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { createBalancerWorld, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
+import { startAgent } from '../../support/worlds/registry-agent.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
 import { ZkdError } from '../../../src/errors.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -25,6 +26,7 @@ useQuickTime();
 
 const FILE = '/etc/app.env';
 const SYNC = `config sync shop --service web --path ${FILE}`;
+const STOP_FIRST = 'containers rollout web --env A=1 --order stop-first';
 
 let world: BalancerWorld;
 /** The sessions of the command that `start` has started. */
@@ -62,6 +64,18 @@ function start(line: string, method: string, meanwhile: () => Promise<void> | vo
   return zkd(line, engine, { onSession: (session) => sessions.push(session) });
 }
 
+/** Starts an agent, and gives the containers a health check, so that zkd does not connect to their ports. */
+function prepareRollouts(): void {
+  const { engine } = world;
+  const { onStart } = engine;
+  engine.onStart = async (container) => {
+    await onStart(container);
+    if (container.name.startsWith('web-')) engine.setHealth(container.id, 'healthy');
+  };
+  engine.setHealth('web-1', 'healthy');
+  startAgent(world);
+}
+
 function expireSessions(): void {
   for (const session of sessions) world.znodes.expire(session);
 }
@@ -78,6 +92,7 @@ beforeEach(async () => {
   changes = [];
   // Several commands share the engine.
   world.engine.close = async () => undefined;
+  world.engine.addImage('haproxy:new');
   world.engine.addImage('web:1', { files: { '/etc/passwd': '' } });
   await succeed('containers run --service web --port 80 --network app web:1', 'containers agent --once');
   await succeed('config set shop/pool 1', SYNC, 'config set shop/pool 2', 'lb up web --publish 8080');
@@ -133,6 +148,124 @@ describe.each([
   it('leaves the drain of a restart to the next holder of the lease', async () => {
     expectLostLease(await start(`${SYNC} --restart --json`, 'writeFiles', loseLease), 9);
     expect(world.znodes.tree.paths.filter((path) => path.includes('/restarting-'))).toHaveLength(1);
+  });
+});
+
+describe('a command that has lost its lease reports what it has left', () => {
+  beforeEach(prepareRollouts);
+
+  it.each([
+    [
+      STOP_FIRST,
+      'stopContainer',
+      ['"web-1" has exited', '"web-1.next" has not been started', 'No container of service "web" is running'],
+    ],
+    [
+      'containers rollout web --env A=1',
+      'startContainer',
+      ['"web-1" is running\n', '"web-1.next" is running, but has not replaced "web-1" yet'],
+    ],
+    ['lb up web --publish 8081', 'startContainer', ['"zkd-lb-web" is running', 'may have outdated settings']],
+    [
+      'lb up web --publish 8080 --image haproxy:new',
+      'stopContainer',
+      ['"zkd-lb-web" has exited', 'accepts no connections'],
+    ],
+    [
+      `${SYNC} --restart`,
+      'writeFiles',
+      [
+        '"web-1" is running, and zkd has started to drain it',
+        `${FILE} has the new content, and zkd has not verified that the program works with it`,
+      ],
+    ],
+  ])('%s, at %s', async (line, method, facts) => {
+    const { stderr } = await start(line, method, expireSessions);
+    for (const fact of facts) expect(stderr).toContain(fact);
+  });
+
+  it('and names a container that it has drained, but not stopped', async () => {
+    world.znodes.onRequest = () => {
+      if (world.znodes.tree.paths.some((path) => path.includes('/replaced-'))) removeLeases();
+    };
+    const { stderr } = await zkd(STOP_FIRST);
+    expect(stderr).toContain('"web-1" is running, but zkd has started to drain it');
+  });
+});
+
+describe('a command whose ZooKeeper does not respond', () => {
+  beforeEach(prepareRollouts);
+
+  /** Leaves the requests of the command unanswered for this long. Its session stays alive. */
+  const stallFor = (ms: number) => (): void => {
+    for (const session of sessions) world.znodes.disconnect(session);
+    void sleep(ms).then(() => {
+      for (const session of sessions) world.znodes.reconnect(session);
+    });
+  };
+  const listRunning = async (): Promise<string[]> => {
+    const containers = await world.engine.listContainers({ 'zkd.service': 'web' });
+    return containers.filter(({ state }) => state === 'running').map(({ name }) => name);
+  };
+
+  it.each([
+    [STOP_FIRST, 'stopContainer'],
+    [STOP_FIRST, 'startContainer'],
+    ['containers rollout web --replicas 2', 'createContainer'],
+    ['lb up web --publish 8080 --image haproxy:new', 'stopContainer'],
+    [`${SYNC} --restart`, 'writeFiles'],
+    [`${SYNC} --restart`, 'restartContainer'],
+  ])('waits, and then finishes: %s, at %s', async (line, method) => {
+    const { exitCode, stderr } = await start(line, method, stallFor(25_000));
+    expect(exitCode, stderr).toBe(0);
+    expect(stderr).toContain('for ZooKeeper to confirm the lease');
+    expect(await listRunning()).toContain('web-1');
+  });
+
+  it('waits before a rollback, and then restores the old container', async () => {
+    const { id } = world.engine.container('web-1');
+    const failDuringStall = (): never => {
+      stallFor(25_000)();
+      throw new ZkdError('failure', 'the call has failed');
+    };
+    const { stderr } = await start(STOP_FIRST, 'startContainer', failDuringStall);
+    expect(stderr).toContain('the call has failed');
+    expect(await listRunning()).toEqual(['web-1']);
+    expect(world.engine.container('web-1').id).toBe(id);
+  });
+
+  it('gives up after its timeout and the session timeout, and the same command finishes later', async () => {
+    const line = `${STOP_FIRST} --timeout 20s`;
+    const result = await start(`${line} --json`, 'stopContainer', stallFor(45_000));
+    expectLostLease(result, 6);
+    expect(result.stdout).toContain('no response within 30 s');
+    expect(changes).toEqual([]);
+    await succeed(line);
+    expect(await listRunning()).toEqual(['web-1']);
+  });
+
+  it('stops waiting after SIGINT, and reports what it has left', async () => {
+    const send = signalsFromNow();
+    const interrupt = (): void => {
+      stallFor(45_000)();
+      void sleep(15_000).then(() => send('SIGINT'));
+    };
+    const { exitCode, stderr } = await start(STOP_FIRST, 'stopContainer', interrupt);
+    expect(exitCode).toBe(130);
+    expect(stderr).toContain('No container of service "web" is running');
+  });
+
+  it('does not reject a file because the delay has used up the time for its check', async () => {
+    const line = `${SYNC} --restart --health-timeout 20s`;
+    const delayRegistration = (): void => {
+      const { clients } = world.znodes;
+      const others = clients.filter(({ id }) => sessions.every((session) => session.id !== id));
+      for (const agent of others) world.znodes.disconnect(agent);
+      void sleep(1500).then(stallFor(25_000));
+    };
+    const { exitCode, stderr } = await start(line, 'restartContainer', delayRegistration);
+    expect(exitCode, stderr).toBe(9);
+    expect(world.znodes.tree.paths.filter((path) => path.includes('/rejections/'))).toEqual([]);
   });
 });
 

@@ -8,6 +8,7 @@ import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-so
 import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
 import type { Target } from './delivery-targets.js';
 import type { ContainerDelivery, ContainerOutcome } from './into-container.js';
+import { describeLeftFiles } from './left-state.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
 import type { MaxUnavailable, RolloutTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
@@ -169,14 +170,17 @@ export async function deliverToContainer(
   const { content, after, by, appliedVersions, roots, timeoutMs, signal } = request;
   const { records, outcome } = rollout;
   const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
-  const drainOf = (containerId: string): RestartDrain | undefined =>
-    request.createDrain?.({ ...context, containerId, paths: outcome.paths });
+  let drain: RestartDrain | undefined;
+  const delivery: ContainerDelivery = {
+    ...deliveryOf(request, rollout),
+    drainOf(containerId) {
+      drain = request.createDrain?.({ ...context, containerId, paths: outcome.paths });
+      return drain;
+    },
+    announceRestart: (id, work) => announceRestart(session, request.engine.id, id, work),
+  };
+  const describeState = (): Promise<string[]> => describeLeftFiles(engine, delivery, drain?.isActive === true);
   const deliverAndRecord = async (): Promise<DeliveryOutcome> => {
-    const delivery: ContainerDelivery = {
-      ...deliveryOf(request, rollout),
-      drainOf,
-      announceRestart: (id, work) => announceRestart(session, request.engine.id, id, work),
-    };
     const { containerId, isChanged, warning = null } = await write(delivery);
     appliedVersions?.set(containerId, content.version);
     if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
@@ -191,7 +195,7 @@ export async function deliverToContainer(
     return { ...outcome, outcome: 'delivered', warning };
   };
   try {
-    return await runUnderLease(engine, deliverAndRecord);
+    return await runUnderLease(engine, deliverAndRecord, describeState);
   } catch (error) {
     return { ...outcome, outcome: 'failed', error: asZkdError(error) };
   }

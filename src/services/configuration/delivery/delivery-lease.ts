@@ -11,6 +11,7 @@ import {
   isNextLease,
   releaseLease,
   runUnderLease,
+  type Clients,
   type LeaderLease,
 } from '../../registry/index.js';
 import type { DeliveryRequest } from './container-rollout.js';
@@ -23,11 +24,12 @@ interface LeaseContext extends Pick<DeliveryRequest, 'engine' | 'signal'> {
   readonly session: ZooKeeperSession;
   /** Called with a description of the process that this one has to wait for. */
   readonly onWait: (holder: string) => void;
+  /** Called with a warning if the delivery has to wait for ZooKeeper. */
+  readonly onDelay: (warning: string) => void;
 }
 
-export interface Turn {
-  /** The engine for the delivery. It changes containers only while this process holds the lease. */
-  readonly engine: Engine;
+/** The engine and the session for a delivery. The engine changes containers only while this process has the lease. */
+export interface Turn extends Clients {
   /** Whether this turn directly follows this process's last one. If not, another may have delivered newer content. */
   readonly isConsecutive: boolean;
 }
@@ -44,11 +46,13 @@ export class DeliveryLease {
   ) {}
 
   /** Runs `work` once no other process is delivering the file. Containers that were selected by name need no lease. */
-  async run<T>({ session, engine, signal, onWait }: LeaseContext, work: (turn: Turn) => Promise<T>): Promise<T> {
-    const { selector, roots } = this.spec;
+  async run<T>(context: LeaseContext, work: (turn: Turn) => Promise<T>): Promise<T> {
+    const { session, engine, signal, onWait, onDelay } = context;
+    const { selector, roots, timeoutMs } = this.spec;
+    const clients = { engine: this.engine, session };
     const isSameSession = session === this.#lastSession;
     this.#lastSession = session;
-    if (selector.kind !== 'service') return work({ engine: this.engine, isConsecutive: isSameSession });
+    if (selector.kind !== 'service') return work({ ...clients, isConsecutive: isSameSession });
     const file = rejectionPath({ ...selector, container: '', engine, registry: roots.registry });
     const base = joinPath(LEASES_PATH, nodeName(file));
     const release = async (): Promise<void> => {
@@ -61,8 +65,8 @@ export class DeliveryLease {
       const lease = await acquireLease(session, base, signal, onWait);
       const isConsecutive = this.#lastLease !== undefined && isNextLease(this.#lastLease, lease);
       this.#lastLease = lease;
-      const leased = bindToLease(this.engine, session, lease);
-      return await runUnderLease(leased, () => work({ engine: leased, isConsecutive }));
+      const leased = bindToLease(clients, lease, { timeoutMs, signal, onDelay });
+      return await runUnderLease(leased.engine, () => work({ ...leased, isConsecutive }));
     } finally {
       await release().catch(ignoreError('The lease ends with the session, or before the next delivery'));
     }

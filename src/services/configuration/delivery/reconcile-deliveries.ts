@@ -43,6 +43,8 @@ export interface ReconcileContext extends SessionSource {
   readonly onContainer: (outcome: DeliveryOutcome) => void;
   /** Called with a description of another process that is delivering the same file. */
   readonly onWait: (holder: string) => void;
+  /** Called with a warning if a delivery has to wait for ZooKeeper. */
+  readonly onDelay: (warning: string) => void;
   /** Called when nothing can be delivered, once for each reason until the problem is solved. */
   readonly onError: (error: unknown) => void;
 }
@@ -130,13 +132,11 @@ class Reconciler {
 
   async #runPass(sources: Sources): Promise<void> {
     try {
-      const { engine, signal, onWait } = this.#context;
+      const { engine, signal, onWait, onDelay } = this.#context;
       const session = await this.#openSession();
-      const context = { session, engine: await engine.identify(), signal, onWait };
+      const context = { session, engine: await engine.identify(), signal, onWait, onDelay };
       // The sources may change during the wait for the lease.
-      const problem = await this.#lease.run(context, (turn) =>
-        this.#deliverLatest(session, turn, this.#sources ?? sources),
-      );
+      const problem = await this.#lease.run(context, (turn) => this.#deliverLatest(turn, this.#sources ?? sources));
       if (this.#lease.isUnreleased) this.#scheduleRetry();
       if (problem) this.#failures.report(problem);
       else this.#failures.reset();
@@ -148,9 +148,9 @@ class Reconciler {
   }
 
   /** Renders and delivers the latest content. Returns a problem that a retry would not solve, if there is one. */
-  async #deliverLatest(session: ZooKeeperSession, turn: Turn, sources: Sources): Promise<ZkdError | undefined> {
+  async #deliverLatest(turn: Turn, sources: Sources): Promise<ZkdError | undefined> {
     const { signal } = this.#context;
-    const { engine } = turn;
+    const { engine, session } = turn;
     if (!turn.isConsecutive) this.#mayBeBehind = true;
     const [view, content, isSecret] = await Promise.all([
       this.#tracker.viewEngine(),

@@ -12,6 +12,8 @@ export interface RestartDrain {
   undrain(): Promise<void>;
   /** Ends the drain like `undrain`, but does not wait for requests. */
   release(): Promise<void>;
+  /** Whether this object has started a drain, and has not ended it. */
+  readonly isActive: boolean;
   /** Warnings for the user. */
   readonly warnings: ReadonlySet<string>;
 }

@@ -1,71 +1,91 @@
 /**
  * Lets a process change containers only while it holds its lease. ZooKeeper rejects the writes of an expired session,
- * but an engine knows nothing about sessions. A process that was suspended does not know that its session has expired,
- * either. So ZooKeeper's leader has to confirm the lease before each change.
+ * but an engine knows nothing about sessions. So the lease is checked before each change.
  */
 import { guardChanges, type Engine } from '../../../engine/index.js';
-import { hasReason, isInterruption, messageOf, ZkdError } from '../../../errors.js';
-import { currentTimestamp, elapsedMs } from '../../../runtime/timestamp.js';
-import { sendProof, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { hasReason, isInterruption, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { LeaderLease } from './leader-lease.js';
+import { isUnanswered, LeaseCheck, type LeaseCheckOptions } from './lease-check.js';
 
-const MAX_PROOF_ATTEMPTS = 3;
+export interface Clients {
+  readonly engine: Engine;
+  readonly session: ZooKeeperSession;
+}
+
+/** Returns sentences about the containers and files that some work has left behind. It must not use ZooKeeper. */
+type DescribeState = () => Promise<readonly string[]>;
 
 /** The check of the lease for each engine that is bound to one. */
-const leaseChecks = new WeakMap<Engine, () => Promise<void>>();
+const leaseChecks = new WeakMap<Engine, LeaseCheck>();
 
 /**
- * Returns an engine whose changes reject with the reason `lease-lost` unless ZooKeeper confirms the lease. After the
- * first such rejection, it makes no change at all. The work then ends as if zkd had been killed, and the next holder of
- * the lease completes it.
+ * Returns an engine and a session that wait while ZooKeeper does not respond. The engine's changes reject with the
+ * reason `lease-lost` unless ZooKeeper confirms the lease. After the first such rejection, it makes no change at all.
+ * The work then ends as if zkd had been killed, and the next holder of the lease completes it.
  */
-export function bindToLease(engine: Engine, session: ZooKeeperSession, { path }: LeaderLease): Engine {
-  let loss: ZkdError | undefined;
-  const check = async (): Promise<void> => {
-    try {
-      if (!loss) await confirmLease(session, path);
-    } catch (error) {
-      loss ??= leaseLostError(path, error);
-    }
-    if (loss) throw loss;
-  };
-  const bound = guardChanges(engine, check);
+export function bindToLease({ engine, session }: Clients, { path }: LeaderLease, options: LeaseCheckOptions): Clients {
+  const check = new LeaseCheck(session, path, options);
+  const bound = guardChanges(engine, () => check.confirm());
   leaseChecks.set(bound, check);
-  return bound;
+  return { engine: bound, session: repeatAfterDelay(session, check) };
 }
+
+/** Returns a session that repeats an unanswered request once the lease is confirmed, unless it may have had effect. */
+function repeatAfterDelay(session: ZooKeeperSession, check: LeaseCheck): ZooKeeperSession {
+  const repeat = async (error: unknown, send: () => unknown): Promise<unknown> => {
+    if (!isUnanswered(error) || mayBeDone(error)) throw error;
+    check.delayCount += 1;
+    await check.confirm();
+    return send();
+  };
+  return new Proxy(session, {
+    get(target, name): unknown {
+      const member: unknown = Reflect.get(target, name);
+      if (typeof member !== 'function') return member;
+      return (...args: unknown[]): unknown => {
+        const send = (): unknown => Reflect.apply(member, target, args);
+        const result = send();
+        return result instanceof Promise ? result.catch((error: unknown) => repeat(error, send)) : result;
+      };
+    },
+  });
+}
+
+/** Returns a number that grows whenever work on this engine is delayed by ZooKeeper. */
+export const countLeaseDelays = (engine: Engine): number => leaseChecks.get(engine)?.delayCount ?? 0;
 
 /**
  * Runs `work`. If it fails and `engine` is bound to a lease that is lost, rejects with the reason `lease-lost` instead,
  * which prevents rollbacks. The original error is dropped, because a suspension or the next holder may be its cause.
+ * The result of `describeState` is added to the message.
  */
-export async function runUnderLease<T>(engine: Engine, work: () => Promise<T>): Promise<T> {
+export async function runUnderLease<T>(
+  engine: Engine,
+  work: () => Promise<T>,
+  describeState?: DescribeState,
+): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    if (!isInterruption(error) && !hasReason(error, 'lease-lost')) await leaseChecks.get(engine)?.();
-    throw error;
+    const loss = await findLoss(engine, error);
+    if (!loss) throw error;
+    throw describeState ? await withState(loss, describeState) : loss;
   }
 }
 
-async function confirmLease(session: ZooKeeperSession, path: string): Promise<void> {
-  for (let attempt = 1; attempt <= MAX_PROOF_ATTEMPTS; attempt += 1) {
-    const sentAt = await sendProof(session, path);
-    // The process may have been suspended before it read the response.
-    if (elapsedMs(sentAt, currentTimestamp()) < session.timeoutMs / 2) return;
-  }
-  throw new ZkdError('zookeeper-unavailable', 'the servers respond too slowly');
+async function findLoss(engine: Engine, error: unknown): Promise<ZkdError | undefined> {
+  if (hasReason(error, 'lease-lost')) return error as ZkdError;
+  const check = leaseChecks.get(engine);
+  if (!isInterruption(error)) await check?.confirm().catch(ignoreError('The check keeps the loss'));
+  return check?.loss;
 }
 
-function leaseLostError(path: string, error: unknown): ZkdError {
-  const code = hasReason(error, 'no-node') ? 'conflict' : 'zookeeper-unavailable';
-  return new ZkdError(code, `zkd has stopped changing containers, because ${describeLoss(error)}`, {
-    suggestions: ['Unless another command has replaced this change, run the same command again'],
-    details: { reason: 'lease-lost', path },
-  });
-}
-
-function describeLoss(error: unknown): string {
-  if (hasReason(error, 'no-node')) return 'its lease was removed';
-  if (hasReason(error, 'session-expired')) return 'its lease has expired with its ZooKeeper session';
-  return `ZooKeeper has not confirmed its lease: ${messageOf(error)}`;
+async function withState(loss: ZkdError, describeState: DescribeState): Promise<ZkdError> {
+  const { code, message, suggestions, details } = loss;
+  const lines = await describeState().catch((error: unknown) => [
+    `The state of the containers is unknown: ${messageOf(error)}`,
+  ]);
+  return new ZkdError(code, [message, ...lines].join('\n  '), { suggestions, details });
 }

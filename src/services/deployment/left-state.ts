@@ -1,0 +1,23 @@
+/** Describes the containers of a rollout that has lost its lease, and so can neither finish nor roll back. */
+import { describeState, type ContainerDetails } from '../../engine/index.js';
+import type { DeploymentContext } from './instance.js';
+import { finalName } from './replace.js';
+import { listServiceContainers } from './scope.js';
+import { compare } from '../../runtime/compare.js';
+
+export async function describeLeftContainers(service: string, context: DeploymentContext): Promise<string[]> {
+  const containers = await listServiceContainers(service, context);
+  const lines = containers
+    .toSorted((a, b) => compare(a.name, b.name))
+    .map((container) => `Container "${container.name}" ${describeContainer(container, context)}`);
+  const isDown = containers.every(({ state }) => state !== 'running');
+  return isDown ? [...lines, `No container of service "${service}" is running`] : lines;
+}
+
+function describeContainer(container: ContainerDetails, { drainedIds }: DeploymentContext): string {
+  const { id, name, state } = container;
+  if (state !== 'running') return describeState(state);
+  if (drainedIds?.has(id)) return 'is running, but zkd has started to drain it';
+  const replaced = finalName(container);
+  return replaced === name ? 'is running' : `is running, but has not replaced "${replaced}" yet`;
+}

@@ -1,0 +1,99 @@
+/**
+ * Finds out whether this process still holds a lease. A process that was suspended does not know that its session has
+ * expired, so ZooKeeper's leader has to confirm the lease. A request without a response proves nothing: the session
+ * survives a frozen leader and an election.
+ */
+import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { pause } from '../../../runtime/async/pause.js';
+import type { ExitCodeName } from '../../../exit-codes.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { currentTimestamp, elapsedMs } from '../../../runtime/timestamp.js';
+import { sendProof, type ZooKeeperSession } from '../../../zookeeper/index.js';
+
+export interface LeaseCheckOptions {
+  /** How long to wait for a confirmation in addition to the session timeout, since an election renews all sessions. */
+  readonly timeoutMs: number;
+  /** Ends the wait. A clean-up after the abort still gets one attempt for each change. */
+  readonly signal: AbortSignal;
+  /** Called with a warning when a wait starts. */
+  readonly onDelay: (warning: string) => void;
+}
+
+const RETRY_DELAY_MS = 200;
+
+/** Whether a request has got no response, although its session may be alive. */
+export const isUnanswered = (error: unknown): boolean => hasReason(error, 'timeout', 'connection-lost');
+
+export class LeaseCheck {
+  /** The error with the reason `lease-lost`, once the lease is lost or zkd has given up waiting. It is final. */
+  loss: ZkdError | undefined;
+  /** How often ZooKeeper has failed to respond in time. */
+  delayCount = 0;
+  #isDelayed = false;
+
+  constructor(
+    private readonly session: ZooKeeperSession,
+    private readonly path: string,
+    private readonly options: LeaseCheckOptions,
+  ) {}
+
+  /** Resolves when ZooKeeper has confirmed the lease just now, and otherwise rejects with {@link loss}. */
+  async confirm(): Promise<void> {
+    try {
+      if (!this.loss) await this.#requestUntilConfirmed();
+    } catch (error) {
+      this.loss ??= this.#toLoss(error);
+    }
+    if (this.loss) throw this.loss;
+  }
+
+  async #requestUntilConfirmed(): Promise<void> {
+    const { timeoutMs, signal, onDelay } = this.options;
+    const limitMs = this.session.timeoutMs + timeoutMs;
+    const startedAt = performance.now();
+    for (let attempt = 1; !this.loss; attempt += 1) {
+      if (await this.#isConfirmed()) {
+        this.#isDelayed = false;
+        return;
+      }
+      this.delayCount += 1;
+      signal.throwIfAborted();
+      // The first attempt may have used up the time because this process was suspended.
+      if (attempt > 1 && performance.now() - startedAt >= limitMs)
+        throw new ZkdError('timeout', `there was no response within ${formatDurationMs(limitMs)}`);
+      if (!this.#isDelayed) onDelay(`Waiting up to ${formatDurationMs(limitMs)} for ZooKeeper to confirm the lease`);
+      this.#isDelayed = true;
+      await pause(RETRY_DELAY_MS, signal);
+    }
+  }
+
+  async #isConfirmed(): Promise<boolean> {
+    try {
+      const sentAt = await sendProof(this.session, this.path);
+      // The response may have been delayed, or the process may have been suspended before it read the response.
+      return elapsedMs(sentAt, currentTimestamp()) < this.session.timeoutMs / 2;
+    } catch (error) {
+      if (!isUnanswered(error)) throw error;
+      return false;
+    }
+  }
+
+  #toLoss(error: unknown): ZkdError {
+    return new ZkdError(this.#codeOf(error), `zkd has stopped changing containers, because ${describeLoss(error)}`, {
+      suggestions: ['Unless another command has replaced this change, run the same command again'],
+      details: { reason: 'lease-lost', path: this.path },
+    });
+  }
+
+  #codeOf(error: unknown): ExitCodeName {
+    const interruption: unknown = this.options.signal.reason;
+    if (interruption instanceof ZkdError) return interruption.code;
+    return hasReason(error, 'no-node') ? 'conflict' : 'zookeeper-unavailable';
+  }
+}
+
+function describeLoss(error: unknown): string {
+  if (hasReason(error, 'no-node')) return 'its lease was removed';
+  if (hasReason(error, 'session-expired')) return 'its lease has expired with its ZooKeeper session';
+  return `ZooKeeper has not confirmed its lease: ${messageOf(error)}`;
+}
