@@ -86,6 +86,19 @@ it('stop shuts the servers down gracefully and keeps containers, identity and da
   expect(await start()).toMatchObject({ changed: false });
 });
 
+it('while a member is stopped, the leader and the follower each pass a check of their own address', async () => {
+  const { members } = (await fetchStatus(name)).cluster;
+  const stopped = members.find(({ mode }) => mode === 'follower') as Member;
+  await stop('--member', String(stopped.id));
+  for (const { address } of members.filter((member) => member !== stopped)) {
+    await succeed(['cluster', 'wait', '--connect', address, '--timeout', '20s']);
+    await succeed(['cluster', 'status', '--connect', address]);
+  }
+  const all = await zkd(['cluster', 'status', '--connect', cluster.connect]);
+  expect(all.exitCode).toBe(10);
+  await start();
+});
+
 // The short form is in test/unit/cluster/actions/lifecycle/start.test.ts and stop.test.ts.
 itInSoak('a paused member is resumed by start and stopped by stop', async () => {
   await docker('pause', container(2));

@@ -21,6 +21,7 @@ import { checkGuessedPort } from './guessed-port.js';
 import { inspectMembers } from './inspect-members.js';
 import { probeMember } from '../probes/probe-member.js';
 import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
+import { findMissingVoterWarning } from './unchecked-voters.js';
 import { findLeader } from '../leader.js';
 import type { LearnerCounts } from '../probes/learners.js';
 import {
@@ -74,7 +75,7 @@ export async function checkExternalServers(connection: Connection, options: Exte
   const identity = isSettled ? earlier.identity : await verifyIdentity(members, createWriter(probe));
   const ensemble = selectEnsemble(members, identity);
   const nonMembers = await findNonMembers(ensemble, probe);
-  const warnings = listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers });
+  const warnings = listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers, ensemble });
   const { status, causeKinds, membership } = describeExternal(connection, members, ensemble, identity);
   return {
     view: { members: members.map(({ view }) => view), survey: { servers, foundAt, probed, identity } },
@@ -113,14 +114,17 @@ interface Findings extends Pick<Survey, 'servers' | 'identity'> {
   /** The members that are in the servers' configuration, but not in the connection string. */
   readonly uncheckedIds: readonly number[];
   readonly nonMembers: NonMembers | undefined;
+  readonly ensemble: readonly ExternalMember[];
 }
 
-function listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers }: Findings): string[] {
+function listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMembers, ensemble }: Findings): string[] {
+  const missingVoter = findMissingVoterWarning(ensemble.map(({ view }) => view));
   const balancers = servers.filter(({ isBalanced }) => isBalanced);
   const guessed = numbered.filter(({ isGuess }) => isGuess).map(({ server }) => server.name);
   const warnings: string[] = [];
   if (nonMembers) warnings.push(`${formatNonMemberWarning(nonMembers)} ${STOP_NON_MEMBER_ADVICE}`);
   if (uncheckedIds.length > 0 && balancers.length === 0) warnings.push(describeUnchecked(uncheckedIds, servers));
+  if (missingVoter !== undefined) warnings.push(missingVoter);
   if (guessed.length > 0)
     warnings.push(`zkd guessed the id and role of servers that do not report them: ${guessed.join(', ')}`);
   for (const { name } of balancers) warnings.push(describeBalancer(name, 'the state of each member'));

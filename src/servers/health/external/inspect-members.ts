@@ -6,9 +6,9 @@ import type { Connection, ServerInspector } from '../../connection/index.js';
 import { findLeader } from '../leader.js';
 import { loadServerAccess } from '../probes/load-server-access.js';
 import { probeMember, type MemberHealth, type ProbeOptions } from '../probes/probe-member.js';
-import { listUncheckedVoters } from '../problems/server-problems.js';
 import { inspectPlatform } from './configured-members.js';
 import type { ExternalMember } from './external-identity.js';
+import { listUncheckedVoters } from './unchecked-voters.js';
 
 interface InspectOptions extends ProbeOptions {
   readonly inspector?: ServerInspector;

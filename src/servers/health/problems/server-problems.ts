@@ -118,18 +118,9 @@ function findLeaderProblem<View extends ServerView>(leader: View, context: Conte
   const healthyFollowers = members.filter(
     (other) => other !== leader && isVoter(other) && !findProblem(other, context),
   );
-  const unchecked = listUncheckedVoters(leader, context.all);
-  if (synced >= healthyFollowers.length + unchecked.length) return undefined;
-  const cause = `it is the leader, but only ${synced} of ${voters + unchecked.length - 1} followers are in sync`;
-  const note = unchecked.length > 0 ? `, so check ${formatMemberIds(unchecked)}` : '';
-  return createProblem(`${cause}${note}`, 'nothing');
-}
-
-/** Returns the voters that an external server lists, but that zkd has no address for. */
-export function listUncheckedVoters({ external, health }: ServerView, all: readonly ServerView[]): number[] {
-  if (!external || !health.servers) return [];
-  const voterIds = [...health.servers].filter(([, { role }]) => role === 'participant').map(([id]) => id);
-  return voterIds.filter((id) => all.every((member) => member.id !== id));
+  // Voters that zkd has not checked do not count, or else a server would be healthy only while it is a follower.
+  if (synced >= healthyFollowers.length) return undefined;
+  return createProblem(`it is the leader, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing');
 }
 
 /** Returns the problem of a member that should be a follower or an observer of `leader`. */

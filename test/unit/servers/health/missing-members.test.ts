@@ -57,15 +57,36 @@ async function readStatus(scenario: Scenario, inspector?: ServerInspector) {
 }
 
 describe('an ensemble with members that zkd did not check', () => {
-  it.each([[[1]], [[1, 2]]])('is unhealthy if its leader is missing a follower, with %j named', async (named) => {
-    const cause = expect.stringContaining('only 1 of 2 followers') as string;
-    expect(await readStatus({ named, followers: 1 })).toMatchObject({ healthy: false, causes: [{ member: 1, cause }] });
+  const MISSING_FOLLOWER = 'The leader reports only 1 of 2 followers in sync';
+
+  it.each([[[1]], [[1, 2]]])(
+    'is healthy, and warns that its leader is missing a follower, with %j named',
+    async (named) => {
+      const status = await readStatus({ named, followers: 1 });
+      expect(status).toMatchObject({ healthy: true, causes: [] });
+      expect(status.warnings?.join()).toContain(MISSING_FOLLOWER);
+    },
+  );
+
+  it.each([1, 2])('ends a wait for member %i while another one is down', async (id) => {
+    const { connection, probe } = createServers({ named: [id], followers: 1 });
+    const observer = { start() {}, end() {}, update() {}, warn() {} };
+    const waiting = waitForServers(connection, 50, { probe, observer, signal: new AbortController().signal });
+    await expect(waiting).resolves.toMatchObject({ for: 'ready' });
   });
 
-  it('is unhealthy if only the AdminServer of its leader reports the missing follower', async () => {
+  it('warns if only the AdminServer of its leader reports the missing follower', async () => {
     const probe: FourLetterProbe = async (_, word) => (word === 'mntr' ? 'zk_synced_followers\t1\n' : 'Mode: leader\n');
     const status = await readStatus({ named: [1, 2], followers: undefined }, { probe } as ServerInspector);
-    expect(status.healthy).toBe(false);
+    expect(status.healthy).toBe(true);
+    expect(status.warnings?.join()).toContain(MISSING_FOLLOWER);
+  });
+
+  it('is unhealthy if its leader does not count a follower that zkd has checked', async () => {
+    expect(await readStatus({ named: [1, 2], followers: 0 })).toMatchObject({
+      healthy: false,
+      causes: [{ member: 1 }],
+    });
   });
 
   it.each<[string, Scenario]>([
@@ -77,6 +98,7 @@ describe('an ensemble with members that zkd did not check', () => {
     const status = await readStatus(scenario);
     expect(status.healthy).toBe(true);
     expect(status.warnings?.join()).toContain('did not check');
+    expect(status.warnings?.join()).not.toContain('The leader reports');
   });
 });
 
