@@ -15,7 +15,7 @@ import type { ExplicitSettings } from '../model/settings.js';
 import { containersOf, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
 
-/** Returns the values of the record's references, as far as they can be read without a temporary container. */
+/** Returns the values of the record's references, as far as a member or its volume still has them. */
 export async function readPrivateValues(engine: Engine, observed: ObservedEnsemble): Promise<PrivateValues> {
   const { record } = observed;
   if (!record) return new Map();

@@ -23,6 +23,7 @@ import {
 } from './files.js';
 import { hasImageConf, planImageConf, type ImageConfUpdate } from './image-conf.js';
 import { hostAliasesFile } from './name-resolution.js';
+import { planPropertyFiles } from './property-files.js';
 import { readImageConf, type ConfContents } from './read-image-conf.js';
 import { type Secrets } from './secrets.js';
 import {
@@ -119,7 +120,9 @@ export async function writeMemberFiles(
   const { containerId, member, members, record, secrets } = request;
   const { files: imageConf } = planImageConf((await readImageConf(engine, record)) ?? new Map(), present, record);
   const aliases = hostAliasesFile(record, await engine.findContainerDomain());
-  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, [...imageConf, aliases]));
+  const settings = serverSettings(record, member, await secrets.privateValues(record));
+  const additionalFiles = [...imageConf, ...planPropertyFiles(settings, present, imageConf), aliases];
+  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, additionalFiles));
 }
 
 /**
@@ -204,6 +207,7 @@ async function inspectConfiguration(
      */
     pendingFiles: [
       ...imageConf.files,
+      ...planPropertyFiles(settings, folder, imageConf.files),
       ...(record.security?.keys ? [credentialFile(credential)] : []),
       ...files.filter(isPending),
       ...(folder.get(aliases.path)?.toString('utf8') === aliases.content ? [] : [aliases]),

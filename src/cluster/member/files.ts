@@ -30,7 +30,7 @@ const DNS_CACHE_SETTINGS = 'networkaddress.cache.ttl=0\nnetworkaddress.cache.neg
 export type ConfFile = FileEntry & { readonly content: string; readonly isSecret?: boolean };
 
 export const publicFile = (path: string, content: string): ConfFile => ({ path, content, mode: 0o644, ...FILE_OWNER });
-const secretFile = (path: string, content: string): ConfFile => ({
+export const secretFile = (path: string, content: string): ConfFile => ({
   path,
   content,
   mode: 0o600,

@@ -5,6 +5,7 @@
  * `dynamicConfigFile`. So zkd manages only the static keys, and compares parsed keys instead of the file's text.
  */
 import { createHash } from 'node:crypto';
+import { unescape } from '../../runtime/text/parse-properties.js';
 import { ADMIN_ZOO_CFG, hasAdminServer } from '../model/admin-server.js';
 import { hasAlias, omitsClientParts } from '../model/alias.js';
 import { TLS_FILE } from '../model/names.js';
@@ -12,7 +13,7 @@ import { isStandalone, serverLines, desiredMembers, type DesiredMember } from '.
 import { revealSecrets, type PrivateValues } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isTlsOnly, type Security } from '../model/security.js';
-import { digestAlgorithm, isJavaProperty } from '../model/server-settings.js';
+import { digestAlgorithm, isGarbledInZooCfg, isJavaProperty, isMovedToProperty } from '../model/server-settings.js';
 import type { Settings } from '../model/settings.js';
 
 /**
@@ -117,6 +118,10 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
   ]);
 }
 
+/** Returns the static settings that are in zoo.cfg itself. `property-files.ts` passes the others. */
+const listFileSettings = (settings: ServerSettings, credential: string): [string, string][] =>
+  [...staticSettings(settings, credential)].filter(([key, value]) => !isMovedToProperty(key, value));
+
 /** Returns the static settings that all members share, without the digest and other secrets. */
 export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
   const [member] = desiredMembers(record);
@@ -127,19 +132,21 @@ export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
 /** Formats one line. Without the escapes, a value could add another line, or join the next one with a backslash. */
 function formatProperty([key, value]: readonly [string, string]): string {
   const escaped = value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r');
-  return `${key}=${escaped}`;
+  return `${key}=${escaped.replaceAll(/[\u0080-\uffff]/g, toUnicodeEscape)}`;
 }
+
+const toUnicodeEscape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Formats the static settings of zoo.cfg without the digest, for members that add the digest themselves. */
 export const formatSettings = (settings: ServerSettings): string =>
-  [...staticSettings(settings, '')]
+  listFileSettings(settings, '')
     .filter(([key]) => key !== DIGEST_KEY)
     .map((entry) => `${formatProperty(entry)}\n`)
     .join('');
 
 /** Formats zoo.cfg for the first start. */
 export function formatZooCfg(settings: ServerSettings, members: readonly DesiredMember[], credential: string): string {
-  const lines = [...staticSettings(settings, credential)].map(formatProperty);
+  const lines = listFileSettings(settings, credential).map(formatProperty);
   const servers = serverLines(members, omitsClientParts({ settings, security: settings.security }));
   return `${[...lines, ...servers].join('\n')}\n`;
 }
@@ -150,7 +157,7 @@ export function formatZooCfg(settings: ServerSettings, members: readonly Desired
 export function parseProperties(text: string): ReadonlyMap<string, string> {
   const entries = text.split(/\r?\n/).flatMap((line) => {
     const match = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*?)\s*$/.exec(line);
-    return match ? [[match[1] ?? '', (match[2] ?? '').replace(/\\(.)/g, '$1')] as const] : [];
+    return match ? [[match[1] ?? '', unescape(match[2] ?? '')] as const] : [];
   });
   return new Map(entries);
 }
@@ -172,8 +179,9 @@ export function updateZooCfg(
   const next = parseProperties(desired);
   const isInDynamicFile = (key: string): boolean => key.startsWith('server.') && !actual.has(key);
   // ZooKeeper itself removes `clientPort` if the server list contains the port, so a missing `clientPort` is not a
-  // manual edit.
-  const isEdited = (key: string): boolean => key !== PORT_KEY && actual.get(key) !== last.get(key);
+  // manual edit. Nor is a value that it has garbled.
+  const isChangedByServer = (key: string): boolean => key === PORT_KEY || isGarbledInZooCfg(last.get(key) ?? '');
+  const isEdited = (key: string): boolean => !isChangedByServer(key) && actual.get(key) !== last.get(key);
   const changed = [...new Set([...last.keys(), ...next.keys()])].filter(
     (key) => !isEdited(key) && actual.get(key) !== next.get(key) && !isInDynamicFile(key),
   );
@@ -207,7 +215,7 @@ export function checkConfiguration(
   desired: { readonly id: number; readonly settings: ServerSettings; readonly credential: string },
 ): ConfigurationCheck {
   const actual = parseProperties(read.zooCfg ?? '');
-  const edited = [...staticSettings(desired.settings, desired.credential)]
+  const edited = listFileSettings(desired.settings, desired.credential)
     .filter(([key, value]) => actual.get(key) !== value)
     .map(([key]) => key);
   const myid = read.myid?.trim();

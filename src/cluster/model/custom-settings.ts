@@ -1,6 +1,6 @@
 /** Validates the values that users pass directly to ZooKeeper and Java with `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
-import { isJavaProperty, findValueProblem } from './server-settings.js';
+import { findValueProblem, isGarbledInZooCfg, isJavaProperty, isMovedToProperty } from './server-settings.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
@@ -85,9 +85,14 @@ interface CustomSettings {
 
 /** Returns warnings about values that have a surprising effect, or none. A warning never repeats the value. */
 export function findCustomSettingWarnings({ set = {}, javaOptions = null }: CustomSettings): string[] {
-  const withBackslash = Object.entries(set).filter(([key, value]) => !isJavaProperty(key) && value.includes('\\'));
+  const garbled = Object.entries(set).filter(
+    ([key, value]) => isGarbledInZooCfg(value) && !isJavaProperty(key) && !isMovedToProperty(key, value),
+  );
   return [
-    ...withBackslash.map(([key]) => `Setting "${key}" has a backslash, which ZooKeeper loses when it rewrites zoo.cfg`),
+    ...garbled.map(
+      ([key]) =>
+        `Setting "${key}" has a backslash or a character outside ASCII, which ZooKeeper garbles when it rewrites zoo.cfg`,
+    ),
     ...findJavaOptionWarnings(javaOptions),
   ];
 }

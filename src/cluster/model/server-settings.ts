@@ -115,6 +115,19 @@ const JAVA_NAMES = /^(zookeeper|java|javax|jdk|sun|com\.sun)\./;
 /** Returns whether a setting takes effect only as a Java property of the server, passed with `-D`. */
 export const isJavaProperty = (key: string): boolean => JAVA_PROPERTIES.includes(key) || JAVA_NAMES.test(key);
 
+/** Matches the keys with text values that ZooKeeper reads only from zoo.cfg, and not from a Java property. */
+const ZOO_CFG_ONLY = /^(metricsProvider\.|quorum\.auth\.|oraclePath$)/;
+
+/**
+ * Returns whether a value changes each time that ZooKeeper rewrites zoo.cfg. It reads that file as ISO 8859-1 with
+ * escapes, but writes it in the system's charset without any.
+ */
+export const isGarbledInZooCfg = (value: string): boolean => /[\\\u0080-\uffff]/.test(value);
+
+/** Returns whether a key of zoo.cfg is passed as the equivalent Java property instead, to keep its value intact. */
+export const isMovedToProperty = (key: string, value: string): boolean =>
+  isGarbledInZooCfg(value) && !isJavaProperty(key) && !ZOO_CFG_ONLY.test(key);
+
 const DIGEST_KEY = 'DigestAuthenticationProvider.digestAlg';
 const DEFAULT_DIGEST = 'sha1';
 

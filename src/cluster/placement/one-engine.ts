@@ -7,7 +7,7 @@ import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '
 import { memberContainerSpec } from '../member/container-spec.js';
 import { canSetDnsOptions } from './dns-options.js';
 import { emptiedValueFile, nextKeysFile, privateValueFiles, recordFile } from '../member/files.js';
-import { collectPrivateValues, readPrivateFile } from '../member/private-files.js';
+import { addValuesFromVolumes, collectPrivateValues, readPrivateFile } from '../member/private-files.js';
 import { createSecrets } from '../member/secrets.js';
 import { firstPort, initialServerList, memberIds, type Ports } from '../model/members.js';
 import { volumeTarget, settingsVolumeName } from '../model/names.js';
@@ -88,7 +88,8 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
       credentialContainers: containers,
       readPrivateValues: (owner) => readPrivateValues(engine, owner, containers()),
     }),
-  readPrivateValues: (record, containers) => readPrivateValues(engine, record, containers),
+  readPrivateValues: async (record, containers) =>
+    addValuesFromVolumes(engine, record, await readPrivateValues(engine, record, containers)),
   async storePrivateValues(record) {
     if (record.privateValues?.size)
       await writeToVolumes(engine, record, 'conf', privateValueFiles(record.privateValues));

@@ -10,6 +10,7 @@ import { confFiles } from '../member/files.js';
 import { hostAliasesFile } from '../member/name-resolution.js';
 import { serverLines, initialServerList, type DesiredMember } from '../model/members.js';
 import { LABEL, SCHEMA } from '../model/names.js';
+import { formatProperties } from '../member/property-files.js';
 import { listReferences, privateFilePath } from '../model/private-values.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
@@ -84,7 +85,10 @@ async function buildStartFiles(
   const prefix = `zkd-${record.cluster}`;
   const privateValues = await secrets.privateValues(record);
   const privatePaths = Array.from(privateValues.keys(), privateFilePath);
-  const settings = formatSettings(serverSettings(record, member, privateValues));
+  const revealed = serverSettings(record, member, privateValues);
+  const settings = formatSettings(revealed);
+  const properties = formatProperties(revealed);
+  const propertiesFile = { name: `${prefix}-properties`, path: '/zkd/properties', mode: 0o400, isSecret: true };
   const hasSecretSettings = listReferences({ set: record.settings.set }).length > 0;
   const settingsContent = hasSecretSettings ? { content: withSalt(settings), isSecret: true } : { content: settings };
   const servers = serverLines(initialServerList(member, members), isTlsOnly(record));
@@ -92,6 +96,7 @@ async function buildStartFiles(
   return [
     { name: `${prefix}-start`, path: '/zkd/start', content: START_SCRIPT, mode: 0o555 },
     { name: `${prefix}-settings`, path: '/zkd/settings', ...settingsContent, mode: 0o400 },
+    ...(properties === '' ? [] : [{ ...propertiesFile, content: withSalt(properties) }]),
     { name: `${prefix}-servers`, path: '/zkd/servers', content: `${servers.join('\n')}\n`, mode: 0o444 },
     ...additionalFiles.map(({ path, content, mode, isSecret = false }) => ({
       name: `${prefix}-${posix.basename(path)}`,

@@ -23,6 +23,7 @@ umask 077
   echo "$servers"
 } >$cfg.new
 mv $cfg.new $cfg
+if [[ -f /zkd/properties ]]; then SERVER_JVMFLAGS+=' @/zkd/properties'; fi
 if [[ -z $myid ]]; then : >/datalog/initialize; fi
 echo "$ZOO_MY_ID" >/data/myid
 # Before Docker 25, a service cannot forbid new privileges.

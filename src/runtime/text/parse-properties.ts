@@ -61,9 +61,10 @@ function isContinued(text: string): boolean {
   return count % 2 === 1;
 }
 
-const unescape = (text: string, onInvalid: () => void): string =>
+/** Decodes the escapes of a key or value. Calls `onInvalid` for each `\u` without four hexadecimal digits. */
+export const unescape = (text: string, onInvalid?: () => void): string =>
   text.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_, sequence: string) => {
-    if (sequence === 'u') onInvalid();
+    if (sequence === 'u') onInvalid?.();
     return sequence.length === 5
       ? String.fromCharCode(parseInt(sequence.slice(1), 16))
       : (ESCAPES[sequence] ?? sequence);

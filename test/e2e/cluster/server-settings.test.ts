@@ -3,9 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
+import { freePort } from '../../support/free-port.js';
 import { listeningPorts } from '../../support/listening-ports.js';
 import { itInSoak } from '../../support/run/long-forms.js';
-import { docker, IMAGE, fetchStatus, up, useEnsembles } from '../../support/scenario.js';
+import { docker, IMAGE, fetchStatus, succeed, up, useEnsembles } from '../../support/scenario.js';
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -31,6 +32,38 @@ it('a Java property, Java options and a four-letter word reach the server; an un
   expect(command).toContain('-Djute.maxbuffer=3000000 -Dzkd.test=a -Dzkd.test.other=b');
   const large = await zkd(['znode', 'create', '/large', '-', '--cluster', name], { input: 'x'.repeat(2_000_000) });
   expect(large, large.stderr).toMatchObject({ exitCode: 0 });
+});
+
+it('values with a backslash or outside ASCII reach the server unchanged, also after restarts', async () => {
+  const name = ensembles.name();
+  const values = {
+    'ssl.keyStore.password': 'clé de\\"voûte" #1',
+    'javax.net.ssl.keyStorePassword': 'mot-de-passé',
+    ensembleAuthName: '東京',
+  };
+  const settings = Object.entries(values).flatMap(([key, value]) => ['--set', `${key}=${value}`]);
+  // A standalone server never rewrites its zoo.cfg.
+  const shape = ['--size', '1', '--growable', '--admin-port', String(await freePort())];
+  const { cluster } = await up(name, ...shape, ...SMALL, ...settings);
+  const expectValues = async (): Promise<void> => {
+    const response = await fetch(`${cluster.members[0]?.adminUrl}/system_properties`);
+    expect(await response.json()).toMatchObject({
+      'zookeeper.ssl.keyStore.password': values['ssl.keyStore.password'],
+      'javax.net.ssl.keyStorePassword': values['javax.net.ssl.keyStorePassword'],
+      'zookeeper.ensembleAuthName': values.ensembleAuthName,
+    });
+  };
+  await expectValues();
+  await docker('restart', `zkd-${name}-1`);
+  await succeed(['cluster', 'wait', name]);
+  await expectValues();
+  expect(await docker('exec', `zkd-${name}-1`, 'cat', '/proc/1/cmdline')).not.toMatch(/voûte|passé/);
+
+  const { stdout: saved } = await zkd(['cluster', 'inspect', name]);
+  await succeed(['cluster', 'down', name]);
+  await up(name, ...settings);
+  await expectValues();
+  expect(await succeed(['cluster', 'up', '--file', '-'], { input: saved })).toMatchObject({ changed: false });
 });
 
 // The short form is in test/unit/cluster/member/container-spec.test.ts.

@@ -62,7 +62,13 @@ server.4=zkd-zk-4:2888:3888:observer;zkd-zk-4:2184
   });
 
   it('does not let a value that ends in a backslash swallow the next line', () => {
-    expect(zooCfg({ size: 1, set: { a: 'C:\\x\\' } })).toContain('\na=C:\\\\x\\\\\nserver.1=');
+    expect(zooCfg({ size: 1, set: { oraclePath: 'C:\\x\\' } })).toContain('\noraclePath=C:\\\\x\\\\\nserver.1=');
+  });
+
+  it('escapes the characters outside ASCII in a setting that only zoo.cfg can pass', () => {
+    const text = zooCfg({ set: { 'metricsProvider.realm': 'é😀' } });
+    expect(text).toContain('\nmetricsProvider.realm=\\u00e9\\ud83d\\ude00\n');
+    expect(parseProperties(text).get('metricsProvider.realm')).toBe('é😀');
   });
 
   it('never skips ACLs and never listens on 0.0.0.0', () => {
@@ -97,8 +103,8 @@ describe('parsing properties', () => {
 
   it('reads back what was written, for any given settings', () => {
     const set = fc.dictionary(
-      fc.stringMatching(/^[A-Za-z][\w.-]{0,12}$/),
-      fc.stringMatching(/^([\w:,./=\\-]( ?[\w:,./=\\-]){0,10})?$/),
+      fc.stringMatching(/^metricsProvider\.[\w.-]{0,12}$/),
+      fc.stringMatching(/^([\wé:,./=\\-]( ?[\wé:,./=\\-]){0,10})?$/),
     );
     fc.assert(
       fc.property(set, (overrides) => {

@@ -180,9 +180,10 @@ describe('a zoo.cfg setting', () => {
     expect(hasPrivateEntries({ set: SETTINGS.set.parse(`${key}=hunter2`) })).toBe(true);
   });
 
-  it('warns about a backslash, which ZooKeeper loses when it rewrites zoo.cfg', () => {
-    const warnings = findCustomSettingWarnings({ set: { 'my.passwd': 'hunter\\2', 'javax.a': 'b\\c' } });
-    expect(warnings).toEqual([expect.stringMatching(/^Setting "my.passwd" has a backslash/)]);
+  it.each(['hunter\\2', 'clé'])('warns about the value %s only if it has to be in zoo.cfg', (value) => {
+    const set = { 'metricsProvider.passwd': value, 'my.passwd': value, 'javax.a': value };
+    const warnings = findCustomSettingWarnings({ set });
+    expect(warnings).toEqual([expect.stringMatching(/^Setting "metricsProvider.passwd" has a backslash or/)]);
   });
 
   it("warns that a super user's digest in the Java options has no effect", () => {

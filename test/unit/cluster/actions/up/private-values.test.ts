@@ -87,6 +87,21 @@ describe('a secret in the settings', () => {
     await expectSecretsInEffect(world, 5);
   });
 
+  it.each([
+    ['down', (world: World) => world.down()],
+    ['rm', (world: World) => world.rm({ force: true })],
+  ])('keeps its reference if it is passed again after %s, unless it has changed', async (_, removeContainers) => {
+    const world = await createEnsemble();
+    const { set, javaOptions } = (await inspectEnsemble(world.engine, 'zk')).document.settings;
+    await removeContainers(world);
+    await up(world, SECRET_SETTINGS);
+    expect((await up(world, { set, javaOptions })).changed).toBe(false);
+    await removeContainers(world);
+    await up(world, { set: { 'ssl.keyStore.password': 'hunter9' } });
+    await expectSecretsInEffect(world, 3, ['hunter9', ...SECRETS.slice(1)]);
+    expect((await failureOf(() => up(world, { set }))).code).toBe('usage');
+  });
+
   it('survives the replacement of ephemeral members', async () => {
     const world = await createEnsemble({ ephemeral: true, size: 1 });
     await world.up({ explicitSettings: { cpus: 1 }, timeoutMs, yes: true, acceptDataLoss: true });
@@ -124,6 +139,32 @@ describe('a secret in the settings', () => {
     expect([code, message]).toEqual(['refused', expect.stringContaining('--set ssl.keyStore.password')]);
     await up(world, SECRET_SETTINGS);
     await expectSecretsInEffect(world, 1);
+  });
+});
+
+describe('a setting that ZooKeeper would garble in zoo.cfg', () => {
+  const set = { 'ssl.keyStore.password': 'clé de\\voûte' };
+  const read = async (world: World, path: string) => String(await world.engine.readFile('zkd-zk-1', path));
+
+  it('is only in an argument file, which is emptied when the setting no longer needs it', async () => {
+    const world = await createEnsemble({ size: 1, set });
+    expect(await read(world, '/conf/zkd-properties')).toBe('"-Dzookeeper.ssl.keyStore.password=clé de\\\\voûte"\n');
+    expect(await read(world, '/conf/zoo.cfg')).not.toContain('ssl.keyStore.password');
+    expect((await up(world, { set })).changed).toBe(false);
+    await up(world, { set: { 'ssl.keyStore.password': 'plain' } });
+    expect(await read(world, '/conf/zkd-properties')).toBe('');
+    expect(await read(world, '/conf/zoo.cfg')).toContain('ssl.keyStore.password=plain\n');
+  });
+
+  it("adds one line to the member's own java.env", async () => {
+    const world = await createEnsemble({ size: 1 });
+    await world.engine.writeFiles('zkd-zk-1', [
+      { path: '/conf/java.env', content: 'A=1', mode: 0o644, uid: 0, gid: 0 },
+    ]);
+    await up(world, { set });
+    await world.restart({ timeoutMs });
+    const lines = (await read(world, '/conf/java.env')).trim().split('\n');
+    expect(lines).toEqual(['A=1', expect.stringContaining('@/conf/zkd-properties')]);
   });
 });
 
