@@ -3,7 +3,9 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { DEFAULT_SOCKET, selectEndpoint } from '../bin/lib/engine/endpoint.js';
+import { FailedFilesReporter } from '../test/support/run/failed-files.js';
 import { ALL_GROUPS, describeMissing, findMissingGroups } from '../test/support/run/groups.js';
+import { listExcludedFiles } from '../test/support/run/short-run.js';
 import { programsAsText } from './programs-as-text.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -32,15 +34,20 @@ const userFolders = {
 const { host } = selectEndpoint();
 const engineVariable = host === `unix://${DEFAULT_SOCKET}` ? {} : { DOCKER_HOST: host };
 
-const missing = findMissingGroups();
+/** test/run.js sets this variable. */
+const part = process.env['ZKD_TEST_PART'];
+const missing = findMissingGroups({ isShortRun: part === 'short' });
 // Lists the skipped groups after the report of vitest.
 process.once('exit', () => writeSync(process.stdout.fd, describeMissing(missing)));
 
 const shared = {
   root,
   tags: ALL_GROUPS.map((name) => ({ name, ...(missing.includes(name) && { skip: true }) })),
-  // Files of a skipped group are excluded, because they may need its programs as soon as they are loaded.
-  exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
+  exclude: [
+    ...listExcludedFiles(part),
+    // Files of a skipped group may need its programs as soon as they are loaded.
+    ...missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
+  ],
   pool: 'forks' as const,
   // A larger young generation saves most garbage collections, and helper threads gain nothing while all CPUs are busy.
   execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'],
@@ -100,6 +107,13 @@ export default defineConfig({
   root,
   test: {
     sequence: { sequencer: SlowFilesFirst },
+    globalSetup: ['test/support/run/stop-on-signal.ts'],
+    reporters: [
+      'default',
+      ...(process.env['GITHUB_ACTIONS'] ? ['github-actions'] : []),
+      // `--failed` could not repeat the long forms.
+      ...(process.env['ZKD_SOAK'] ? [] : [new FailedFilesReporter()]),
+    ],
     // Only `npm run test:coverage` enables this.
     coverage: {
       provider: 'v8',

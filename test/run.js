@@ -1,36 +1,59 @@
-// npm test [-- PATH...]: runs all tests and, in parallel, the static checks; or only the tests of some paths.
-// npm test -- --shard=1/4: runs the first quarter of the test files, without the static checks.
-// npm run test:changed [-- REF]: runs the tests that the changes since a commit (HEAD by default) can affect.
-import { execFileSync, spawn } from 'node:child_process';
+// Sets up the machine, and runs the tests and the static checks. docs/development/testing.md describes the arguments.
+// It starts before `npm ci`, so it imports only Node's built-in modules.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { hasProgram } from '../bin/lib/setup/machine.js';
-import { affectedBy } from './support/run/affected.js';
+import { planRun } from './support/run/plan-run.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const [first, ...rest] = process.argv.slice(2);
 
-const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\n').filter(Boolean);
-const changedSince = (ref = 'HEAD') => [
-  ...git('diff', '--name-only', ref),
-  ...git('ls-files', '--others', '--exclude-standard'),
-];
+/** The ids of the running programs. A negative id stands for a process group. */
+const running = new Set();
+/** @type {NodeJS.Signals | undefined} */
+let receivedSignal;
 
-/** Starts a program. Returns the child process and a promise of its exit code. */
-const run = (command, args, stdio = 'inherit') => {
-  const child = spawn(command, args, { cwd: root, stdio });
-  const end = new Promise((resolve) =>
-    child.on('close', (code, signal) => resolve(code ?? 128 + constants.signals[signal])),
-  );
+/** Passes signals on to the running programs. The set-up and vitest then stop what they have started. */
+function forwardSignals() {
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
+    process.on(signal, () => {
+      receivedSignal ??= signal;
+      for (const id of running) {
+        try {
+          process.kill(id, signal);
+        } catch {
+          // It has exited already.
+        }
+      }
+    });
+  }
+}
+
+/**
+ * Starts a program. Returns the child process and a promise of its exit code.
+ * @param {string[]} commandLine
+ * @param {import('node:child_process').SpawnOptions} [options]
+ */
+function start([command, ...args], options = {}) {
+  const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options });
+  const id = options.detached ? -child.pid : child.pid;
+  running.add(id);
+  const end = once(child, 'close').then(([code, signal]) => {
+    running.delete(id);
+    return code ?? 128 + constants.signals[signal];
+  });
   return { child, end };
-};
+}
 
 /**
  * Runs vitest at a lower priority. All containers together get the CPU share of one process, so this leaves more CPU
  * time for the servers that the tests wait for.
+ * @param {import('./support/run/plan-run.js').RunPlan} plan
  */
-function vitest(paths) {
-  const { child, end } = run('node_modules/.bin/vitest', ['run', '--config', '.config/vitest.config.ts', ...paths]);
+function runTests({ part, vitestArgs }) {
+  const commandLine = ['node_modules/.bin/vitest', 'run', '--config', '.config/vitest.config.ts', ...vitestArgs];
+  const { child, end } = start(commandLine, { env: { ...process.env, ZKD_TEST_PART: part } });
   setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   return end;
 }
@@ -40,37 +63,35 @@ function vitest(paths) {
  * tests that depend on timing. With chrt they run only while a CPU is idle, which is the case once the tests on the
  * engine have started. Their output is printed in one piece at the end.
  */
-async function check() {
+async function runChecks() {
   const idle = hasProgram('chrt') ? ['chrt', '--idle', '0'] : [];
-  const commandLine = [...idle, 'npm', 'run', '--silent', 'check'];
-  const [command, ...args] = commandLine;
-  const { child, end } = run(command, args, ['ignore', 'pipe', 'pipe']);
+  // The checks get a process group, because npm does not pass a signal on to all programs of a script.
+  const options = { stdio: ['ignore', 'pipe', 'pipe'], detached: true };
+  const { child, end } = start([...idle, 'npm', 'run', '--silent', 'check'], options);
   setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
   const code = await end;
-  process.stdout.write(
-    `\n${Buffer.concat(output)}\nchecks of types, lint, imports, unused code and generated files: ${code === 0 ? 'passed' : 'FAILED'}\n\n`,
+  if (receivedSignal) return code;
+  const result = code === 0 ? 'passed' : 'FAILED';
+  console.log(
+    `\n${Buffer.concat(output)}\nchecks of types, lint, imports, unused code and generated files: ${result}\n`,
   );
   return code;
 }
 
 async function main() {
-  if (first === '--changed') {
-    const paths = affectedBy(changedSince(rest[0]));
-    if (paths?.length === 0) {
-      console.log('No test is affected by what has changed.');
-      return 0;
-    }
-    if (paths) {
-      console.log(`Affected: ${paths.join(' ')}`);
-      return vitest(paths);
-    }
-  } else if (first !== undefined) {
-    return vitest([first, ...rest]);
-  }
-  const codes = await Promise.all([vitest([]), check()]);
-  return Math.max(...codes);
+  const plan = planRun(process.argv.slice(2));
+  if (plan.notice) console.log(plan.notice);
+  const setUpFlag = plan.part === 'short' ? '--with-short-tests' : '--with-tests';
+  const setUpCode = await start([process.execPath, 'bin/lib/setup/main.js', '--yes', setUpFlag]).end;
+  if (setUpCode !== 0 || receivedSignal) return setUpCode;
+  const codes = await Promise.all([plan.runsTests ? runTests(plan) : 0, plan.runsChecks ? runChecks() : 0]);
+  const code = Math.max(...codes);
+  if (code !== 0 && !receivedSignal) console.log('To repeat the checks and the failed files: npm test -- --failed');
+  return code;
 }
 
-process.exitCode = await main();
+forwardSignals();
+const exitCode = await main();
+process.exitCode = receivedSignal ? 128 + constants.signals[receivedSignal] : exitCode;

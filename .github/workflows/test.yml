@@ -38,7 +38,7 @@ jobs:
         with:
           node-version: 20
       # Root installs what the tests need. Ubuntu has no package of Chromium, so the browser tests do not run.
-      - run: sudo env "PATH=$PATH" ${IMAGE:+"ZKD_TEST_IMAGE=$IMAGE"} npm test -- --shard="$SHARD"
+      - run: sudo env "PATH=$PATH" ${IMAGE:+"ZKD_TEST_IMAGE=$IMAGE"} npm run test:all -- --shard="$SHARD"
         env:
           IMAGE: ${{ matrix.image }}
           SHARD: ${{ matrix.shard }}

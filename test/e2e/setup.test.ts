@@ -97,6 +97,16 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await sandbox.calls()).toEqual([install, 'npm run build']);
     });
 
+    it('provides only the programs and images of the short run for that run', async () => {
+      await failInstallers();
+      const PATH = await sandbox.pathWithout(['python3', 'javac', 'zsh']);
+      const result = await sandbox.setup(['--yes', '--with-short-tests'], { ...machineEngine, PATH });
+      expect(result).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(result.stdout).toMatch(/^packages +none missing$/m);
+      expect(result.stdout).toMatch(/^images +\S+:3\.9 is there$/m);
+      expect(result.stdout).not.toMatch(/^(client|curator|kazoo|kerberos|compose|node|kubernetes) |:3\.8 /m);
+    });
+
     it('calls no package manager if everything is installed', async () => {
       await failInstallers();
       const result = await sandbox.setup(['--yes', '--with-tests'], machineEngine);

@@ -1,11 +1,11 @@
-/** Runs `npm test` on a machine with another engine, shell, npm and locale, and with a user's preferences. */
+/** Runs all tests on a machine with another engine, shell, npm and locale, and with a user's preferences. */
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('npm test passes on the second machine', async () => {
+it('all tests pass on the second machine', async () => {
   // vitest has replaced these variables for the tests, but the setup of that machine needs the real certificates.
   const env = { ZKD_SOAK: undefined, NODE_EXTRA_CA_CERTS: process.env['CERTIFICATES_FOR_NPM'] };
   const { exitCode } = await execa('npm', ['run', 'test:second-machine'], {

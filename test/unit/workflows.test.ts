@@ -44,6 +44,10 @@ describe('the tests', () => {
     expect(shards).toEqual(shards.map((_shard, index) => `${index + 1}/${shards.length}`));
   });
 
+  it('include those that the short run leaves out', () => {
+    expect(runs(tests.jobs['linux'] as Job, 'npm run test:all -- --shard')).toBe(true);
+  });
+
   it('run the static checks in one job, because a shard omits them', () => {
     const checks = Object.values(tests.jobs).filter((job) => runs(job, 'npm run check'));
     expect(checks.map(({ strategy }) => strategy)).toEqual([undefined]);

@@ -53,7 +53,14 @@ const HAPROXY = {
 };
 const DEFAULT_IMAGE = zookeeper('3.9');
 const IMAGES = [DEFAULT_IMAGE, zookeeper('3.8'), HAPROXY];
+const SHORT_TEST_IMAGES = [DEFAULT_IMAGE, HAPROXY];
 const TEST_IMAGES = [...IMAGES, zookeeper(FALLBACK_RELEASE)];
+
+/** @param {Options} options */
+function selectImages({ withTests, withShortTests }) {
+  if (withTests) return TEST_IMAGES;
+  return withShortTests ? SHORT_TEST_IMAGES : IMAGES;
+}
 
 /**
  * Returns what a build script prints for a flag such as --hash.
@@ -70,13 +77,13 @@ const queryScript = (script, flag) => execFileSync(script, [flag], { encoding: '
 export async function provideImages(runner, { host, wasStarted }, options) {
   const canBuild = canUseDebianArchive();
   // Tests use built images wherever possible, so that they are the same on every machine.
-  const buildsForTests = options.withTests && (!options.isPartial || hasDebianArchive());
-  const policy = { host, canBuild, acceptsOfficial: !buildsForTests, tagsOfficial: options.withTests };
+  const buildsForTests = options.withShortTests && (!options.isPartial || hasDebianArchive());
+  const policy = { host, canBuild, acceptsOfficial: !buildsForTests, tagsOfficial: options.withShortTests };
   if (wasStarted && canBuild) await removeBrokenImages(host);
 
   let mayPull = policy.acceptsOfficial && process.env.ZKD_IMAGE_SOURCE !== 'debian';
   const toBuild = [];
-  for (const image of options.withTests ? TEST_IMAGES : IMAGES) {
+  for (const image of selectImages(options)) {
     let name = await findImage(image, policy);
     if (!name && mayPull) {
       name = await tryPull(runner, image, policy);

@@ -6,14 +6,16 @@ import { BAD_ARGUMENTS, SetupError } from './output.js';
  * @typedef {object} Options
  * @property {boolean} help
  * @property {boolean} yes An engine may be installed and started.
- * @property {boolean} withTests
+ * @property {boolean} withShortTests What `npm test` needs is installed too. `withTests` implies it.
+ * @property {boolean} withTests What `npm run test:all` needs is installed too.
  * @property {boolean} withSoak The large programs that only the soak run needs are installed too.
  * @property {boolean} isQuickstart Images that zkd can pull later are left out.
  * @property {boolean} isPartial What is unavailable only leaves out some tests (test/support/run/groups.ts).
  * @property {boolean} forbidsSkipping ZKD_ALL_TESTS=1 is set, so no test may be left out.
  */
 
-export const USAGE = `bin/setup [--yes] [--quickstart] [--with-tests] [--with-soak] [--help]
+export const USAGE = `bin/setup [--yes] [--quickstart] [--with-short-tests] [--with-tests]
+          [--with-soak] [--help]
 
 Installs what zkd needs and this machine does not have, and reports each step:
 node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
@@ -23,7 +25,10 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 (implied if CI is set)
   --quickstart  pull only ZooKeeper 3.9, since zkd pulls other images when it
                 needs them; if images have to be built, all are built
-  --with-tests  also install what tests and benchmarks need: an image of
+  --with-short-tests
+                also install what npm test needs: a C compiler, OpenSSL and the
+                docker CLI; leaves out the image of ZooKeeper 3.8
+  --with-tests  install what all tests and benchmarks need: an image of
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd and a Kerberos KDC (neither
@@ -32,7 +37,7 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints
-what to do. With --with-tests it leaves out what is unavailable there, unless
+what to do. For tests, it leaves out what is unavailable there, unless
 ZKD_ALL_TESTS=1 is set.
 
 Environment:
@@ -42,13 +47,13 @@ Environment:
   ZKD_IMAGE_SOURCE=debian      build images without trying a pull
   ZKD_NODE_ARCHIVES            https://nodejs.org/dist or a mirror of it, used
                                for releases of Node if micromamba is missing
-  ZKD_TEST_IMAGE               an image of ZooKeeper 3.9 that --with-tests pulls
+  ZKD_TEST_IMAGE               an image of ZooKeeper 3.9 that is pulled for tests
 
 Exit codes: 0 ready, 1 a step failed, 2 bad arguments, 5 an engine, image or
 package is unavailable, or setup may not install it.
 `;
 
-const FLAGS = ['--yes', '--quickstart', '--with-tests', '--with-soak', '--help', '-h'];
+const FLAGS = ['--yes', '--quickstart', '--with-short-tests', '--with-tests', '--with-soak', '--help', '-h'];
 
 /**
  * Reads the arguments and the variables that modify them.
@@ -65,15 +70,17 @@ export function parseOptions(args) {
   const isCi = !['', '0', 'false'].includes(process.env.CI ?? '');
   const withSoak = args.includes('--with-soak');
   const withTests = withSoak || args.includes('--with-tests');
+  const withShortTests = withTests || args.includes('--with-short-tests');
   const forbidsSkipping = process.env.ZKD_ALL_TESTS === '1';
   const requiresAllTests = forbidsSkipping || (isRoot && isDebian());
   return {
     help,
     yes: isCi || args.includes('--yes'),
+    withShortTests,
     withTests,
     withSoak,
-    isQuickstart: args.includes('--quickstart') && !withTests,
-    isPartial: withTests && !requiresAllTests,
+    isQuickstart: args.includes('--quickstart') && !withShortTests,
+    isPartial: withShortTests && !requiresAllTests,
     forbidsSkipping,
   };
 }

@@ -5,9 +5,11 @@ import { hasChromiumPackage, hasProgram, isDebian, isRoot, outputOf } from './ma
 import { FAILED, lastLines, report, SetupError, UNAVAILABLE } from './output.js';
 import { Runner } from './steps.js';
 
-/** The programs that tests need, with their Debian packages. */
+/** The programs that `npm test` needs, with their Debian packages. */
+const SHORT_TEST_PACKAGES = { gcc: 'gcc', openssl: 'openssl' };
+/** The programs that the remaining tests need. */
 const TEST_PACKAGES = {
-  gcc: 'g++',
+  'g++': 'g++',
   make: 'make',
   javac: 'default-jdk-headless',
   python3: 'python3',
@@ -17,7 +19,6 @@ const TEST_PACKAGES = {
   shellcheck: 'shellcheck',
   curl: 'curl',
   ip: 'iproute2',
-  openssl: 'openssl',
 };
 
 /** The plugin that connects the pods of the tests' Kubernetes. */
@@ -31,16 +32,22 @@ function missingEnginePackages() {
   return packages;
 }
 
+/** @param {Record<string, string>} packagesByProgram */
+const selectMissing = (packagesByProgram) =>
+  Object.entries(packagesByProgram).flatMap(([program, name]) => (hasProgram(program) ? [] : [name]));
+
+function missingShortTestPackages() {
+  const packages = selectMissing(SHORT_TEST_PACKAGES);
+  // The tests' HTTP server is linked with the static C library, which a compiler does not always come with.
+  const library = outputOf('gcc', ['-print-file-name=libc.a']);
+  if (process.platform === 'linux' && !(library && existsSync(library))) packages.push('libc6-dev');
+  return packages;
+}
+
 function missingTestPackages() {
-  const missing = Object.entries(TEST_PACKAGES).filter(([program]) => !hasProgram(program));
-  const packages = missing.map(([, name]) => name);
+  const packages = selectMissing(TEST_PACKAGES);
   if (hasChromiumPackage() && !hasProgram('chromium-headless-shell')) packages.push('chromium-headless-shell');
   if (process.platform === 'linux' && !existsSync(CNI_BRIDGE)) packages.push('containernetworking-plugins');
-  // The tests' HTTP server is linked with the static C library, which a compiler does not always come with.
-  if (process.platform === 'linux' && hasProgram('gcc')) {
-    const library = outputOf('gcc', ['-print-file-name=libc.a']);
-    if (!library || !existsSync(library)) packages.push('libc6-dev');
-  }
   return packages;
 }
 
@@ -48,9 +55,10 @@ function missingTestPackages() {
  * @param {import('./engine-state.js').Engine} engine
  * @param {import('./options.js').Options} options
  */
-export async function installPackages(engine, { withTests, withSoak, isPartial }) {
+export async function installPackages(engine, { withShortTests, withTests, withSoak, isPartial }) {
   const packages = [];
   if (engine.state !== 'ok') packages.push(...missingEnginePackages());
+  if (withShortTests) packages.push(...missingShortTestPackages());
   if (withTests) packages.push(...missingTestPackages());
   if (withSoak && process.platform === 'linux' && !hasProgram('journalctl')) packages.push('systemd');
   const names = packages.join(' ');

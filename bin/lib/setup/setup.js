@@ -70,7 +70,8 @@ async function setUp(options) {
     dependencies,
     { name: 'images', isOptional: options.isPartial, run: (runner) => provideImages(runner, engine, options) },
   ];
-  if (options.withTests) steps.push(...stepsForTests(engine.host, options));
+  if (options.withShortTests) steps.push(...stepsForShortTests(engine.host, options));
+  if (options.withTests) steps.push(...stepsForRemainingTests(options));
   if (options.withSoak) steps.push({ name: 'go', run: provideGo }, { name: 'traefik', run: provideTraefik });
   await runSteps(steps);
   if (options.withTests) linkNpmClient();
@@ -82,16 +83,25 @@ async function setUp(options) {
  * @param {Options} options
  * @returns {Step[]}
  */
-function stepsForTests(host, { isPartial: isOptional, forbidsSkipping }) {
+function stepsForShortTests(host, { isPartial: isOptional }) {
+  return [
+    { name: 'images', run: (runner) => pullTestImage(runner, host) },
+    { name: 'docker', isOptional, run: provideDockerCli },
+  ];
+}
+
+/**
+ * @param {Options} options
+ * @returns {Step[]}
+ */
+function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
   // Debian has no package of it, so root on Debian may be unable to download it.
   const kubernetes = { name: 'kubernetes', isOptional: !forbidsSkipping, run: provideKubernetes };
   return [
-    { name: 'images', run: (runner) => pullTestImage(runner, host) },
     { name: 'client', isOptional, run: compileNpmClient },
     { name: 'curator', isOptional, run: provideCurator },
     { name: 'kazoo', isOptional, run: provideKazoo },
     { name: 'kerberos', isOptional, run: provideKerberos },
-    { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
     // The download is large, and a partial run would skip its tests anyway.

@@ -8,8 +8,10 @@ import { spawnSync } from 'node:child_process';
 import { findPortableNode } from '../../../bin/lib/release/portable-node.js';
 import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
 import { CACHE, COMPOSE, DEFAULT_SOCKET, ENGINE_SOCKET, isRoot } from '../machines/machine.js';
+import { SHORT_RUN_GROUPS } from './short-run.js';
 
-const IMAGES = 'zkd/zookeeper:3.8 zkd/zookeeper:3.9 zkd/zookeeper:3.9.3 zkd/haproxy:2.6';
+const SHORT_RUN_IMAGES = 'zkd/zookeeper:3.9 zkd/haproxy:2.6';
+const ALL_IMAGES = `${SHORT_RUN_IMAGES} zkd/zookeeper:3.8 zkd/zookeeper:3.9.3`;
 const isInstalled = (...folders: string[]): string =>
   folders.map((folder) => `test -e "$CACHE/${folder}/.zkd-setup"`).join(' && ');
 
@@ -18,7 +20,7 @@ const GROUPS = {
   engine: [
     'all of test/integration and test/e2e',
     'Docker on a socket of this machine, its CLI, and the images of bin/setup',
-    `docker --host "unix://$ENGINE_SOCKET" image inspect ${IMAGES}`,
+    'docker --host "unix://$ENGINE_SOCKET" image inspect $IMAGES',
   ],
   root: ['swarms, killed engines, full disks, bin/setup', 'root on Debian or Ubuntu', 'false'],
   // In a virtual machine, an engine cannot reach a registry on loopback, and may not see temporary files.
@@ -75,13 +77,15 @@ const GROUPS = {
 export type Group = keyof typeof GROUPS;
 export const ALL_GROUPS = Object.keys(GROUPS) as Group[];
 
-export function findMissingGroups(): Group[] {
+export function findMissingGroups({ isShortRun = false } = {}): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
   const downloaded: Group[] = ['kubernetes', 'actionlint', 'portable-node'];
   const skippableForRoot: Group[] = hasChromiumPackage() ? downloaded : ['chromium', ...downloaded];
   const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
-  const env = { ...process.env, CACHE, COMPOSE, ENGINE_SOCKET, PORTABLE_NODE: findPortableNode() ?? '' };
-  return skippable.filter((group) => spawnSync('sh', ['-c', GROUPS[group][2]], { stdio: 'ignore', env }).status !== 0);
+  const used = skippable.filter((group) => !isShortRun || SHORT_RUN_GROUPS.includes(group));
+  const IMAGES = isShortRun ? SHORT_RUN_IMAGES : ALL_IMAGES;
+  const env = { ...process.env, CACHE, COMPOSE, ENGINE_SOCKET, IMAGES, PORTABLE_NODE: findPortableNode() ?? '' };
+  return used.filter((group) => spawnSync('sh', ['-c', GROUPS[group][2]], { stdio: 'ignore', env }).status !== 0);
 }
 
 export function describeMissing(groups: readonly Group[]): string {

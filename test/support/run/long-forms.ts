@@ -1,4 +1,4 @@
-/** Helpers for tests that share a file with short tests, but take too long for `npm test`. */
+/** Helpers for tests that share a file with short tests, but take too long for `npm run test:all`. */
 import { it } from 'vitest';
 
 /** Whether this is `npm run test:soak`. */

@@ -1,5 +1,5 @@
 #!/bin/bash
-# npm run test:second-machine [-- PATH...]: runs `npm test` on a machine that differs from this one.
+# npm run test:second-machine [-- PATH...]: runs all tests on a machine that differs from this one.
 #
 # That machine is a set of private namespaces, with its own engine and a copy of the working tree. It keeps its images
 # and its cache for the next run. boot.sh has the differences.
@@ -76,4 +76,4 @@ make_home
 cd "$checkout"
 # If this script is killed, the init process of the namespaces dies, and the kernel ends everything in them.
 setpriv --pdeathsig KILL unshare --pid --mount --fork --kill-child --mount-proc \
-  bash test/support/machines/second/connect.sh npm test -- "$@" 9>&-
+  bash test/support/machines/second/connect.sh npm run test:all -- "$@" 9>&-

@@ -1,0 +1,56 @@
+// Records the test files that have failed, for `npm test -- --failed`. A file stays on the list until it passes.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const LIST = fileURLToPath(new URL('../../../test-results/failed-files.txt', import.meta.url));
+
+/** @returns {string[]} */
+export const readFailedFiles = (list = LIST) =>
+  existsSync(list) ? readFileSync(list, 'utf8').split('\n').filter(Boolean) : [];
+
+/** A reporter for vitest. */
+export class FailedFilesReporter {
+  #list;
+  #root = '';
+  #isFiltered = false;
+
+  constructor(list = LIST) {
+    this.#list = list;
+  }
+
+  /** @param {import('vitest/node').Vitest} vitest */
+  onInit({ config }) {
+    this.#root = config.root;
+    this.#isFiltered = config.testNamePattern !== undefined;
+  }
+
+  /**
+   * Lists a file from its start, because there is no report of its end if its worker dies.
+   * @param {import('vitest/node').TestModule} module
+   */
+  onTestModuleQueued({ moduleId }) {
+    if (!this.#isFiltered) this.#record(moduleId, true);
+  }
+
+  /** @param {import('vitest/node').TestModule} module */
+  onTestModuleEnd(module) {
+    const hasFailed = module.state() === 'failed';
+    // A filter may have left out the test that had failed.
+    if (hasFailed || !this.#isFiltered) this.#record(module.moduleId, hasFailed);
+  }
+
+  /** Lists the files that have thrown an error outside their tests. */
+  onTestRunEnd(_modules, unhandledErrors) {
+    for (const { VITEST_TEST_PATH: path } of unhandledErrors) if (path) this.#record(path, true);
+  }
+
+  /** @type {(path: string, hasFailed: boolean) => void} */
+  #record(path, hasFailed) {
+    const file = relative(this.#root, path);
+    const others = readFailedFiles(this.#list).filter((other) => other !== file);
+    const files = hasFailed ? [...others, file] : others;
+    mkdirSync(dirname(this.#list), { recursive: true });
+    writeFileSync(this.#list, files.map((name) => `${name}\n`).join(''));
+  }
+}

@@ -1,0 +1,103 @@
+/** Which tests `npm test` and its variants run. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FailedFilesReporter, readFailedFiles } from '../../support/run/failed-files.js';
+import { ALL_GROUPS } from '../../support/run/groups.js';
+import { planRun } from '../../support/run/plan-run.js';
+import {
+  DEFERRED_FILES,
+  isInShortRun,
+  listExcludedFiles,
+  listTestFiles,
+  SCENARIO_FILES,
+  SCENARIOS,
+  SHORT_RUN_GROUPS,
+} from '../../support/run/short-run.js';
+
+const MODEL = 'test/unit/zookeeper/zab-model.test.ts';
+const KERBEROS = 'test/e2e/kerberos.test.ts';
+
+describe('the short run', () => {
+  it('and the remaining tests together run each file once', () => {
+    const files = [...listExcludedFiles('short'), ...listExcludedFiles('remaining')];
+    expect(files.toSorted()).toEqual(listTestFiles().toSorted());
+    expect(listExcludedFiles('all')).toEqual([]);
+  });
+
+  it('names only files that exist', () => {
+    expect(listTestFiles()).toEqual(expect.arrayContaining([...SCENARIO_FILES, ...DEFERRED_FILES]));
+  });
+
+  it('has the model of Zab, and a scenario for each group of commands that uses ZooKeeper', () => {
+    const groups = readdirSync('src/commands').map((name) => name.replace('.ts', ''));
+    expect(Object.keys(SCENARIOS)).toEqual(groups.filter((group) => !['completion', 'help'].includes(group)));
+    expect(isInShortRun(MODEL)).toBe(true);
+  });
+
+  it('has no file that needs a program which its set-up leaves out', () => {
+    const others = ALL_GROUPS.filter((group) => !SHORT_RUN_GROUPS.includes(group)).join('|');
+    const tag = new RegExp(`@module-tag (${others})\\n|tags: \\[[^\\]]*'(${others})'`);
+    const files = listTestFiles().filter(isInShortRun);
+    expect(files.filter((file) => tag.test(readFileSync(file, 'utf8')))).toEqual([]);
+  });
+});
+
+describe('the runner', () => {
+  it.each([
+    ['', 'short', true],
+    ['--all', 'all', true],
+    ['--all --remaining', 'remaining', false],
+    ['--all --shard=1/4', 'all', false],
+    ['-t kerberos', 'short', false],
+    [MODEL, 'short', false],
+    ['test/e2e/lock', 'all', false],
+    [`./${KERBEROS}:20`, 'all', false],
+  ])('selects for "%s" the part %s, and whether the checks run: %s', (line, part, runsChecks) => {
+    expect(planRun(line.split(' ').filter(Boolean), [])).toMatchObject({ part, runsChecks, runsTests: true });
+  });
+
+  it.each([
+    [[MODEL], { part: 'short', vitestArgs: [MODEL], runsTests: true }],
+    [[KERBEROS, 'test/unit/removed.test.ts'], { part: 'all', vitestArgs: [KERBEROS], runsTests: true }],
+    [[], { part: 'short', runsTests: false }],
+  ])('repeats the checks and the failed files %j', (failed, plan) => {
+    expect(planRun(['--failed'], failed)).toMatchObject({ ...plan, runsChecks: true });
+  });
+});
+
+describe('the list of failed files', () => {
+  let list: string;
+
+  beforeEach(() => {
+    const folder = mkdtempSync(join(tmpdir(), 'zkd-failed-'));
+    list = join(folder, 'results/list');
+    return () => rmSync(folder, { recursive: true });
+  });
+
+  /** Reports a run of files with these results. A file without a result does not end. */
+  function report(results: Record<string, string | undefined>, testNamePattern?: RegExp): FailedFilesReporter {
+    const reporter = new FailedFilesReporter(list);
+    reporter.onInit({ config: { root: '/repo', testNamePattern } });
+    for (const [name, state] of Object.entries(results)) {
+      const module = { moduleId: `/repo/${name}`, state: () => state };
+      reporter.onTestModuleQueued(module);
+      if (state) reporter.onTestModuleEnd(module);
+    }
+    return reporter;
+  }
+
+  it('has the files that have failed, have not ended, or have thrown outside their tests', () => {
+    const reporter = report({ a: 'passed', b: 'failed', c: undefined, d: 'passed' });
+    reporter.onTestRunEnd([], [{ VITEST_TEST_PATH: '/repo/d' }]);
+    expect(readFailedFiles(list)).toEqual(['b', 'c', 'd']);
+  });
+
+  it('keeps a file until all of its tests have passed', () => {
+    report({ a: 'failed', b: 'failed' });
+    report({ a: 'passed' }, /one test/);
+    report({ b: 'passed' });
+    expect(readFailedFiles(list)).toEqual(['a']);
+  });
+});
