@@ -1,7 +1,8 @@
 /** A tree on fakes with the files from which `znode restore` reads its past. */
 import { expect } from 'vitest';
 import { formatLog, type NewTransaction } from '../../../src/zookeeper/files/transaction-log.js';
-import { formatHex, nextSequenceOf, parentPath } from '../../../src/zookeeper/index.js';
+import { formatHex, nextSequenceOf, parentPath, type AclEntry } from '../../../src/zookeeper/index.js';
+import { openFakeSession } from '../../fakes/fake-session.js';
 import { snapshotOf, stepsOf, writeFolder, type Step } from '../data-files.js';
 import type { RunOptions } from '../run-command.js';
 import { useFolder } from './backup-world.js';
@@ -53,6 +54,21 @@ export class LoggedTree {
     if (!this.has(parent)) this.put(parent, '', client);
     this.log(this.has(path) ? client.set(path, data) : client.create(path, data, false, this.counterOf(parent) + 1));
     this.znodes.put(path, { data });
+  }
+
+  /** Replaces the ACL of a znode, and returns the zxid of that change. */
+  async setAcl(path: string, acl: readonly AclEntry[], client = admin) {
+    const zxid = formatHex(this.zxid);
+    const session = await openFakeSession(this.znodes);
+    await session.setAcl(path, acl);
+    this.log(client.setAcl(path, acl));
+    return zxid;
+  }
+
+  async readAcl(path: string) {
+    const session = await openFakeSession(this.znodes);
+    const { acl } = await session.getAcl(path);
+    return acl;
   }
 
   /** Deletes a tree, and returns the zxid of its first delete. */
