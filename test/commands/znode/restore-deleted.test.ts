@@ -6,7 +6,7 @@ import { temporaryAclOf } from '../../../src/znodes/transfer/temporary-acl.js';
 import { formatHex, OPEN_ACL, parseAcl } from '../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { snapshotOf, sourceWith } from '../../support/data-files.js';
-import { app, CONFIRM, other, useLoggedTrees } from '../../support/worlds/logged-tree.js';
+import { app, CONFIRM, other, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
 
 const createTree = useLoggedTrees();
@@ -195,6 +195,46 @@ describe('znode restore --deleted', () => {
     expect(tree.pathsIn('/app/parts')).toEqual(['/app/parts', '/app/parts/c']);
   });
 
+  it.each([1, 2])(
+    'restores four empty znodes although an application has created and deleted %i again',
+    async (count) => {
+      const tree = createTree();
+      const paths = ['/app/a', '/app/b', '/app/c', '/app/d'];
+      for (const path of paths) tree.put(path, '');
+      const [zxid = ''] = paths.map((path) => tree.remove(path));
+      for (const path of paths.slice(0, count)) {
+        tree.put(path, '');
+        tree.remove(path, app);
+      }
+      expect(await tree.undo(zxid)).toMatchObject({ exitCode: 0 });
+      expect(paths.filter(tree.has)).toEqual(paths);
+    },
+  );
+
+  it.each([
+    ['data', '/app/tree/task', 'x'],
+    ['a sequence number', '/app/tree/n-0000000000', ''],
+  ])('takes one recreated znode with %s for an earlier undo, and does not restore it twice', async (_, path, data) => {
+    const tree = createTree();
+    tree.put(path, data);
+    const siblings = ['/app/tree/a', '/app/tree/b', '/app/tree/c'];
+    for (const sibling of siblings) tree.put(sibling, '');
+    const zxid = tree.remove('/app/tree');
+    tree.put(path, data, other);
+    tree.remove(path, app);
+    expect(await tree.undo(zxid)).toMatchObject({ exitCode: 0 });
+    expect(tree.pathsIn('/app/tree')).toEqual(['/app/tree', ...siblings]);
+  });
+
+  it('restores a znode although an application has created it with other data and deleted it again', async () => {
+    const tree = createTree('/app/a');
+    const zxid = tree.remove('/app/a');
+    tree.put('/app/a', 'other data');
+    tree.remove('/app/a', app);
+    expect(await tree.undo(zxid)).toMatchObject({ exitCode: 0 });
+    expect(tree.znodes.text('/app/a')).toBe('/app/a');
+  });
+
   it('takes a tree that one session has deleted twice for two deletions', async () => {
     const tree = createTree('/app/a/b');
     tree.remove('/app/a');
@@ -277,6 +317,32 @@ describe('znode restore --deleted', () => {
     expect(await tree.undo(zxid)).toMatchObject({ exitCode: 12 });
     await tree.restore(`/app --deleted --before ${zxid} --yes --accept-data-loss`);
     expect(tree.has('/app/a/b')).toBe(true);
+  });
+});
+
+describe('an ACL that is changed during a deletion', () => {
+  const EARLIER_ACL = parseAcl('world:anyone:cdra');
+  const LATER_ACL = parseAcl('world:anyone:cdrw');
+
+  /** Deletes `/app/parent`, changes the ACL of a znode after the first delete, and restores only `/app/parent/tree`. */
+  async function deleteAndUndo(changedPath: string): Promise<LoggedTree> {
+    const tree = createTree('/app/parent/tree/a', '/app/parent/tree/b');
+    await tree.setAcl(changedPath, EARLIER_ACL, other);
+    const zxid = tree.remove('/app/parent/tree/b');
+    await tree.setAcl(changedPath, LATER_ACL, other);
+    tree.remove('/app/parent');
+    expect(await tree.undo(zxid, '/app/parent/tree')).toMatchObject({ exitCode: 0 });
+    return tree;
+  }
+
+  it('is not given to a parent of the restored tree, which gets its ACL from before the deletion', async () => {
+    const tree = await deleteAndUndo('/app/parent');
+    expect(await tree.readAcl('/app/parent')).toEqual(EARLIER_ACL);
+  });
+
+  it.each(['/app/parent/tree', '/app/parent/tree/a'])('is given back to %s in the restored tree', async (path) => {
+    const tree = await deleteAndUndo(path);
+    expect(await tree.readAcl(path)).toEqual(LATER_ACL);
   });
 });
 
