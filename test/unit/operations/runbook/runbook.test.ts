@@ -38,6 +38,8 @@ interface Server {
 
 const STOPPED: Server = { files: withWrites(2) };
 const FOLLOWER: Server = { ...STOPPED, status: { mode: 'follower', zxid: FIRST + 1n } };
+const LEADER: Server = { ...STOPPED, status: { mode: 'leader', zxid: FIRST + 1n } };
+const STANDALONE: Server = { ...STOPPED, status: { mode: 'standalone', zxid: FIRST + 1n } };
 const LOOKING = { mode: null, zxid: null };
 
 async function surveyOf(all: readonly Server[], folder = '/data/zk'): Promise<Survey> {
@@ -200,6 +202,9 @@ describe('no runbook is written', () => {
   it.each<[string, Server[]]>([
     ['are only some of the members', [{ ids: [1, 2, 3] }, {}]],
     ['list different members', [{ ids: [1] }, { ids: [1, 2] }]],
+    ['have two leaders', [LEADER, FOLLOWER, LEADER]],
+    ['are two standalone servers', [STANDALONE, STANDALONE]],
+    ['are an ensemble and a standalone server', [LEADER, FOLLOWER, STANDALONE]],
   ])('if the servers %s', async (_title, servers) => {
     const survey = await surveyOf(servers);
     expect(() => checkMembers(survey)).toThrow(expect.objectContaining({ code: 'refused' }));
@@ -214,6 +219,17 @@ describe('no runbook is written', () => {
     ['one StatefulSet', { metadata: { name: 'other' } }],
   ])('on Kubernetes, with the reason "%s"', async (reason, objects, folder = '/data') => {
     await expect(onKubernetes(await surveyOf([STOPPED], folder), objects)).rejects.toThrow(reason);
+  });
+});
+
+describe('a runbook accepts as one ensemble', () => {
+  it.each<[string, Server[]]>([
+    ['a leader with its followers', [FOLLOWER, LEADER, FOLLOWER]],
+    ['a single standalone server', [STANDALONE]],
+    ['servers that list the same members in another order', [{ ids: [1, 2] }, { ids: [2, 1] }]],
+  ])('%s', async (_title, servers) => {
+    const survey = await surveyOf(servers);
+    expect(() => checkMembers(survey)).not.toThrow();
   });
 });
 
