@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
-import { acquireLease, tryLease } from '../../../../src/services/registry/agent/leader-lease.js';
+import { describe, expect, it } from 'vitest';
+import { acquireLease, releaseLease, tryLease } from '../../../../src/services/registry/agent/leader-lease.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
 import { failureOf } from '../../../support/failure-of.js';
 
@@ -27,4 +27,33 @@ it('a lease is rejected with the same error if an earlier release holds it with 
   server.put(`${BASE}/turn-2147483647`);
   server.tree.setCreations(BASE, 2 ** 31 - 1);
   expect(await failureOf(tryLease(await openFakeSession(server), BASE))).toMatchObject(OUT_OF_NUMBERS);
+});
+
+describe('releasing a lease', () => {
+  /** Lets one session take the lease, and a second one wait for it. */
+  async function createQueue() {
+    const server = new FakeZooKeeper();
+    const holder = await openFakeSession(server);
+    const waiter = await openFakeSession(server);
+    await tryLease(holder, BASE);
+    await waiter.create(`${BASE}/turn-`, Buffer.alloc(0), { mode: 'ephemeral-sequential' });
+    return { holder, waiter };
+  }
+
+  it('as its holder keeps the waiting session in the queue', async () => {
+    const { holder, waiter } = await createQueue();
+    await releaseLease(holder, BASE);
+    expect(await waiter.children(BASE)).toMatchObject({ children: ['turn-0000000001'] });
+  });
+
+  it('as a waiting session does not take it from its holder', async () => {
+    const { holder, waiter } = await createQueue();
+    await releaseLease(waiter, BASE);
+    expect(await holder.children(BASE)).toMatchObject({ children: ['turn-0000000000'] });
+  });
+
+  it('succeeds if its parent does not exist', async () => {
+    const session = await openFakeSession(new FakeZooKeeper());
+    await expect(releaseLease(session, BASE)).resolves.toBeUndefined();
+  });
 });
