@@ -4,6 +4,7 @@ import {
   chooseCopy,
   describeCopy,
   listOmissions,
+  mayHaveHiddenWrites,
   formatEmptySnapshot,
   readInventory,
   Stock,
@@ -12,7 +13,7 @@ import {
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import type { KnownHistory } from '../../../src/zookeeper/files/evidence.js';
 import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
-import { flipped, logOf, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
+import { flipped, logOf, RESERVE_BYTES, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
 
 const zxid = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
 const EMPTY: Files = { 'snapshot.0': formatEmptySnapshot() };
@@ -291,3 +292,46 @@ it.each<[string, Files, boolean]>([
     expect(listOmissions(stock, stock.copies[0]?.state)).toMatchObject([{ writes: { count: 14, isCountComplete } }]);
   },
 );
+
+describe('a server with damaged or missing files', () => {
+  const damagedSnapshot = (at: bigint): Files => ({ [`snapshot.${at.toString(16)}`]: flipped(snapshotOf('x'), 300) });
+
+  /** Returns a log of epoch 1 in which the record with the counter `damaged` is damaged. */
+  function damagedLog(first: number, last: number, damaged: number): Files {
+    const content = logOf(zxid(1, first), last - first + 1);
+    const recordEnd = logOf(zxid(1, first), damaged - first + 1).length - RESERVE_BYTES;
+    return { [`log.${zxid(1, first).toString(16)}`]: flipped(content, 8 * (recordEnd - 3)) };
+  }
+
+  /** Compares the files with a state that ends at the transaction 50 of epoch 1. */
+  async function mayHideWrites(files: Files): Promise<boolean> {
+    const stock = await stockOf([FIRST_EPOCH, files]);
+    const [chosen, damaged = expect.unreachable()] = stock.copies;
+    return mayHaveHiddenWrites(stock, chosen?.state, damaged);
+  }
+
+  it.each<[string, Files]>([
+    ['a snapshot after the chosen state is damaged', { ...FIRST_EPOCH, ...damagedSnapshot(zxid(1, 51)) }],
+    ['it has a snapshot with data, but no logs', snapshot(zxid(1, 40))],
+    ['the end of its last log is damaged', { ...EMPTY, ...damagedLog(1, 40, 40) }],
+    ['a record after the chosen state is damaged', { ...EMPTY, ...damagedLog(1, 60, 51) }],
+  ])('may have had more writes if %s', async (_, files) => {
+    expect(await mayHideWrites(files)).toBe(true);
+  });
+
+  it.each<[string, Files]>([
+    ['the damaged snapshot is that of the chosen state', { ...FIRST_EPOCH, ...damagedSnapshot(zxid(1, 50)) }],
+    ['its snapshot after the chosen state is intact', { ...FIRST_EPOCH, ...snapshot(zxid(1, 51), zxid(1, 50)) }],
+    ['it has no logs, and only an empty snapshot', EMPTY],
+    ['the chosen state has the damaged record', { ...EMPTY, ...damagedLog(1, 60, 50) }],
+    ['the chosen state has the damaged end of an earlier log', { ...damagedLog(1, 40, 40), ...log(zxid(1, 41), 10) }],
+  ])('hides no writes if %s', async (_, files) => {
+    expect(await mayHideWrites(files)).toBe(false);
+  });
+
+  it('has "at least" its logged writes if a later snapshot is damaged', async () => {
+    const stock = await stockOf([FIRST_EPOCH, { ...EMPTY, ...log(zxid(1, 1), 60), ...damagedSnapshot(zxid(1, 70)) }]);
+    const omissions = listOmissions(stock, stock.copies[0]?.state);
+    expect(omissions).toMatchObject([{ kind: 'lost', writes: { count: 10, isCountComplete: false } }]);
+  });
+});
