@@ -159,9 +159,11 @@ export class Stock<S extends Source = Source> implements Histories {
     );
     return [...new Set(failovers)].flatMap((epoch) => {
       const writes = this.#sumUp([copy], (timeline, zxid) => {
-        const failover = this.lineageOf(timeline).findFailover(zxid);
-        if (failover?.epoch !== epoch) return { after: zxid, until: zxid };
-        return { after: maxZxid([failover.from, this.#includedUntil(state, timeline, epochOf(zxid))]), until: zxid };
+        const lineage = this.lineageOf(timeline);
+        if (lineage.findFailover(zxid)?.epoch !== epoch) return { after: zxid, until: zxid };
+        // A later failover may have dropped more of the same proposals.
+        const lastKept = lineage.skipProposals(zxid);
+        return { after: maxZxid([lastKept, this.#includedUntil(state, timeline, epochOf(zxid))]), until: zxid };
       });
       return writes ?? [];
     });

@@ -237,6 +237,14 @@ describe('a tail of writes that the next epoch has left out', () => {
     ]);
   });
 
+  it('is counted with its first change of an ACL, although a snapshot of an empty epoch does not show that', async () => {
+    const tail = log(zxid(1, 11), [stepsOf(1n).readOnly('/app'), stepsOf(1n).set('/app', 'dropped')]);
+    const oldLeader = { ...withTail(0), ...tail, ...snapshot(zxid(2, 0), zxid(1, 10)) };
+    const stock = await stockOf([{ ...withTail(0), ...log(zxid(3, 1), 5) }, oldLeader]);
+    const omissions = listOmissions(stock, stock.copies[0]?.state);
+    expect(omissions).toMatchObject([{ kind: 'dropped', writes: { count: 2, logged: { first: zxid(1, 11) } } }]);
+  });
+
   it('is what the bare name of a server selects if the server has nothing later', async () => {
     const stock = await stockOf([continued, withTail(3)]);
     expect(selectFromSecond(stock)).toBe(zxid(1, 13));
