@@ -1,5 +1,5 @@
 /** Knows what the files of the model really contain. It uses none of zkd's rules. */
-import { counterOf } from '../../../src/zookeeper/four-letter-words.js';
+import { counterOf, epochOf } from '../../../src/zookeeper/four-letter-words.js';
 import { historyOf, type LogFile, type Server, type SnapshotFile, type Txn } from './server.js';
 
 /** The loss of an ACL cannot be seen if only a snapshot follows it, so the ledger does not insist on these writes. */
@@ -53,4 +53,48 @@ function listUnprovenStarts({ logs, snapshots }: Server): bigint[] {
     const isProven = !previous?.isDamaged && last !== undefined && last.zxid <= (previous?.txn.zxid ?? 0n);
     return counterOf(zxid) === 1n && !isProven ? [zxid] : [];
   });
+}
+
+/** Returns the first transactions of the epochs for which the intact logs of a server show what precedes them. */
+function listLoggedStarts(servers: readonly Server[]): Txn[] {
+  const intact = servers.filter(({ logs }) => logs.every(({ damagedAt }) => damagedAt === undefined));
+  return intact.flatMap((server) => {
+    const unproven = listUnprovenStarts(server);
+    return loggedBy(server).filter(({ zxid }) => counterOf(zxid) === 1n && !unproven.includes(zxid));
+  });
+}
+
+/** Returns the last write of a tree that a snapshot shows. */
+const findLastVisibleWrite = (tree: Txn | undefined): Txn | undefined =>
+  historyOf(tree).findLast(({ effect }) => effect === 'znodes');
+
+/** Knows at which points the logs of an ensemble are intact, so that they show what a history has left out. */
+export class LoggedForks {
+  readonly #starts: readonly Txn[];
+  readonly #snapshots: readonly SnapshotFile[];
+
+  constructor(servers: readonly Server[]) {
+    this.#starts = listLoggedStarts(servers);
+    this.#snapshots = servers.flatMap((server) => server.snapshots);
+  }
+
+  /**
+   * Returns whether the logs show that the history of a state at `zxid` has left out a write. They do if the state ends
+   * before it, or if they have the start of the epoch with which the history has continued instead.
+   */
+  showsOmission(write: Txn, history: readonly Txn[], zxid: bigint): boolean {
+    const ancestors = historyOf(write);
+    const replacement = history.find((txn, position) => txn !== ancestors[position]);
+    if (!replacement) return zxid === (history.at(-1)?.zxid ?? 0n);
+    return this.#starts.includes(replacement) && !this.#seemsToBeInSnapshot(write, epochOf(replacement.zxid));
+  }
+
+  /** A snapshot after the epoch seems to have a change of an ACL if it has exactly the data from that time. */
+  #seemsToBeInSnapshot(write: Txn, epoch: number): boolean {
+    if (write.effect !== 'acl') return false;
+    const lastVisible = findLastVisibleWrite(write);
+    return this.#snapshots.some(
+      ({ zxid, tree }) => epochOf(zxid) > epoch && findLastVisibleWrite(tree) === lastVisible,
+    );
+  }
 }

@@ -6,7 +6,14 @@ import { chooseCopy, listOmissions, Stock, type Branch, type Source } from '../.
 import { isSoak } from '../../support/run/long-forms.js';
 import { SYNC_LIMIT_MS, type Ensemble } from '../../support/zab/ensemble.js';
 import { foldersOf } from '../../support/zab/folders.js';
-import { acknowledgedIn, isAcknowledgedWrite, listReplayable, loggedBy, replay } from '../../support/zab/ledger.js';
+import {
+  acknowledgedIn,
+  isAcknowledgedWrite,
+  listReplayable,
+  loggedBy,
+  LoggedForks,
+  replay,
+} from '../../support/zab/ledger.js';
 import { simulate, type Accident } from '../../support/zab/scenario.js';
 import { historyOf, type Server, type Txn } from '../../support/zab/server.js';
 
@@ -66,15 +73,22 @@ function expectEveryStateIn(branches: readonly Branch<ModelSource>[], ensemble: 
   }
 }
 
-function expectEveryOmissionCounted({ stock, histories: [chosen] }: Conclusion): void {
-  const kept = new Set(historyOf(chosen && load(chosen)));
+/** The count must be exact if the logs are intact wherever the chosen history has left out writes of the server. */
+function expectEveryOmissionCounted({ ensemble, stock, histories: [chosen] }: Conclusion): void {
+  const history = historyOf(chosen && load(chosen));
+  const kept = new Set(history);
+  const forks = new LoggedForks(ensemble.servers);
   for (const copy of stock.copies) {
+    const { name } = copy.server;
     const missing = loggedBy(copy.server).filter((txn) => txn.effect !== 'none' && !kept.has(txn));
     const reported = listOmissions(stock, chosen?.state, [copy]).reduce((sum, { writes }) => sum + writes.count, 0);
-    expect(reported, `the acknowledged writes of ${copy.server.name}`).toBeGreaterThanOrEqual(
-      missing.filter(isAcknowledgedWrite).length,
-    );
-    expect(reported, `the writes of ${copy.server.name}`).toBeLessThanOrEqual(missing.length);
+    if (missing.every((write) => forks.showsOmission(write, history, chosen?.state.zxid ?? 0n))) {
+      expect(reported, `the exact number of missing writes of ${name}`).toBe(missing.length);
+      continue;
+    }
+    const acknowledged = missing.filter(isAcknowledgedWrite);
+    expect(reported, `the acknowledged writes of ${name}`).toBeGreaterThanOrEqual(acknowledged.length);
+    expect(reported, `the writes of ${name}`).toBeLessThanOrEqual(missing.length);
   }
 }
 
