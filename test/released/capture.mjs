@@ -27,6 +27,7 @@ import {
 } from './capture/ensembles.mjs';
 import { captureAbandonedRun } from './capture/faults.mjs';
 import { captureAdoption, captureRecovery } from './capture/interrupted.mjs';
+import { captureNonAsciiValues, capturePrivateValues, SECRET_SETTINGS } from './capture/private-values.mjs';
 import {
   ABANDONED,
   ADMIN,
@@ -38,8 +39,10 @@ import {
   EXTERNAL,
   formatSamples,
   MOUNTED,
+  NON_ASCII,
   ONE,
   out,
+  PRIVATE,
   RECOVERED,
   REJECTED,
   releaseFolder,
@@ -59,6 +62,8 @@ try {
   await buildRelease(LONG_LIFETIMES);
   await replaceMachineValues();
   await captureRemotes();
+  await capturePrivateValues();
+  await captureNonAsciiValues();
   await captureAdmin();
   await captureAdoption();
   await captureRecovery();
@@ -67,7 +72,8 @@ try {
   await captureMounted();
   await captureRejections();
   await captureSwarm('swarm.json');
-  await captureSwarm('secure-swarm.json', { isSecure: true });
+  await captureSwarm('secure-swarm.json', ['--secure']);
+  await captureSwarm('private-swarm.json', SECRET_SETTINGS);
   await captureSecure();
   await captureAbandonedRun();
   await captureThree();
@@ -93,7 +99,7 @@ try {
   await Promise.all(children);
   const containers = [BALANCER, EXTERNAL, ...CONTAINERS, ...SERVICE_CONTAINERS, ...REJECTING_CONTAINERS];
   await execa('docker', ['rm', '--force', '--volumes', ...containers], { reject: false });
-  for (const name of [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED, ADMIN, RECOVERED, MOUNTED, REJECTED])
-    await start(['cluster', 'down', name, '--volumes']);
+  const ensembles = [THREE, ONE, RESTORED, SECURE, ALIASED, ABANDONED, ADMIN, RECOVERED, MOUNTED, REJECTED];
+  for (const name of [...ensembles, PRIVATE, NON_ASCII]) await start(['cluster', 'down', name, '--volumes']);
   rmSync(work, { recursive: true, force: true });
 }

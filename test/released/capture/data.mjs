@@ -60,6 +60,7 @@ export async function captureBalancer(session) {
     await register(`${ONE}-${id}`, 'web', '--id', id, '--tag', 'blue', '--metadata', 'zone=a', '--weight', '2');
   await register(`${ONE}-shop-1`, 'shop', '--id', 'shop-1', '--payload', 'spring', '--metadata', 'zone=b');
   for (let turn = 0; turn < 3; turn += 1) await zkd(['containers', 'resolve', 'web'], only);
+  await zkd(['containers', 'resolve', 'web', '--tag', 'blue'], only);
   await zkd(
     [
       'lb',

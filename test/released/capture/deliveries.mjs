@@ -1,6 +1,6 @@
-// Samples of files that were delivered from several prefixes, and of their rejections.
+// Samples of files that were delivered from several prefixes, and of their rejections and of a lease.
 import { describeContainer } from './describe.mjs';
-import { docker, IMAGE, PROXY, REJECTED, replaceId, toJson, write, zkd } from './release.mjs';
+import { docker, IMAGE, PROXY, REJECTED, replaceId, start, toJson, until, write, zkd } from './release.mjs';
 
 const NAMED = `${REJECTED}-named`;
 const INSTANCE = `${REJECTED}-instance`;
@@ -10,6 +10,20 @@ export const REJECTING_CONTAINERS = [NAMED, INSTANCE];
 const IS_HEALTHY = 'case $(cat /srv/app.env) in *broken*) exit 1;; esac';
 const HEALTH_CHECK = [`--health-cmd=${IS_HEALTHY}`, '--health-interval=2s', '--health-retries=1'];
 const STAY = ['sh', '-c', 'trap exit TERM; sleep 100000 & wait'];
+
+/** Records the lease of a delivery to a service, while that delivery waits for its command. */
+async function captureLease(env) {
+  const target = ['--service', 'paint', '--path', '/srv/leased.env'];
+  const delivery = start(['config', 'sync', 'paint', ...target, '--exec', 'sleep 1000'], env);
+  try {
+    await until(async () => (await docker('exec', INSTANCE, 'ls', '/srv')).includes('leased.env'), 'it is written');
+    const znodes = await zkd(['znode', 'export', '/zkd/config/deliveries', '--ephemerals'], { env });
+    write('lease-znodes.jsonl', `${znodes.replace(/(?<=\\"pid\\":)\d+/, '99999999')}\n`);
+  } finally {
+    delivery.kill('SIGKILL');
+    await delivery;
+  }
+}
 
 /**
  * Records a named container and an instance of a service. Each has a good file from two prefixes, and has rejected the
@@ -51,6 +65,7 @@ export async function captureRejections() {
   write('rejecting-containers.json', toJson(await Promise.all(containers)));
   const znodes = await zkd(['znode', 'export', '/'], { env });
   write('rejection-znodes.jsonl', `${znodes.replaceAll(address, '127.0.9.3')}\n`);
+  await captureLease(env);
   await docker('rm', '--force', '--volumes', ...REJECTING_CONTAINERS);
   await zkd(['cluster', 'down', REJECTED, '--volumes']);
 }

@@ -1,4 +1,5 @@
 // Records containers, volumes and networks as the engine has them.
+import { isUtf8 } from 'node:buffer';
 import { mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -21,6 +22,7 @@ export async function filesIn(container, folder) {
       const end = /^log\./.test(entry.name) ? content.findLastIndex((byte) => byte !== 0) + 1 : content.length;
       const isText = !/^(log|snapshot)\./.test(entry.name);
       const path = join(folder, '..', file.slice(copy.length));
+      if (isText && !isUtf8(content)) throw new Error(`${path} is not UTF-8, so a sample would change its bytes`);
       return {
         ...{ path, mode: mode & 0o7777, uid, gid },
         ...(isText

@@ -36,6 +36,8 @@ export const ADMIN = 'oldadmin';
 export const RECOVERED = 'oldrecovered';
 export const MOUNTED = 'oldmounted';
 export const REJECTED = 'oldrejected';
+export const PRIVATE = 'oldprivate';
+export const NON_ASCII = 'oldaccent';
 export const EXTERNAL = 'oldexternal';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);
 export const BALANCER = `${ONE}-lb`;

@@ -133,6 +133,14 @@ async function describePlainServers() {
   };
 }
 
+/** Records a runbook whose servers were selected by a remote, and the file with that remote. */
+async function captureRemoteScript() {
+  const env = { XDG_CONFIG_HOME: join(files, 'remotes') };
+  await zkd(['remote', 'add', 'prod', ...CONNECT, '--protect'], { env });
+  await captureScript('remote-rescue.sh', ['rescue', '--cluster', 'prod'], env);
+  write('runbook-remotes.json', readFileSync(join(env.XDG_CONFIG_HOME, 'zkd/remotes.json'), 'utf8'));
+}
+
 /** Records both runbooks for containers, a backup during the outage, and what the killed rescue has left. */
 export async function captureContainerRunbooks(defer) {
   await startPlainServers(defer);
@@ -156,6 +164,7 @@ export async function captureContainerRunbooks(defer) {
     ...SLOW,
   ]);
   await captureScript('containers-rescue.sh', ['rescue', ...CONNECT]);
+  await captureRemoteScript();
   await killAfterStep3('containers-rescue.sh');
   write('interrupted-runbook.json', toJson({ ledger, work: describeWorkFolder(), ...(await describePlainServers()) }));
 }

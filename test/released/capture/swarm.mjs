@@ -1,21 +1,24 @@
 // The sample of an ensemble on a swarm, which is made on a host of its own (test/support/machines/swarm-hosts.ts).
-import { posix } from 'node:path';
 import { loadSwarmHosts } from '../../support/machines/load-swarm-hosts.js';
 import { filesIn } from './describe.mjs';
-import { checkout, docker, IMAGE, replaceCredentialIn, replaced, toJson, write } from './release.mjs';
+import { checkout, docker, IMAGE, replaceCredentialIn, replaced, toJson, until, write } from './release.mjs';
 
 const NAME = 'oldswarm';
+const READER = 'secret-reader';
 
 async function inspectAll(kind, ...filter) {
   const ids = (await docker(kind, 'ls', '--quiet', ...filter)).split('\n');
   return JSON.parse(await docker(kind, 'inspect', ...ids));
 }
 
-/** A secret can only be read in a container that has it. The secret with the keys equals the member's copy. */
-async function readSecret(container, service, { ID }) {
-  const mounted = service.Spec.TaskTemplate.ContainerSpec.Secrets.find(({ SecretID }) => SecretID === ID);
-  const path = posix.resolve('/run/secrets', mounted?.File.Name ?? '/conf/zkd-keys');
-  return `${await docker('exec', container, 'cat', path)}\n`;
+/** Returns the secrets with their data. Only a container that mounts a secret can read it, and no member mounts all. */
+async function readSecrets(secrets) {
+  const mounts = secrets.map(({ Spec }) => `--secret=${Spec.Name}`);
+  const options = ['--detach', '--no-resolve-image', `--name=${READER}`, '--entrypoint=sleep', ...mounts];
+  await docker('service', 'create', ...options, IMAGE, '1000');
+  const reader = await until(() => docker('ps', '--quiet', `--filter=name=${READER}`), 'the reader is started');
+  const read = async ({ Name }) => `${await docker('exec', reader, 'cat', `/run/secrets/${Name}`)}\n`;
+  return Promise.all(secrets.map(async ({ Spec }) => ({ ...Spec, Data: await read(Spec) })));
 }
 
 async function describeSwarm() {
@@ -32,25 +35,24 @@ async function describeSwarm() {
   const { Name, Driver, Attachable, Labels } = network;
   return {
     network: { Name, Driver, Attachable, Labels },
-    secrets: await Promise.all(
-      secrets.map(async (secret) => ({ ...secret.Spec, Data: await readSecret(container, service, secret) })),
-    ),
+    secrets: await readSecrets(secrets),
     configs: configs.map(({ Spec }) => ({ ...Spec, Data: Buffer.from(Spec.Data, 'base64').toString() })),
     service: service.Spec,
     files: (await Promise.all(['/conf', '/data', '/datalog'].map((folder) => filesIn(container, folder)))).flat(),
   };
 }
 
-export async function captureSwarm(file, { isSecure = false } = {}) {
+export async function captureSwarm(file, flags = []) {
   const hosts = await loadSwarmHosts(['host1']);
   const { DOCKER_HOST = '' } = process.env;
   try {
     await hosts.boot();
     const zkd = `'${process.execPath}' '${checkout}/bin/run.js'`;
+    const settings = flags.map((flag) => `'${flag}'`).join(' ');
     const { exitCode, all } = await hosts.run(
       'host1',
       `docker swarm init --advertise-addr 10.0.0.1 &&
-       ${zkd} cluster up ${NAME} --swarm --size 1 --image ${IMAGE} --heap 64m --yes ${isSecure ? '--secure' : ''} &&
+       ${zkd} cluster up ${NAME} --swarm --size 1 --image ${IMAGE} --heap 64m --yes ${settings} &&
        ${zkd} znode create /kept 'on a swarm' --cluster ${NAME}`,
     );
     if (exitCode !== 0) throw new Error(all);
