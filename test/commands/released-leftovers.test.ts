@@ -316,3 +316,16 @@ it.each(releasesSince('v6'))('a member that %s has changed has the previous sett
   });
   expect(previous).toEqual([{ heap: '64m', 'set snapCount': '' }]);
 });
+
+it.each(releasesSince('v7'))('a backup of %s names the secret settings that it omits', async (release) => {
+  const file = samplePath(`${release}/private-backup.tar.gz`);
+  expect(await runJson('cluster:backup:inspect', [file], createWorld())).toMatchObject({
+    exitCode: 0,
+    document: {
+      backup: {
+        omittedSettings: ['--set ssl.keyStore.password', '--java-options -Dmetrics.password'],
+        settings: { set: { snapCount: '20000' }, javaOptions: '-Dmetrics.name=plain' },
+      },
+    },
+  });
+});

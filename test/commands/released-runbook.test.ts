@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Duplex, Readable } from 'node:stream';
@@ -17,6 +17,7 @@ import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { createFakeKubectl, notFound } from '../fakes/fake-kubectl.js';
 import { releasesSince } from '../released/releases.js';
 import { readRunbook, recreateRestoreSources, RUNBOOKS } from '../released/runbook-sample.js';
+import { readSample } from '../released/samples.js';
 import { loadCommand } from '../support/commands.js';
 import { runCommand } from '../support/run-command.js';
 import { ExternalServers } from '../support/worlds/external-servers-world.js';
@@ -25,6 +26,7 @@ useFakeHostPorts();
 
 // On a busy machine, compiling these commands takes longer than a test may.
 await Promise.all(['rescue', 'restore', 'unpack', 'wait', 'status'].map((verb) => loadCommand(`cluster:${verb}`)));
+await loadCommand('remote:ls');
 await import('../../src/operations/runbook/index.js');
 
 interface Ended {
@@ -39,6 +41,10 @@ type Responder = (id: string, argv: string[]) => Promise<Ended>;
 const NO_ENGINE = new ZkdError('engine-unavailable', 'There is no engine');
 const START_FOLDER = process.cwd();
 const HOSTS = ['zk1', 'zk2', 'zk3'];
+
+/** The functions that call zkd. `wait_until_serving` only shows the output to the operator. */
+const CALLERS = ['wait_until_serving', 'verify', 'check_remote', 'list_serving', 'check_with_zkd', 'prepare_data'];
+const CALLERS_OF_V6 = ['check_with_zkd', 'prepare_data', 'verify'];
 
 /**
  * Sends each call of zkd to the test, which leaves the output in files and replies with the exit code. The script
@@ -147,8 +153,10 @@ describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [r
 
     it('calls zkd only in the functions that these tests run', () => {
       const functions = script.split(/^(?=\w+\(\) )/m);
-      const callers = functions.filter((code) => /\bzkd cluster /.test(code)).map((code) => /^\w+/.exec(code)?.[0]);
-      expect(callers).toEqual(['check_with_zkd', 'prepare_data', 'verify']);
+      const callers = functions
+        .filter((code) => /\bzkd (cluster|remote ls) /.test(code))
+        .map((code) => /^\w+/.exec(code)?.[0]);
+      expect(callers).toEqual(release === 'v6' ? CALLERS_OF_V6 : CALLERS);
     });
 
     it('continues after step 1 if the servers have no quorum', async () => {
@@ -201,3 +209,49 @@ describe.each(releasesSince('v6').flatMap((release) => RUNBOOKS.map((name) => [r
     });
   },
 );
+
+describe.each(releasesSince('v7'))('a runbook of %s', (release) => {
+  const respond: Responder = (id, argv) => servers.run(id, argv);
+  const readScript = (): string => readRunbook(release, 'remote-rescue', servers.folder);
+
+  it('finds the servers that serve clients, also if the ensemble is not healthy', async () => {
+    const code = `TARGET=(--connect ${servers.connect}); list_serving`;
+    const listServing = async () => (await evaluate(readScript(), code, respond)).stdout.split('\n').filter(Boolean);
+    const addresses = servers.connect.split(',');
+    expect(await listServing()).toEqual(addresses);
+    servers.withoutQuorum.add('zk3');
+    expect(await listServing()).toEqual(addresses.slice(0, 2));
+    for (const host of HOSTS) servers.withoutQuorum.add(host);
+    expect(await listServing()).toEqual([]);
+  });
+
+  it('accepts its remote only with the settings that it had', async () => {
+    await mkdir(join(servers.folder, 'zkd'));
+    async function checkRemote(replacements: Record<string, string>): Promise<Ended> {
+      const remotes = readSample(`${release}/runbook-remotes.json`, replacements);
+      await writeFile(join(servers.folder, 'zkd/remotes.json'), remotes, { mode: 0o600 });
+      return evaluate(readScript(), 'check_remote', respond);
+    }
+    expect(await checkRemote({})).toMatchObject({ exitCode: 0, stderr: '' });
+    const moved = await checkRemote({ 28241: '2181' });
+    expect(moved).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('has changed') as string });
+  });
+
+  it('advises keeping the old files if the prepared data leaves out some of their writes', async () => {
+    const copy = join(await recreateRestoreSources(release, servers.folder), 'oldplain-3');
+    const logs = join(copy, 'datalog/version-2');
+    for (const name of await readdir(logs)) {
+      const log = await readFile(join(logs, name), 'latin1');
+      await writeFile(join(logs, name), log.replace('second', 'sacond'), 'latin1');
+    }
+    const code = `
+      mkdir "$WORK/stopped"
+      mv ${asShellWord(copy)} "$WORK/stopped"
+      UNPACK+=(--accept-data-loss)
+      prepare_data >/dev/null
+      advise_on_old_files`;
+    const { exitCode, stdout, stderr } = await evaluate(readScript(), code, respond);
+    expect(exitCode, stderr).toBe(0);
+    expect(stdout).toMatch(/^Keep .*\n.*\nloss: .*\nto list them: zkd /m);
+  });
+});

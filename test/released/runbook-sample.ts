@@ -17,7 +17,7 @@ export const RUNBOOKS = [
   'kubernetes-rescue',
   'kubernetes-restore',
 ] as const;
-export type RunbookName = (typeof RUNBOOKS)[number];
+export type RunbookName = (typeof RUNBOOKS)[number] | 'remote-rescue';
 
 const CURRENT_ZKD = [process.execPath, fileURLToPath(new URL('../../bin/run.js', import.meta.url))];
 

@@ -36,6 +36,7 @@ import {
   useEnsembles,
   ensembleResources,
   type Cluster,
+  type Member,
   type RemovalDocument,
   type UpDocument,
 } from '../../support/scenario.js';
@@ -413,4 +414,63 @@ it.each(inSoakSince('v6'))('an unconfirmed backup of %s is restored with a warni
   expect(exitCode, stderr).toBe(0);
   expect(stderr).toContain('unconfirmed');
   expect(await zkd(['znode', 'get', '/ledger-0000000002', '--cluster', name])).toMatchObject({ stdout: 'third' });
+});
+
+/** Checks that a member has the secret key and the secret Java option of `private-ensemble.json`, but no label has. */
+async function expectPrivateValues({ container }: Member): Promise<void> {
+  expect(await docker('exec', container, 'cat', '/conf/zoo.cfg')).toContain('ssl.keyStore.password=not-a-secret-key');
+  const [, argumentFile = ''] =
+    /@(\/conf\/zkd-set-\w+)/.exec(await docker('exec', container, 'cat', '/proc/1/cmdline')) ?? [];
+  expect(await docker('exec', container, 'cat', argumentFile)).toBe('"-Dmetrics.password=not-a-secret-option"');
+  expect(await docker('inspect', container)).not.toContain('not-a-secret');
+}
+
+it.each(since('v7'))('a new container for a member of %s gets its private values', async (release) => {
+  const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
+  expect(await up(name, '--set', 'ssl.keyStore.password=not-a-secret-key')).toMatchObject({ changed: false });
+  const member = at((await up(name, '--heap', '72m', '--yes')).cluster.members, 0);
+  expect(await docker('exec', member.container, 'printenv', 'ZK_SERVER_HEAP')).toBe('72');
+  await expectPrivateValues(member);
+  expect(await readFrom(member, '/kept')).toBe('with private values');
+});
+
+it.each(inSoakSince('v7'))('a new member of an ensemble of %s gets its private values', async (release) => {
+  const { name } = await recreate(`${release}/private-ensemble.json`, 'oldprivate', [28251]);
+  expect(await up(name)).toMatchObject({ changed: false });
+  const member = at((await up(name, '--observers', '1', '--yes')).cluster.members, 1);
+  await expectPrivateValues(member);
+  expect(await readFrom(member, '/kept')).toBe('with private values');
+  await succeed(['cluster', 'down', name, '--volumes']);
+  await expectNothingLeft(name);
+});
+
+it.each(inSoakSince('v7'))(
+  'private values of %s that are not ASCII keep their references in a change',
+  async (release) => {
+    const file = `${release}/non-ascii-ensemble.json`;
+    const { name } = await recreate(file, 'oldaccent', [28252]);
+    await up(name);
+    const sameValues = [
+      '--set',
+      'ssl.keyStore.password=not-a-sécret-key',
+      '--java-options=-Dmetrics.password=not-a-sécret-option',
+    ];
+    const member = at((await up(name, ...sameValues, '--heap', '72m', '--yes')).cluster.members, 0);
+    const findReferences = (text: string) => new Set(text.match(/private:[0-9a-f]{8}/g));
+    expect(findReferences(await docker('inspect', member.container))).toEqual(findReferences(readSample(file)));
+    expect(await readFrom(member, '/kept')).toBe('with an accent');
+  },
+);
+
+// The short form is in test/commands/released-leftovers.test.ts.
+it.each(inSoakSince('v7'))('a backup of %s is restored with a warning about its omitted settings', async (release) => {
+  const name = ensembles.name();
+  const backup = samplePath(`${release}/private-backup.tar.gz`);
+  const settings = ['--client-port', 'auto', '--image', IMAGE, '--set', 'ssl.keyStore.password=not-a-secret-key'];
+  const { exitCode, stderr } = await zkd(['cluster', 'restore', backup, name, ...settings]);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('--java-options -Dmetrics.password');
+  expect(stderr).not.toContain('--set ssl.keyStore.password,');
+  expect(await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zoo.cfg')).toContain('snapCount=20000');
+  expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'with private values' });
 });

@@ -19,7 +19,8 @@ async function type(command: string): Promise<string> {
   return all;
 }
 
-async function adoptOnSwarm(sample: string): Promise<void> {
+/** `checkMember` runs after the change, which has replaced the member. */
+async function adoptOnSwarm(sample: string, checkMember?: () => Promise<void>): Promise<void> {
   await type('docker swarm init --advertise-addr 10.0.0.1');
   await recreateOnSwarm(hosts.endpoint('host1'), sample);
   await type('zkd cluster wait oldswarm');
@@ -29,6 +30,7 @@ async function adoptOnSwarm(sample: string): Promise<void> {
   });
   await type('zkd cluster up oldswarm --heap 72m --yes');
   expect(await type('zkd znode get /kept --cluster oldswarm')).toBe('on a swarm');
+  await checkMember?.();
   await type('zkd cluster down oldswarm --volumes');
   expect(await type('docker service ls --quiet; docker config ls --quiet; docker secret ls --quiet')).toBe('');
   await type('docker swarm leave --force');
@@ -39,6 +41,18 @@ it('an ensemble of v2 on a swarm is adopted, changed with its data, and removed'
 for (const release of releasesSince('v3'))
   for (const sample of [`${release}/swarm.json`, `${release}/secure-swarm.json`])
     itInSoak(`the ensemble in ${sample} is adopted, changed and removed`, () => adoptOnSwarm(sample));
+
+async function expectPrivateValues(): Promise<void> {
+  const member = '"$(docker ps --quiet --filter name=zkd-oldswarm-1 | head -n 1)"';
+  const files = await type(`docker exec ${member} sh -c 'cat /conf/zoo.cfg /conf/zkd-set-*'`);
+  expect(files).toMatch(/^ssl\.keyStore\.password=not-a-secret-key$/m);
+  expect(files).toContain('"-Dmetrics.password=not-a-secret-option"');
+}
+
+for (const release of releasesSince('v7'))
+  itInSoak(`an ensemble of ${release} on a swarm keeps its private values in a change`, () =>
+    adoptOnSwarm(`${release}/private-swarm.json`, expectPrivateValues),
+  );
 
 // Certificates contain the name of the ensemble, which can only be kept on an engine that no other test uses.
 itInSoak('a secure ensemble of v3 gets a new member, and a user keeps the key in the folder of v3', async () => {

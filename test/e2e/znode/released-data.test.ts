@@ -130,6 +130,10 @@ describe.each(TESTED)('what %s has stored:', (release) => {
       stdout: `${address}:80`,
     });
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
+    if (!releasesSince('v7').includes(release)) return;
+
+    await succeed(['containers', 'resolve', 'web', '--tag', 'blue'], connectOptions);
+    expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb%2Fblue'))?.version).toBe(2);
   });
 
   it('a balancer is listed with its held servers, synchronized, changed and removed', async () => {
@@ -348,6 +352,8 @@ describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivere
   let options: Required<Pick<ZkdOptions, 'env'>>;
   let named: string;
   let instance: string;
+  let recreateTree: (lines: readonly string[]) => Promise<RecreatedTree>;
+  let readLines: (file: string) => string[];
   beforeAll(async () => {
     const { cluster } = await ensembles.share();
     const { engine } = ensembles;
@@ -368,7 +374,9 @@ describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivere
     }
     const { servers } = parseConnectString(cluster.connect);
     const credential = (await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/zkd-super')).trim();
-    await recreateZnodes({ servers, credential }, readSample(`${release}/rejection-znodes.jsonl`, words).split('\n'));
+    recreateTree = (lines) => recreateZnodes({ servers, credential }, lines);
+    readLines = (file) => readSample(file, words).split('\n');
+    await recreateTree(readLines(`${release}/rejection-znodes.jsonl`));
   });
 
   async function readTargets(exitCode: number): Promise<Record<string, TargetStatus>> {
@@ -397,5 +405,24 @@ describe.each(isSoak ? releasesSince('v6') : ['v6'])('files that %s has delivere
   it('are up to date once the rejected value is reverted', async () => {
     await succeed(['config', 'set', 'paint,live/color', 'blue'], options);
     expect(await readTargets(0)).toMatchObject({ [named]: { inStep: true }, [instance]: { inStep: true } });
+  });
+
+  // v7 is the first release with a sample of a held lease. Its service is the same as that of v6.
+  const holder = release === 'v6' ? 'v7' : release;
+  it(`get another file only after a delivery of ${holder} has released its lease`, async () => {
+    const path = '/srv/leased.env';
+    const lines = readLines(`${holder}/lease-znodes.jsonl`).filter((line) => line.includes('leased.env'));
+    const lease = await recreateTree(lines.map((line) => line.replace('"path":"', '"path":"/zkd/config/deliveries')));
+    ensembles.defer(() => lease.close());
+    const delivery = followZkd(
+      ['config', 'sync', 'paint', '--service', 'paint', '--path', path, '--exec', 'true'],
+      options,
+    );
+    await delivery.waitForOutput('process 99999999');
+    const readDelivered = async () => (await ensembles.engine.readFile(instance, path))?.toString();
+    expect(await readDelivered()).toBeUndefined();
+
+    await lease.close();
+    await expect.poll(readDelivered, { timeout: 60_000, interval: 250 }).toContain('COLOR=red');
   });
 });
