@@ -462,6 +462,17 @@ it.each(inSoakSince('v7'))(
   },
 );
 
+it('a restart corrects the private value that ZooKeeper has garbled in a member of v7', async () => {
+  const { name } = await recreate('v7/non-ascii-ensemble.json', 'oldaccent', [28252]);
+  const { container } = at((await up(name)).cluster.members, 0);
+  const { exitCode, stderr } = await zkd(['cluster', 'restart', name]);
+  expect(exitCode, stderr).toBe(0);
+  expect(await docker('exec', container, 'cat', '/conf/zoo.cfg')).not.toContain('ssl.keyStore.password');
+  expect(await docker('exec', container, 'cat', '/proc/1/cmdline')).toContain('@/conf/zkd-properties');
+  const properties = await docker('exec', container, 'cat', '/conf/zkd-properties');
+  expect(properties).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
+});
+
 // The short form is in test/commands/released-leftovers.test.ts.
 it.each(inSoakSince('v7'))('a backup of %s is restored with a warning about its omitted settings', async (release) => {
   const name = ensembles.name();
