@@ -114,7 +114,7 @@ async function describeLeftContainers(engine: Engine, name: string): Promise<str
   const containers = found.filter((container) => container !== undefined);
   const lines = containers.map((container) => `Container "${container.name}" ${describeState(container.state)}`);
   const isRunning = containers.some(({ state }) => state === 'running');
-  const result = isRunning ? 'may have outdated settings and servers' : 'accepts no connections';
+  const result = isRunning ? 'is running, but its change may be incomplete' : 'accepts no connections';
   return [...lines, `Balancer "${name}" ${result}`];
 }
 

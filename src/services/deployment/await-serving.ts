@@ -9,6 +9,7 @@ import {
   effectiveHealth,
   readLogTail,
   isRestartedOnPurpose,
+  waitAgainIfDelayed,
 } from '../registry/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
@@ -49,7 +50,15 @@ interface ReadinessChecks {
  * for a new container, and is called only if neither the container nor a balancer has a health check. If it returns
  * true, the container is ready only once it accepts connections from this machine.
  */
-export async function awaitServing(
+export function awaitServing(
+  instance: Instance,
+  context: DeploymentContext,
+  mustAccept?: () => Promise<boolean>,
+): Promise<void> {
+  return waitAgainIfDelayed(context.engine, () => awaitReady(instance, context, mustAccept));
+}
+
+async function awaitReady(
   { container, services }: Instance,
   context: DeploymentContext,
   mustAccept?: () => Promise<boolean>,

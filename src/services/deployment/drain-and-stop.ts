@@ -12,12 +12,14 @@ const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
 
 /**
  * Drains and stops a container. Connections that are still open after the timeout are closed, because some never end. A
- * container that is already stopped is not marked as replaced, so that a rollback does not start it.
+ * container that is already stopped is not marked as replaced, so that a rollback does not start it. If
+ * `beforeStop` rejects, the container stays drained and running.
  */
 export async function drainAndStop(
   id: string,
   stopTimeoutMs: number | undefined,
   context: DeploymentContext,
+  beforeStop?: () => Promise<void>,
 ): Promise<void> {
   const { engine, observer } = context;
   const container = await engine.findContainer(id);
@@ -29,6 +31,7 @@ export async function drainAndStop(
     if (!hasCode(error, 'timeout')) throw error;
     observer.warn(`${messageOf(error)}; stopping it anyway`);
   });
+  await beforeStop?.();
   // Podman does not stop a paused container.
   if (container.state === 'paused') await engine.unpauseContainer(id);
   await stopWithTimeout(id, stopTimeoutMs, engine);

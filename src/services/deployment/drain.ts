@@ -2,7 +2,7 @@
 import type { ServerState } from '../balancer/index.js';
 import { readConnections } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { planDrainMark, SERVICE_LABEL } from '../registry/index.js';
+import { planDrainMark, SERVICE_LABEL, waitAgainIfDelayed } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -59,7 +59,11 @@ export async function planUndrain(containerId: string, context: DeploymentContex
 }
 
 /** Waits until no balancer uses the instance and its connections have closed. Rejects with `timeout` otherwise. */
-export async function waitUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
+export function waitUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
+  return waitAgainIfDelayed(context.engine, () => pollUntilIdle(instance, context));
+}
+
+async function pollUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
   const { observer, signal, timeoutMs } = context;
   const { name, state } = instance.container;
   if (state !== 'running') return;

@@ -4,12 +4,16 @@ import type { DeploymentContext } from './instance.js';
 import { finalName } from './replace.js';
 import { listServiceContainers } from './scope.js';
 import { compare } from '../../runtime/compare.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export async function describeLeftContainers(service: string, context: DeploymentContext): Promise<string[]> {
   const containers = await listServiceContainers(service, context);
   const lines = containers
     .toSorted((a, b) => compare(a.name, b.name))
-    .map((container) => `Container "${container.name}" ${describeContainer(container, context)}`);
+    .map(
+      (container) =>
+        `Container "${container.name}" ${describeContainer(container, context)}${describeCrashes(container)}`,
+    );
   const isDown = containers.every(({ state }) => state !== 'running');
   return isDown ? [...lines, `No container of service "${service}" is running`] : lines;
 }
@@ -20,4 +24,8 @@ function describeContainer(container: ContainerDetails, { drainedIds }: Deployme
   if (drainedIds?.has(id)) return 'is running, but zkd has started to drain it';
   const replaced = finalName(container);
   return replaced === name ? 'is running' : `is running, but has not replaced "${replaced}" yet`;
+}
+
+function describeCrashes({ restarts }: ContainerDetails): string {
+  return restarts === 0 ? '' : ` (the engine has restarted it ${formatCount(restarts, 'time')})`;
 }

@@ -93,7 +93,12 @@ async function handOver(replacement: Replacement, id: string, context: Deploymen
     await verify(next.container);
     // With a weight of 0, the user has asked to take the service out of its balancers.
     if (spec.labels?.[SERVICE_LABEL.weight] !== '0') await rejectLastServer(old.id, context);
-    await drainAndStop(old.id, stopTimeoutMs, context);
+    // The drain can take long, and so can a wait for ZooKeeper.
+    const verifyIfExited = async (): Promise<void> => {
+      const current = await context.engine.findContainer(id);
+      if (current?.state !== 'running' || current.restarts > next.container.restarts) await verify(next.container);
+    };
+    await drainAndStop(old.id, stopTimeoutMs, context, verifyIfExited);
   }
   await verify(next.container);
   return next.container;

@@ -79,7 +79,7 @@ export {
   isNextLease,
   type LeaderLease,
 } from './agent/leader-lease.js';
-export { bindToLease, countLeaseDelays, runUnderLease, type Clients } from './agent/leased-engine.js';
+export { bindToLease, runUnderLease, waitAgainIfDelayed, type Clients } from './agent/leased-engine.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
 export { fullNetworkName } from './records/compose.js';
 export { describeSuccessor } from './run/successor.js';

@@ -69,7 +69,7 @@ function prepareRollouts(): void {
   const { engine } = world;
   const { onStart } = engine;
   engine.onStart = async (container) => {
-    await onStart(container);
+    await onStart?.(container);
     if (container.name.startsWith('web-')) engine.setHealth(container.id, 'healthy');
   };
   engine.setHealth('web-1', 'healthy');
@@ -165,7 +165,7 @@ describe('a command that has lost its lease reports what it has left', () => {
       'startContainer',
       ['"web-1" is running\n', '"web-1.next" is running, but has not replaced "web-1" yet'],
     ],
-    ['lb up web --publish 8081', 'startContainer', ['"zkd-lb-web" is running', 'may have outdated settings']],
+    ['lb up web --publish 8081', 'startContainer', ['"zkd-lb-web" is running', 'its change may be incomplete']],
     [
       'lb up web --publish 8080 --image haproxy:new',
       'stopContainer',
@@ -203,6 +203,7 @@ describe('a command whose ZooKeeper does not respond', () => {
       for (const session of sessions) world.znodes.reconnect(session);
     });
   };
+  const listRecords = (): string[] => world.znodes.tree.paths.filter((path) => path.startsWith('/docker/web/'));
   const listRunning = async (): Promise<string[]> => {
     const containers = await world.engine.listContainers({ 'zkd.service': 'web' });
     return containers.filter(({ state }) => state === 'running').map(({ name }) => name);
@@ -255,17 +256,40 @@ describe('a command whose ZooKeeper does not respond', () => {
     expect(stderr).toContain('No container of service "web" is running');
   });
 
-  it('does not reject a file because the delay has used up the time for its check', async () => {
-    const line = `${SYNC} --restart --health-timeout 20s`;
-    const delayRegistration = (): void => {
-      const { clients } = world.znodes;
-      const others = clients.filter(({ id }) => sessions.every((session) => session.id !== id));
-      for (const agent of others) world.znodes.disconnect(agent);
+  it.each([
+    [`${SYNC} --restart --health-timeout 20s`, 'restartContainer'],
+    [`${STOP_FIRST} --timeout 20s`, 'startContainer'],
+  ])('gives a container the time to register that the delay has used up: %s', async (line, method) => {
+    const stallBeforeRegistration = (): void => {
+      const agents = world.znodes.clients.filter(({ id }) => sessions.every((session) => session.id !== id));
+      for (const agent of agents) world.znodes.disconnect(agent);
+      if (method === 'restartContainer') for (const path of listRecords()) world.znodes.remove(path);
       void sleep(1500).then(stallFor(25_000));
+      void sleep(30_000).then(() => {
+        for (const agent of agents) world.znodes.reconnect(agent);
+      });
     };
-    const { exitCode, stderr } = await start(line, 'restartContainer', delayRegistration);
-    expect(exitCode, stderr).toBe(9);
-    expect(world.znodes.tree.paths.filter((path) => path.includes('/rejections/'))).toEqual([]);
+    const { exitCode, stderr } = await start(line, method, stallBeforeRegistration);
+    expect(exitCode, stderr).toBe(0);
+  });
+
+  it('does not stop the old container if the new one has exited in the meantime', async () => {
+    const stopped: string[] = [];
+    const { id } = world.engine.container('web-1');
+    const engine = interceptEngine(world.engine, ({ method, args }) => {
+      if (method === 'stopContainer') stopped.push(String(args[0]));
+    });
+    world.znodes.onRequest = () => {
+      if (!world.znodes.tree.paths.some((path) => path.includes('/replaced-'))) return;
+      world.znodes.onRequest = () => undefined;
+      void sleep(0).then(stallFor(25_000));
+      void world.engine.killContainer('web-1.next', 'KILL');
+    };
+    const line = 'containers rollout web --env A=1';
+    const { stderr } = await zkd(line, engine, { onSession: (session) => sessions.push(session) });
+    expect(stderr).toContain('"web-1.next" has failed');
+    expect(stopped).not.toContain(id);
+    expect(await listRunning()).toEqual(['web-1']);
   });
 });
 

@@ -4,8 +4,7 @@
  * the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
  */
 import type { Engine } from '../../../engine/index.js';
-import { hasCode, hasReason, ZkdError } from '../../../errors.js';
-import { countLeaseDelays } from '../../registry/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { examine, rejectionOf, type Examination } from './canary.js';
 import {
@@ -156,7 +155,6 @@ class Rollout {
     // A canary that was starting may get requests by now, so it is drained like a container in service.
     const mayServe = isCanary && replica.condition === 'starting' && !replica.isHeld;
     let rejection: Rejection | undefined;
-    const earlierDelays = countLeaseDelays(this.#engine);
     replica.progress = 'in-flight';
     replica.outcome = await this.#deliver(replica, (delivery) =>
       deliverIntoContainer(this.#engine, {
@@ -165,10 +163,8 @@ class Rollout {
         isStranded: replica.isStranded,
         isUnverified: !this.#isVerified,
         isOutOfService: replica.isOutOfService && !mayServe,
-        onFailure: (failure) => {
-          // If ZooKeeper has used up the time, a timeout says nothing about the file.
-          const isDelayed = hasCode(failure.error, 'timeout') && countLeaseDelays(this.#engine) > earlierDelays;
-          if (isChecked && !isDelayed) rejection = rejectionOf(failure, delivery);
+        onFailure(failure) {
+          if (isChecked) rejection = rejectionOf(failure, delivery);
         },
       }),
     );

@@ -3,9 +3,8 @@
  * expired, so ZooKeeper's leader has to confirm the lease. A request without a response proves nothing: the session
  * survives a frozen leader and an election.
  */
-import { hasReason, messageOf, ZkdError } from '../../../errors.js';
+import { hasReason, isInterruption, messageOf, ZkdError } from '../../../errors.js';
 import { pause } from '../../../runtime/async/pause.js';
-import type { ExitCodeName } from '../../../exit-codes.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { currentTimestamp, elapsedMs } from '../../../runtime/timestamp.js';
 import { sendProof, type ZooKeeperSession } from '../../../zookeeper/index.js';
@@ -47,22 +46,33 @@ export class LeaseCheck {
     if (this.loss) throw this.loss;
   }
 
+  /** Counts a request without a timely response, and warns unless the wait has already started. */
+  recordDelay(): void {
+    this.delayCount += 1;
+    if (this.#isDelayed || this.options.signal.aborted) return;
+    this.#isDelayed = true;
+    const limit = formatDurationMs(this.#limitMs);
+    this.options.onDelay(`Waiting up to ${limit} for ZooKeeper to confirm the lease, unless the session expires`);
+  }
+
+  get #limitMs(): number {
+    return this.session.timeoutMs + this.options.timeoutMs;
+  }
+
   async #requestUntilConfirmed(): Promise<void> {
-    const { timeoutMs, signal, onDelay } = this.options;
-    const limitMs = this.session.timeoutMs + timeoutMs;
+    const { signal } = this.options;
+    const limitMs = this.#limitMs;
     const startedAt = performance.now();
     for (let attempt = 1; !this.loss; attempt += 1) {
       if (await this.#isConfirmed()) {
         this.#isDelayed = false;
         return;
       }
-      this.delayCount += 1;
+      this.recordDelay();
       signal.throwIfAborted();
       // The first attempt may have used up the time because this process was suspended.
       if (attempt > 1 && performance.now() - startedAt >= limitMs)
         throw new ZkdError('timeout', `there was no response within ${formatDurationMs(limitMs)}`);
-      if (!this.#isDelayed) onDelay(`Waiting up to ${formatDurationMs(limitMs)} for ZooKeeper to confirm the lease`);
-      this.#isDelayed = true;
       await pause(RETRY_DELAY_MS, signal);
     }
   }
@@ -79,21 +89,22 @@ export class LeaseCheck {
   }
 
   #toLoss(error: unknown): ZkdError {
-    return new ZkdError(this.#codeOf(error), `zkd has stopped changing containers, because ${describeLoss(error)}`, {
+    const message = `zkd has stopped changing containers, because ${describeLoss(error)}`;
+    const code = hasReason(error, 'no-node') ? 'conflict' : 'zookeeper-unavailable';
+    const loss = new ZkdError(code, message, {
       suggestions: ['Unless another command has replaced this change, run the same command again'],
       details: { reason: 'lease-lost', path: this.path },
     });
-  }
-
-  #codeOf(error: unknown): ExitCodeName {
+    // An interrupted command exits with the code of its signal.
     const interruption: unknown = this.options.signal.reason;
-    if (interruption instanceof ZkdError) return interruption.code;
-    return hasReason(error, 'no-node') ? 'conflict' : 'zookeeper-unavailable';
+    if (!(interruption instanceof ZkdError)) return loss;
+    return new ZkdError(interruption.code, message, { suggestions: loss.suggestions, details: loss.details });
   }
 }
 
 function describeLoss(error: unknown): string {
   if (hasReason(error, 'no-node')) return 'its lease was removed';
   if (hasReason(error, 'session-expired')) return 'its lease has expired with its ZooKeeper session';
+  if (isInterruption(error)) return 'it was interrupted while it waited for ZooKeeper to confirm its lease';
   return `ZooKeeper has not confirmed its lease: ${messageOf(error)}`;
 }

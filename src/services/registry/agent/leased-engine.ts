@@ -3,7 +3,7 @@
  * but an engine knows nothing about sessions. So the lease is checked before each change.
  */
 import { guardChanges, type Engine } from '../../../engine/index.js';
-import { hasReason, isInterruption, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, hasReason, isInterruption, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { LeaderLease } from './leader-lease.js';
@@ -36,7 +36,7 @@ export function bindToLease({ engine, session }: Clients, { path }: LeaderLease,
 function repeatAfterDelay(session: ZooKeeperSession, check: LeaseCheck): ZooKeeperSession {
   const repeat = async (error: unknown, send: () => unknown): Promise<unknown> => {
     if (!isUnanswered(error) || mayBeDone(error)) throw error;
-    check.delayCount += 1;
+    check.recordDelay();
     await check.confirm();
     return send();
   };
@@ -53,8 +53,17 @@ function repeatAfterDelay(session: ZooKeeperSession, check: LeaseCheck): ZooKeep
   });
 }
 
-/** Returns a number that grows whenever work on this engine is delayed by ZooKeeper. */
-export const countLeaseDelays = (engine: Engine): number => leaseChecks.get(engine)?.delayCount ?? 0;
+/** Runs a wait, and starts it again if it has rejected with `timeout` after ZooKeeper has used up some of its time. */
+export async function waitAgainIfDelayed(engine: Engine, wait: () => Promise<void>): Promise<void> {
+  const check = leaseChecks.get(engine);
+  const earlierDelays = check?.delayCount;
+  try {
+    await wait();
+  } catch (error) {
+    if (!hasCode(error, 'timeout') || check?.delayCount === earlierDelays) throw error;
+    await waitAgainIfDelayed(engine, wait);
+  }
+}
 
 /**
  * Runs `work`. If it fails and `engine` is bound to a lease that is lost, rejects with the reason `lease-lost` instead,
