@@ -82,6 +82,10 @@ async function runChecks() {
 
 async function main() {
   const plan = planRun(process.argv.slice(2));
+  if (plan.error) {
+    console.error(plan.error);
+    return 2;
+  }
   if (plan.notice) console.log(plan.notice);
   const setUpFlag = plan.part === 'short' ? '--with-short-tests' : '--with-tests';
   const setUpCode = await start([process.execPath, 'bin/lib/setup/main.js', '--yes', setUpFlag]).end;

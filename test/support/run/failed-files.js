@@ -19,7 +19,7 @@ export class FailedFilesReporter {
     this.#list = list;
   }
 
-  /** @param {import('vitest/node').Vitest} vitest */
+  /** @param {{ config: { root: string, testNamePattern?: RegExp } }} vitest */
   onInit({ config }) {
     this.#root = config.root;
     this.#isFiltered = config.testNamePattern !== undefined;
@@ -27,13 +27,13 @@ export class FailedFilesReporter {
 
   /**
    * Lists a file from its start, because there is no report of its end if its worker dies.
-   * @param {import('vitest/node').TestModule} module
+   * @param {{ moduleId: string }} module
    */
   onTestModuleQueued({ moduleId }) {
     if (!this.#isFiltered) this.#record(moduleId, true);
   }
 
-  /** @param {import('vitest/node').TestModule} module */
+  /** @param {{ moduleId: string, state(): string | undefined }} module */
   onTestModuleEnd(module) {
     const hasFailed = module.state() === 'failed';
     // A filter may have left out the test that had failed.

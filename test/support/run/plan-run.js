@@ -1,4 +1,5 @@
 // Decides what test/run.js runs for a command line.
+import { relative } from 'node:path';
 import { readFailedFiles } from './failed-files.js';
 import { isInShortRun, listTestFiles } from './short-run.js';
 
@@ -9,12 +10,13 @@ import { isInShortRun, listTestFiles } from './short-run.js';
  * @property {boolean} runsTests
  * @property {boolean} runsChecks
  * @property {string} [notice]
+ * @property {string} [error] Why nothing can run.
  */
 
 const OWN_FLAGS = ['--all', '--remaining', '--failed'];
 
 /**
- * Plans a run. Paths come first, and options that it does not know are passed on to vitest.
+ * Plans a run. Paths, and the options that it does not know, are passed on to vitest.
  * @param {string[]} args
  * @returns {RunPlan}
  */
@@ -22,8 +24,12 @@ export function planRun(args, failedFiles = readFailedFiles()) {
   const vitestArgs = args.filter((argument) => !OWN_FLAGS.includes(argument));
   if (args.includes('--failed')) return planRepetition(failedFiles, vitestArgs);
   if (args.includes('--remaining')) return { part: 'remaining', vitestArgs, runsTests: true, runsChecks: false };
-  const needsAll = args.includes('--all') || selectsRemainingFile(vitestArgs);
-  return { part: needsAll ? 'all' : 'short', vitestArgs, runsTests: true, runsChecks: vitestArgs.length === 0 };
+  const selected = selectFiles(vitestArgs);
+  const needsAll = args.includes('--all') || selected?.some((file) => !isInShortRun(file));
+  const part = needsAll ? 'all' : 'short';
+  const error =
+    selected?.length === 0 ? 'No test file has such a path. For test/soak, use npm run test:soak.' : undefined;
+  return { part, vitestArgs, runsTests: true, runsChecks: vitestArgs.length === 0, error };
 }
 
 /** @type {(failedFiles: string[], options: string[]) => RunPlan} */
@@ -34,13 +40,17 @@ function planRepetition(failedFiles, options) {
   return { part, vitestArgs: [...files, ...options], runsTests: files.length > 0, runsChecks: true, notice };
 }
 
-/** Whether an argument is a path that selects a file outside the short run. vitest ignores its case and line number. */
-function selectsRemainingFile(vitestArgs) {
+/**
+ * Returns the files that the paths among the arguments select, or undefined if there is no path. Like vitest, it
+ * ignores the case and a line number.
+ * @param {string[]} vitestArgs
+ */
+function selectFiles(vitestArgs) {
   const isPath = (argument, index) => !argument.startsWith('-') && !takesValue(vitestArgs[index - 1] ?? '');
-  const paths = vitestArgs.filter(isPath).map((path) => path.replace(/:\d+$/, '').replace(/^\.\//, '').toLowerCase());
-  const remaining = listTestFiles().filter((file) => !isInShortRun(file));
-  const selects = (path) => path.startsWith('/') || remaining.some((file) => file.includes(path));
-  return paths.some(selects);
+  const paths = vitestArgs.filter(isPath).map((path) => relative('.', path.replace(/:\d+$/, '')).toLowerCase());
+  if (paths.length === 0) return undefined;
+  return listTestFiles().filter((file) => paths.some((path) => file.includes(path)));
 }
 
-const takesValue = (argument) => ['-t', '--testNamePattern', '--project', '--reporter'].includes(argument);
+const OPTIONS_WITH_VALUE = ['-t', '--testNamePattern', '--project', '--reporter', '--shard', '--bail'];
+const takesValue = (argument) => OPTIONS_WITH_VALUE.includes(argument);

@@ -32,8 +32,30 @@ const WITH_OTHER_PROGRAMS = [
   'unit/workflows',
 ];
 
-/** The fast tests that take the longest. */
-const SLOW = [];
+/** The fast tests that each take over 7 s of CPU time on a 2 GHz Xeon, except for the model of Zab. */
+const SLOW = [
+  'commands/changes',
+  'commands/cluster/drill',
+  'commands/config/bad-values',
+  'commands/containers/rollout-repair',
+  'commands/containers/service-drill',
+  'commands/released-runbook',
+  'commands/target-precedence',
+  'commands/variable-errors',
+  'unit/cluster/actions/recovery/rescue',
+  'unit/cluster/actions/up/concurrency',
+  'unit/cluster/actions/up/resize-interrupted',
+  'unit/cluster/actions/up/roll',
+  'unit/cluster/actions/up/rotate-keys',
+  'unit/cluster/actions/up/secure',
+  'unit/cluster/actions/up/swarm',
+  'unit/cluster/actions/users/trust',
+  'unit/cluster/health/unfinished',
+  'unit/operations/backup/heap',
+  'unit/operations/backup/restore',
+  'unit/znodes/export-import',
+  'unit/znodes/large-restore',
+];
 
 const toFile = (name) => `test/${name}.test.ts`;
 export const SCENARIO_FILES = Object.values(SCENARIOS).flatMap((names) => names.map((name) => toFile(`e2e/${name}`)));

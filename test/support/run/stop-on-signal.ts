@@ -10,6 +10,8 @@ export default function setup({ vitest }: TestProject): void {
   const tree = new ProcessTree();
   Object.assign(process.env, tree.withMark({}));
   const stop = (): void => {
+    // The deaths of the workers are no errors to report.
+    vitest.state.onUnhandledError = () => false;
     void vitest.cancelCurrentRun('keyboard-input');
     tree.kill();
   };

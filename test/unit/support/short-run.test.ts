@@ -58,6 +58,11 @@ describe('the runner', () => {
     expect(planRun(line.split(' ').filter(Boolean), [])).toMatchObject({ part, runsChecks, runsTests: true });
   });
 
+  it('rejects paths that select no file', () => {
+    expect(planRun(['no/such/path'], []).error).toContain('No test file');
+    expect(planRun(['no/such/path', MODEL], []).error).toBeUndefined();
+  });
+
   it.each([
     [[MODEL], { part: 'short', vitestArgs: [MODEL], runsTests: true }],
     [[KERBEROS, 'test/unit/removed.test.ts'], { part: 'all', vitestArgs: [KERBEROS], runsTests: true }],
