@@ -7,7 +7,7 @@ export const SHORT_RUN_GROUPS = ['engine', 'linux', 'gcc', 'openssl', 'script'];
 
 /** The scenarios on a real engine, for each group of commands. */
 export const SCENARIOS = {
-  cluster: ['cluster/lifecycle', 'cluster/recovery'],
+  cluster: ['cluster/lifecycle', 'cluster/backup', 'cluster/recovery'],
   config: ['config/delivery'],
   containers: ['readme'],
   doctor: ['doctor'],
