@@ -26,8 +26,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
   --quickstart  pull only ZooKeeper 3.9, since zkd pulls other images when it
                 needs them; if images have to be built, all are built
   --with-short-tests
-                also install what npm test needs: a C compiler, OpenSSL and the
-                docker CLI; leaves out the image of ZooKeeper 3.8
+                also install what npm test needs: a C compiler, git, OpenSSL, ps
+                and the docker CLI; leaves out the image of ZooKeeper 3.8
   --with-tests  install what all tests and benchmarks need: an image of
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the

@@ -6,7 +6,7 @@ import { FAILED, lastLines, report, SetupError, UNAVAILABLE } from './output.js'
 import { Runner } from './steps.js';
 
 /** The programs that `npm test` needs, with their Debian packages. */
-const SHORT_TEST_PACKAGES = { gcc: 'gcc', openssl: 'openssl' };
+const SHORT_TEST_PACKAGES = { gcc: 'gcc', git: 'git', openssl: 'openssl', ps: 'procps' };
 /** The programs that the remaining tests need. */
 const TEST_PACKAGES = {
   'g++': 'g++',
