@@ -21,6 +21,7 @@ const LAYERS = {
     'znodes',
     'action-context.ts',
     'engine|zookeeper',
+    'applications',
     'runtime',
   ],
   'src/operations': ['runbook', 'backup|disk|doctor|history', 'data|top'],
@@ -64,7 +65,7 @@ const GROUPS = ['src/operations', 'src/services', 'src/servers'];
 const namesIn = (layers) => layers.flatMap((layer) => layer.split('|'));
 const MODULES = [
   ...GROUPS.flatMap((group) => namesIn(LAYERS[group]).map((name) => `${group}/${name}`)),
-  ...['src/cluster', 'src/znodes', 'src/engine', 'src/zookeeper'],
+  ...['src/cluster', 'src/znodes', 'src/engine', 'src/zookeeper', 'src/applications'],
 ];
 
 // No rule would apply to a new folder.

@@ -3,7 +3,7 @@
  * caller resolves the target, validates the input and builds the plan, all without changing anything.
  */
 import { requireConsent, type Consent, type Question } from './consent.js';
-import type { Suggestion } from './text/suggestion.js';
+import { isAboutApplications, type Suggestion } from './text/suggestion.js';
 
 export interface ChangePlan<Result> {
   /** What will be done, one line for each step. The lines are shown in a dry run, and before a confirmation prompt. */
@@ -26,6 +26,8 @@ export interface ChangeOptions extends Consent {
   readonly dryRun: boolean;
   readonly show?: (steps: readonly string[]) => void;
   readonly warn?: (warning: Suggestion) => void;
+  /** Gives the user time to react to a warning about an application. It is called only if nothing is asked. */
+  readonly allowCancelling?: () => Promise<void>;
   /** Set for a protected target, where every change needs a confirmation. Rejects unless the user gives it. */
   readonly authorize?: () => Promise<void>;
 }
@@ -53,4 +55,6 @@ export async function confirmChange(
   if (options.dryRun) return;
   for (const question of questions) await requireConsent(options, question);
   await options.authorize?.();
+  const hasAsked = questions.length > 0 || options.authorize !== undefined;
+  if (!hasAsked && warnings.some(isAboutApplications)) await options.allowCancelling?.();
 }

@@ -32,6 +32,7 @@ export {
   planTreeRemoval,
   type RemovalPlan,
 } from './tree/plan-removal.js';
+export { ApplicationCheck } from './tree/application-check.js';
 export { readStat } from './tree/removal-guard.js';
 export { checkVersion } from './tree/revision.js';
 export {

@@ -41,6 +41,7 @@ import { removeCarriageReturns } from '../input/topic-variables.js';
 import { contextOf, type CommandContext } from '../command-context.js';
 import { asLine } from '../terminal/style.js';
 import { Output } from '../output/output.js';
+import { waitForCancellation } from './grace-period.js';
 import { Signals } from './signals.js';
 import type { ActionContext } from '../../action-context.js';
 import { maskDocument } from '../../runtime/text/credentials.js';
@@ -275,7 +276,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   protected get changeOptions(): ChangeOptions {
     const yes = this.input['yes'] === true;
     const show: ChangeOptions['show'] = (steps) => this.output.print(steps);
-    const { noPromptCause } = this.output.terminal;
+    const { noPromptCause, interactive } = this.output.terminal;
+    const canCancel = interactive && !yes && !this.isDryRun;
     return {
       dryRun: this.isDryRun,
       yes,
@@ -284,6 +286,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
       authorize: this.#protection?.authorize,
       show,
       warn: (warning) => this.output.printWarning(warning),
+      allowCancelling: canCancel ? () => waitForCancellation(this.output, this.interruption()) : undefined,
     };
   }
 

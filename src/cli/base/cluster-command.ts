@@ -79,6 +79,6 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   /** Returns the context for actions that may have to ask the user for confirmation. */
   protected async upContext(flags: EngineFlagValues): Promise<UpContext> {
     const context = await this.actionContext(flags);
-    return { ...context, confirm: this.confirm };
+    return { ...context, confirm: this.confirm, allowCancelling: this.changeOptions.allowCancelling };
   }
 }

@@ -1,7 +1,7 @@
 /** The base class of `znode import`, `cp` and `restore`, which write a tree and report the outcome. */
 import { ZkdError } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import type { CheckedWriteOptions, CounterReport, NodeAction, WriteTreeResult } from '../../znodes/index.js';
+import type { CheckedWriteOptions, CounterReport, NodeAction, Risk, WriteTreeResult } from '../../znodes/index.js';
 import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
 import { describeRisk } from '../render/risks.js';
 import { describeParent, listPaths } from '../render/znode.js';
@@ -24,7 +24,7 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
 type WriteHooks = Required<
   Pick<CheckedWriteOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished' | 'onRisk'>
 >;
-type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
+type Write = (options: WriteHooks & Pick<CheckedWriteOptions, 'onDangers'>) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
   /** Writes the tree without a prompt. With `--dry-run`, shows what would be written. */
@@ -33,10 +33,11 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     write: Write,
     warnings: readonly Suggestion[] = [],
   ): Promise<WriteTreeCommandResult> {
+    const checkedWrite: Write = (options) => write({ ...options, onDangers: (risks) => this.#announceDangers(risks) });
     const result = await this.execute({
       warnings,
-      preview: () => this.#previewWrite(step, write),
-      apply: () => this.applyWrite(step, write),
+      preview: () => this.#previewWrite(step, checkedWrite),
+      apply: () => this.applyWrite(step, checkedWrite),
     });
     if (result.kept > 0)
       this.output.printInfo('Existing nodes that differ were not changed; use --mode overwrite to overwrite them');
@@ -66,6 +67,11 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     for (const line of describeRaisedCounters(counters, this.isDryRun ? 'Would raise' : verb))
       this.output.printInfo(line);
     for (const warning of counterWarnings(counters)) this.output.printWarning(warning);
+  }
+
+  async #announceDangers(risks: readonly Risk[]): Promise<void> {
+    for (const risk of risks) this.output.printWarning(describeRisk(risk));
+    if (risks.length > 0) await this.changeOptions.allowCancelling?.();
   }
 
   async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {

@@ -7,7 +7,7 @@ import { formatJson } from '../../runtime/text/encode-text.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
+import { isAboutApplications, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { OutputFormat } from '../flags/common/output.js';
 import { causeOf, formatFailure, type Failure } from '../failure.js';
 import type { Invocation } from '../input/invocation.js';
@@ -235,6 +235,7 @@ export class Output {
   }
 
   printWarning(warning: Suggestion): void {
+    if (isAboutApplications(warning)) return this.printUrgentWarning(warning);
     for (const text of this.#renderWarning(warning)) this.printInfo(text);
   }
 

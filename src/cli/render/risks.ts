@@ -1,4 +1,5 @@
 /** Describes the risks of a plan, for the terminal and the web UI. */
+import { describeRemoval, describeSetback } from '../../applications/index.js';
 import { advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { reservedAclCommands, type CheckedPlan, type ExposureCause, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
@@ -29,6 +30,10 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
   switch (risk.kind) {
     case 'ephemerals':
       return 'Ephemeral znodes belong to running clients, which may lose a lock. They cannot be restored';
+    case 'application-removal':
+      return describeRemoval(risk.danger);
+    case 'application-setback':
+      return describeSetback(risk.danger);
     case 'exposure':
       return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
     case 'opens-secrets':

@@ -20,11 +20,13 @@ export interface ChangeQuestion extends Question {
 
 export const changeOptionsOf = (
   { dryRun, yes }: Pick<UpRequest, 'dryRun' | 'yes'>,
-  { confirm, showPlan }: UpContext,
+  { confirm, showPlan, allowCancelling, observer }: UpContext,
 ): ChangeOptions => ({
   dryRun,
   yes,
   confirm,
+  allowCancelling,
+  warn: (warning) => observer.warn(warning),
   // The plan is shown only before a prompt. A dry run prints the plan as its result, and a change that was confirmed in
   // advance prints it as progress.
   show: dryRun || yes || !confirm ? undefined : showPlan,

@@ -7,6 +7,8 @@ import type { RefusedPorts } from '../placement/port-choice.js';
 export interface UpContext extends ActionContext {
   /** Asks the user for confirmation; undefined if that is not possible. */
   readonly confirm?: (message: string) => Promise<boolean>;
+  /** Gives the user time to react to a warning about an application; undefined if nobody is watching. */
+  readonly allowCancelling?: () => Promise<void>;
   /** Shows the plan before the first question. */
   readonly showPlan?: (steps: readonly string[]) => void;
   /**

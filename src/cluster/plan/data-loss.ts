@@ -14,6 +14,7 @@ import type { DesiredMember } from '../model/members.js';
 import { quorumOf } from '../../servers/health/index.js';
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { committedZxid, type Progress } from '../model/progress.js';
+import { suggestStoppingApplications } from './recovery-applications.js';
 import { previewOutcome } from './recovery-loss.js';
 import { findBestSources, listHistories, planRecovery, suggestChoosingSource } from './recovery.js';
 import { listStock, type EnsembleStock, type MemberSource } from './stock.js';
@@ -32,7 +33,7 @@ export function refuseDataLoss(name: string, members: readonly DesiredMember[], 
   if (voters.length - lost.length >= quorumOf(voters.length)) return;
   const ids = lost.map(({ id }) => id);
   throw new ZkdError('refused', describeLostQuorum(name, members, ids, 'missing'), {
-    suggestions: suggestRecovery(name, lost.length < members.length),
+    suggestions: [...suggestStoppingApplications(undefined), ...suggestRecovery(name, lost.length < members.length)],
     details: { membersWithoutData: ids, override: '--accept-data-loss' },
   });
 }
@@ -68,10 +69,11 @@ export function dataLossError(check: DataCheck, stock: EnsembleStock | undefined
   // A rescue restarts the members, so it is not suggested while data is only in memory.
   const canRescue = !check.hasQuorum && lost.length < view.members.length && running.unsaved.length === 0;
   const lines = [...describeFinding(check), ...(stock ? describeStock(check, stock, histories) : [])];
+  const recoveries = isDiverged
+    ? [...suggestChoosingSource(name, histories, 'up'), suggestBackup(name)]
+    : suggestRecovery(name, canRescue && listLossCauses(progress).length === 0);
   return new ZkdError('refused', lines.join('\n  '), {
-    suggestions: isDiverged
-      ? [...suggestChoosingSource(name, histories, 'up'), suggestBackup(name)]
-      : suggestRecovery(name, canRescue && listLossCauses(progress).length === 0),
+    suggestions: [...suggestStoppingApplications(stock), ...recoveries],
     details: { cluster: name, membersWithoutData: lost, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }

@@ -21,6 +21,7 @@ import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/names.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planSetAside, type SetAsidePlan } from './plan-set-aside.js';
+import { suggestStoppingApplications } from './recovery-applications.js';
 import { listStock, type EnsembleStock, type MemberCopy, type MemberSource } from './stock.js';
 
 export interface SourceChoice {
@@ -186,7 +187,7 @@ function divergedError(
   const members = [...new Set(histories.map(({ id }) => id))];
   const summary = `The members of ensemble "${name}" have different histories, and each has writes that the others are missing`;
   return new ZkdError('refused', [summary, ...listStock(stock), ...listHistories(stock, histories)].join('\n  '), {
-    suggestions: suggestChoosingSource(name, histories, choice.command),
+    suggestions: [...suggestStoppingApplications(stock), ...suggestChoosingSource(name, histories, choice.command)],
     details: { cluster: name, members, override: '--from-member' },
   });
 }

@@ -8,6 +8,7 @@ import { superUserFlag } from '../../cli/flags/target/super-user.js';
 import { decodeFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode/znode.js';
 import { SearchHints } from '../../cli/hints/search.js';
 import { describeKeptMatches, renderMatch, renderPlannedTree, type FindDisplay } from '../../cli/render/find.js';
+import { listWarnings } from '../../cli/render/risks.js';
 import { describeRemovalCount } from '../../cli/render/znode.js';
 import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
@@ -169,6 +170,7 @@ export default class ZnodeFind extends SessionCommand<Streamed | DeleteResult> {
     const count = describeRemovalCount(plan);
     return this.execute({
       steps: plan.trees.map((tree) => renderPlannedTree(tree, search, this.output.style.stdout)),
+      warnings: await listWarnings(plan),
       questions: [{ text: `Remove the matches below "${path}" (${count})?` }],
       preview: () => {
         this.output.summarize(`${path}: matches would be removed, ${count}`);

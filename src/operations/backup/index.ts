@@ -1,7 +1,6 @@
 /** Backs up and restores whole ensembles. */
 export { backUp, ensembleSubject } from './backup.js';
 export type { BackupSubject } from './backup-subject.js';
-export { ENDANGERED_APPLICATIONS } from './endangered-applications.js';
 export { writeBackupFile } from './backup-file.js';
 export { backUpBeforeDowngrade, checkEnsembleLogs } from './downgrade.js';
 export { restore } from './restore.js';

@@ -1,4 +1,5 @@
 /** Finds the settings that servers need so that they do not reject the data or drop part of it. Pure. */
+import { ApplicationCensus } from '../../applications/index.js';
 import { isSwitchedOn, valueOfSetting, type ExplicitSettings } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
@@ -6,7 +7,6 @@ import { formatSize } from '../../runtime/text/quantities.js';
 import type { LoggedChange } from '../../zookeeper/files/index.js';
 import type { DataVisitor, LoadedState } from '../data/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { ENDANGERED_APPLICATIONS, type EndangeredApplication } from './endangered-applications.js';
 import { TreeSize } from './tree-size.js';
 
 const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
@@ -22,14 +22,13 @@ export class DataRequirements implements DataVisitor {
   largestZnodeBytes = 0;
   /** The znodes in which zkd keeps its own state. */
   readonly ownPaths = new Set<string>();
-  readonly applications = new Set<EndangeredApplication>();
+  readonly census = new ApplicationCensus();
   readonly size = new TreeSize();
 
   visit(change: LoggedChange): void {
     this.size.visit(change);
     this.hasNonAsciiNames ||= /[^ -~]/.test(change.path);
-    for (const application of ENDANGERED_APPLICATIONS)
-      if (application.paths.test(change.path)) this.applications.add(application);
+    this.census.visit(change);
     if ('data' in change) this.largestZnodeBytes = Math.max(this.largestZnodeBytes, change.data.length);
     if (change.type === 'created') this.hasTtl ||= change.kind === 'ttl';
     if (change.type === 'created' && change.path.startsWith('/zkd/')) this.ownPaths.add(change.path);

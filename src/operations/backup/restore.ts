@@ -30,7 +30,7 @@ import {
 } from './resume-restore.js';
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
-import { warnAboutApplications } from './endangered-applications.js';
+import { listApplicationWarnings } from './application-warnings.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { USE_YES, requireConsent } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -97,14 +97,14 @@ async function executeRestore(
 ): Promise<RestoreResult> {
   const { name, dryRun, yes } = request;
   const { backup } = plan;
-  // An unfinished restore may already have removed the members, but Solr is still waiting for them.
-  if (target.exists || (earlier && request.replace))
-    await warnAboutApplications(name, plan.state.visitor.applications, context);
-  if (target.exists && request.replace) await confirmOtherEnsemble(request, backup.cluster, context);
+  const warnings = await listApplicationWarnings(request, plan, target, context);
+  for (const warning of warnings) context.observer.warn(warning);
+  const hasAsked = target.exists && request.replace && (await confirmOtherEnsemble(request, backup.cluster, context));
   const finished = earlier?.isFilled && (await finishRestore(request, plan, earlier, context));
   if (finished) return finished;
   const steps = describeSteps(request, plan, target);
   const change: ChangePlan<RestoreResult> = {
+    warnings,
     questions: plan.members.questions,
     async preview() {
       // Members that an interrupted restore has left stopped cannot be checked, and only a real run starts them.
@@ -114,27 +114,30 @@ async function executeRestore(
     },
     apply: () => applyRestore(request, plan, target, context),
   };
-  return executeChange(change, { dryRun, yes, confirm: context.confirm });
+  const allowCancelling = hasAsked ? undefined : context.allowCancelling;
+  return executeChange(change, { dryRun, yes, confirm: context.confirm, allowCancelling });
 }
 
 /**
  * Asks before the data of another ensemble replaces that of one which only `ZKD_CLUSTER` names, because the variable
  * may be left over in the shell. Without a terminal it only warns, because a script may do this on purpose. A
- * backup on stdin rules out a prompt even on a terminal, so it requires the name or `--yes`.
+ * backup on stdin rules out a prompt even on a terminal, so it requires the name or `--yes`. Returns whether it asked.
  */
 async function confirmOtherEnsemble(
   { name, from, isNameFromVariable, dryRun, yes }: NamedRequest,
   source: string,
   { confirm, observer }: UpContext,
-): Promise<void> {
-  if (!isNameFromVariable || source === name) return;
+): Promise<boolean> {
+  if (!isNameFromVariable || source === name) return false;
   const finding = `ZKD_CLUSTER selects ensemble "${name}", so its data will be replaced with that of ensemble "${source}"`;
   if ('stdin' in from && !yes && !dryRun)
     throw new ZkdError('usage', `${finding}. zkd cannot ask for confirmation, because the backup is on stdin`, {
       suggestions: [`Run the same command with the target's name after "-"`, USE_YES],
     });
-  if (confirm && !yes && !dryRun) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
+  const mayAsk = confirm !== undefined && !yes && !dryRun;
+  if (mayAsk) await requireConsent({ yes, confirm }, { text: `${finding}. Continue?` });
   else observer.warn(`${finding}. To choose the target explicitly, pass its name as an argument`, 'urgent');
+  return mayAsk;
 }
 
 /** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */

@@ -1,5 +1,6 @@
 /** Builds the zkd commands with which a runbook checks the servers and prepares the data. */
 import { resolve } from 'node:path';
+import type { Application } from '../../applications/index.js';
 import { ZkdError } from '../../errors.js';
 import { compareVersions } from '../../runtime/text/versions.js';
 import { formatBranchName } from '../../zookeeper/files/index.js';
@@ -54,11 +55,19 @@ function findOldestVersion({ servers }: Survey): string | null {
   return versions.sort(compareVersions)[0] ?? null;
 }
 
-/** Rejects now, while the servers are still running, if they could not be given the data. */
-export async function checkRestoredData(restore: Restore, survey: Survey, context: SourceContext): Promise<void> {
+/**
+ * Rejects now, while the servers are still running, if they could not be given the data. Returns the applications
+ * whose znodes it has.
+ */
+export async function checkRestoredData(
+  restore: Restore,
+  survey: Survey,
+  context: SourceContext,
+): Promise<Application[]> {
   const servers = { version: findOldestVersion(survey), settings: { set: findSettings(survey) } };
   try {
-    await prepareData({ ...restore, ...servers, replaces: [] }, context);
+    const { state } = await prepareData({ ...restore, ...servers, replaces: [] }, context);
+    return state.visitor.census.applications;
   } catch (error) {
     if (!(error instanceof ZkdError)) throw error;
     const { setting, override } = error.details;

@@ -1,13 +1,18 @@
 /** Checks the servers, and writes their runbook. It only reads from them. */
 import { stat, writeFile } from 'node:fs/promises';
+import {
+  applicationsNamed,
+  describeUnknownSetback,
+  STOP_ANY_APPLICATION,
+  type Application,
+} from '../../applications/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { checkReplaceable } from '../../runtime/replace-file.js';
 import { step } from '../../runtime/step-observer.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { describeCopy } from '../../zookeeper/files/index.js';
-import { ENDANGERED_APPLICATIONS } from '../backup/index.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { describeCopy, findApplications } from '../../zookeeper/files/index.js';
 import type { SourceContext } from '../data/index.js';
 import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
@@ -36,17 +41,20 @@ interface RunbookServer {
 
 const SET_FOLDERS =
   'Fill in DATA_DIRS and LOG_DIRS at the top of the script, because the servers use different folders';
-const APPLICATION_WARNINGS = ENDANGERED_APPLICATIONS.map(({ warning }) => warning);
 
 /** Rejects with `refused` if a stop could destroy data, and with `negative` if no rescue is needed. */
 export async function planRunbook(request: RunbookRequest, context: SourceContext): Promise<ChangePlan<RunbookResult>> {
-  const { file } = request;
+  const { file, recovery } = request;
   await checkFile(file);
   const survey = await step(context, 'read the files of the servers', () => surveyServers(request, context));
   const site = await describeSite(request, survey, context);
-  await checkRecovery(request, survey, context);
+  checkMembers(survey);
+  checkDataIsOnDisk(survey);
+  const restored = recovery.kind === 'restore' ? await checkRestoredData(recovery, survey, context) : [];
+  checkServingQuorum(request, survey, context);
   for (const warning of [...findUnloadableFiles(survey), ...(site.warnings ?? [])]) context.observer.warn(warning);
-  const preparations = [...site.preparations, ...listPreparations(request, survey)].map(String);
+  const applicationSteps = listApplicationSteps(survey, restored);
+  const preparations = [...site.preparations, ...listFolderSteps(survey), ...applicationSteps].map(String);
   const text = formatScript(request, survey, { ...site, preparations });
   const servers = survey.servers.map(({ name, copy }, index) => ({
     name: site.names[index] ?? name,
@@ -54,7 +62,10 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
   }));
   const result = { runbook: file, servers, preparations };
   return {
-    preview: () => ({ ...result, dryRun: true }),
+    preview() {
+      for (const warning of applicationSteps) context.observer.warn(warning);
+      return { ...result, dryRun: true };
+    },
     async apply() {
       // The command of --exec-via may contain a token.
       await writeFile(file, text, { mode: 0o700 }).catch((error: unknown) => Promise.reject(toWriteError(error)));
@@ -63,10 +74,18 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
   };
 }
 
-function listPreparations({ recovery }: RunbookRequest, survey: Survey): string[] {
+function listFolderSteps(survey: Survey): string[] {
   const known = survey.servers.map((server) => foldersOf(server, survey).length > 0);
   const hasSomeFolders = known.includes(true) && known.includes(false);
-  return [...(hasSomeFolders ? [SET_FOLDERS] : []), ...(recovery.kind === 'restore' ? APPLICATION_WARNINGS : [])];
+  return hasSomeFolders ? [SET_FOLDERS] : [];
+}
+
+/** The script may run much later, so only its step 4 compares the data and names what is endangered. */
+function listApplicationSteps({ stock }: Survey, restored: readonly Application[]): Suggestion[] {
+  const current = findApplications(stock.copies);
+  const applications = applicationsNamed([...restored, ...(current ?? [])].map(({ name }) => name));
+  if (applications.length === 0 && !current) return [STOP_ANY_APPLICATION];
+  return applications.map(describeUnknownSetback);
 }
 
 const toWriteError = (cause: unknown): ZkdError =>
@@ -93,10 +112,7 @@ async function describeSite({ route }: RunbookRequest, survey: Survey, context: 
   return describeHosts(survey, route.execVia);
 }
 
-async function checkRecovery({ recovery }: RunbookRequest, survey: Survey, context: SourceContext): Promise<void> {
-  checkMembers(survey);
-  checkDataIsOnDisk(survey);
-  if (recovery.kind === 'restore') await checkRestoredData(recovery, survey, context);
+function checkServingQuorum({ recovery }: RunbookRequest, survey: Survey, context: SourceContext): void {
   if (!survey.servers.some(isServing)) return;
   const usesBestCopy = recovery.kind === 'rescue' && recovery.fromMember === undefined;
   const reason = usesBestCopy ? checkRescueIsNeeded(survey) : undefined;

@@ -8,7 +8,7 @@ import { asShellWord } from './encode-text.js';
 export type CommandLine = readonly string[];
 
 /** What a suggestion is about. Code that knows a better one uses this to find it. */
-export type AdviceKind = 'credentials';
+export type AdviceKind = 'credentials' | 'applications';
 
 /** What following a suggestion does besides the fix. It applies only if the servers run in containers. */
 export type AdviceEffect = 'replaces-container' | 'replaces-all-containers';
@@ -107,6 +107,12 @@ export const aboutCredentials = (text: string): Advice => new Advice([text], 'cr
 
 export const isAboutCredentials = (suggestion: Suggestion): boolean =>
   suggestion instanceof Advice && suggestion.kind === 'credentials';
+
+/** Marks a text about the danger that an application deletes its own data. `--quiet` does not hide such a warning. */
+export const aboutApplications = (text: string): Advice => new Advice([text], 'applications');
+
+export const isAboutApplications = (suggestion: Suggestion): boolean =>
+  suggestion instanceof Advice && suggestion.kind === 'applications';
 
 /** Whether the suggestion contains flags to pass, but no command. */
 export function suggestsOnlyFlags({ commands }: Advice): boolean {

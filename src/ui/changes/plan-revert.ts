@@ -3,7 +3,7 @@ import { checkRestorable, VersionReader, type PastChange, type PastValue } from 
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
+import { ApplicationCheck, checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { withDataFiles } from '../data-files.js';
 import { idOfChange, rateSecrecy, showData, showValue, type ShownValue } from '../past-changes.js';
@@ -56,7 +56,14 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
     notes: ['Its ACL and its children stay as they are.'],
     command,
     commandNotes: isInline ? [] : [FILE_NOTE],
-    findRisks: () => findValueRisks(path, value, context),
+    async findRisks() {
+      const applications = new ApplicationCheck(session);
+      applications.write(path, current, data);
+      return [
+        ...(await applications.findRisks('application-setback')),
+        ...(await findValueRisks(path, value, context)),
+      ];
+    },
     async apply() {
       await checkSameNode(session, path, stat.czxid);
       await session.set(path, data, { version: stat.version });

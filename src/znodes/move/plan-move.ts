@@ -16,6 +16,7 @@ import {
 import { parentMissingError } from '../create.js';
 import { findQuotaPaths, withQuotaStore, type SessionOpener } from '../quota/quota-store.js';
 import { resumeImporterIdentity } from '../transfer/importer-key.js';
+import { findRemovalDangers } from '../tree/application-check.js';
 import { accessDeniedError } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
@@ -127,7 +128,8 @@ export async function planMove(
     // An unfinished move may have removed its source already.
     const isRootOpen = hasSource && !(await isClosed(session, from));
     const exposure = await findTransferExposure({ session, path: from }, { session, path: to }, isRootOpen);
-    return [...exposure, ...findLosses(countersAtRisk, quotas)];
+    const dangers = await findRemovalDangers(session, revisions.keys());
+    return [...dangers, ...exposure, ...findLosses(countersAtRisk, quotas)];
   };
   return { preview, revisions, steps: atomic ? steps : undefined, keepCounters, findRisks };
 }

@@ -2,6 +2,7 @@
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
+import { ApplicationCheck } from '../tree/application-check.js';
 import type { CheckedPlan, Risk } from '../tree/risk.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
@@ -88,9 +89,12 @@ export async function planWrites(
   // Authenticate with the stored key, because znodes that an interrupted run has left may be unreadable without it.
   await resumeImporterIdentity(session);
   const plan = new PlanBuilder(scratch, prune);
+  const applications = new ApplicationCheck(session);
   let nodes = 0;
   for await (const node of compare()) {
     plan.add(node);
+    // Deleted znodes come back as their application last saw them.
+    if (mode === 'overwrite') noteChange(applications, node, prune);
     nodes += 1;
     onProgress?.(nodes);
   }
@@ -102,8 +106,9 @@ export async function planWrites(
   const { different, records, extras } = plan;
   const readChanges = (): AsyncGenerator<Difference, void, undefined> => plan.readChanges();
   const findRisks = async (): Promise<Risk[]> => {
-    if (plan.writeCount === 0) return [];
-    const risks = await findRestoreRisks(session, { root, past, parents, readChanges });
+    const dangers = await applications.findRisks('application-setback');
+    if (plan.writeCount === 0) return dangers;
+    const risks = [...dangers, ...(await findRestoreRisks(session, { root, past, parents, readChanges }))];
     const { count, highest } = plan.resetVersions;
     return highest ? [...risks, { kind: 'reset-versions', count, ...highest }] : risks;
   };
@@ -127,6 +132,13 @@ export async function planWrites(
       });
     },
   };
+}
+
+function noteChange(check: ApplicationCheck, { path, past, current, difference }: ComparedNode, prune: boolean): void {
+  check.see(path);
+  if (difference?.kind === 'extra' && prune) check.remove(path);
+  const writesData = difference?.kind === 'missing' || difference?.fields.includes('data');
+  if (writesData) check.write(path, current?.data ?? null, past?.data ?? null);
 }
 
 /** Makes a plan skip each znode that another client writes after it was made, even if nobody was asked to confirm. */

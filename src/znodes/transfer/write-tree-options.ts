@@ -1,5 +1,6 @@
 /** The options and the result of writing a tree. */
 import type { Revision } from '../tree/revision.js';
+import type { Risk } from '../tree/risk.js';
 import type { CounterReport, CounterScope } from './counters.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
@@ -61,6 +62,8 @@ export interface WriteTreeOptions {
   readonly onCounter?: (path: string, current: number, expected: number) => void;
   /** Called before a failure is reported, with the parents that may still have a temporary ACL. */
   readonly onUnfinished?: (paths: readonly string[]) => void;
+  /** Called before znodes on which an application depends are written or removed. A plan has these risks itself. */
+  readonly onDangers?: (risks: readonly Risk[]) => Promise<void>;
   /** The plan to which the records belong, if there is one. */
   readonly plan?: WritePlan;
   readonly signal?: AbortSignal;

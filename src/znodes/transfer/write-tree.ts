@@ -15,6 +15,7 @@ import { concernsNodeOnly, Failures } from '../tree/failures.js';
 import { DEFAULT_COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
 import { createParent } from './create-parent.js';
 import { Extras } from './extras.js';
+import { holdBackVitalZnodes } from './hold-back.js';
 import { lookAhead, type AnnotatedRecord } from './look-ahead.js';
 import { collectExtras } from './mirror.js';
 import { OpenBranches, type Branch } from './open-branches.js';
@@ -41,10 +42,14 @@ import { markHandled } from '../../runtime/ignore-error.js';
 export async function writeTree(
   session: ZooKeeperSession,
   target: string,
-  records: AsyncGenerator<PlannedRecord, void, undefined>,
+  source: AsyncGenerator<PlannedRecord, void, undefined>,
   options: WriteTreeOptions,
 ): Promise<WriteTreeResult> {
   if (isReserved(target, session.chroot)) throw reservedPathError(target);
+  const { onDangers } = options;
+  const records = onDangers
+    ? holdBackVitalZnodes(source, { session, path: target }, { ...options, onDangers })
+    : source;
   const writer = new TreeWriter(session, target, options);
   try {
     await writer.run(records);
@@ -53,6 +58,7 @@ export async function writeTree(
   } finally {
     writer.reportUnfinished();
     await records.return();
+    await source.return();
   }
   return writer.finish();
 }
@@ -362,7 +368,8 @@ class TreeWriter {
   }
 
   async #prune(): Promise<void> {
-    const { dryRun = false, plan, signal } = this.#options;
+    const { dryRun = false, plan, signal, onDangers } = this.#options;
+    if (onDangers) await onDangers(await this.#extras.findDangers(this.#session));
     const onRemoved = (path: string): void => this.#count(path, 'removed');
     const options = { checksRevisions: plan?.checksRevisions ?? false, signal, onRemoved };
     if (dryRun) await this.#extras.preview(this.#failures, options);

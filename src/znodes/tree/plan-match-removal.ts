@@ -2,11 +2,12 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { parentPath, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { findRemovalDangers } from './application-check.js';
 import type { NodeFailure } from './failures.js';
 import { findNodes, matchesAge, type FindOptions, type FindQuery } from './find.js';
 import type { RemovalPlan } from './plan-removal.js';
-import type { PlannedRemovals } from './removal-guard.js';
 import { revisionOf, type Revision } from './revision.js';
+import type { CheckedPlan } from './risk.js';
 import { comparePaths, isReserved } from './tree-path.js';
 import { walk } from './walk.js';
 
@@ -29,10 +30,10 @@ export interface PlannedTree {
   readonly nodes: number;
 }
 
-export interface MatchRemovalPlan extends RemovalPlan {
+export interface MatchRemovalPlan extends RemovalPlan, CheckedPlan {
   /** The trees to remove, in tree order. They do not overlap. */
   readonly trees: readonly PlannedTree[];
-  readonly revisions: PlannedRemovals;
+  readonly revisions: ReadonlyMap<string, Revision | null>;
   readonly kept: readonly KeptMatch[];
   /** The znodes that could not be searched completely. */
   readonly unreadable: readonly NodeFailure[];
@@ -92,7 +93,9 @@ export async function planMatchRemoval(
   await forEachConcurrently(parents, CONCURRENT_TREES, (path) =>
     addDescendants(session, path, candidates, query, options),
   );
-  return { ...decide(candidates), unreadable: [...unreadable.values()] };
+  const plan = decide(candidates);
+  const findRisks: CheckedPlan['findRisks'] = () => findRemovalDangers(session, plan.revisions.keys());
+  return { ...plan, unreadable: [...unreadable.values()], findRisks };
 }
 
 function candidateOf(path: string, stat: Stat | null, isMatch: boolean): Candidate {
@@ -140,7 +143,7 @@ async function addDescendants(
 }
 
 /** Splits the candidates into trees to remove and matches to keep. */
-function decide(candidates: Candidates): Omit<MatchRemovalPlan, 'unreadable'> {
+function decide(candidates: Candidates): Omit<MatchRemovalPlan, 'unreadable' | 'findRisks'> {
   const inTreeOrder = [...candidates.values()].sort((a, b) => comparePaths(a.path, b.path));
   for (const { path, obstacle } of inTreeOrder.toReversed()) {
     const parent = candidates.get(parentPath(path) ?? '');

@@ -1,6 +1,7 @@
 /** Finds out what the removal of a znode or a tree would do, without changing anything. */
 import { ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { ApplicationCheck, findRemovalDangers } from './application-check.js';
 import { readStat, type PlannedRemovals } from './removal-guard.js';
 import { checkVersion, revisionOf, type Revision } from './revision.js';
 import type { CheckedPlan, Risk } from './risk.js';
@@ -34,7 +35,10 @@ export function planNodeRemoval(session: ZooKeeperSession, path: string): Checke
   return {
     async findRisks() {
       const stat = await readStat(session, path);
-      return risksOf(stat !== 'denied' && stat?.kind === 'ephemeral');
+      // A znode with children cannot be removed alone.
+      const isRemovable = stat === 'denied' || stat?.numChildren === 0;
+      const dangers = isRemovable ? await findRemovalDangers(session, [path]) : [];
+      return [...dangers, ...risksOf(stat !== 'denied' && stat?.kind === 'ephemeral')];
     },
   };
 }
@@ -47,14 +51,20 @@ export async function planTreeRemoval(
 ): Promise<TreeRemovalPlan> {
   checkRemovable(root, session.chroot);
   const revisions = withRevisions ? new Map<string, Revision | null>() : undefined;
+  const applications = new ApplicationCheck(session);
   let nodes = 0;
   let ephemerals = 0;
   for await (const { path, stat } of walk(session, root, { signal })) {
     nodes += 1;
+    applications.remove(path);
     if (stat?.kind === 'ephemeral') ephemerals += 1;
     revisions?.set(path, stat && revisionOf(stat));
   }
-  return { nodes, ephemerals, revisions, findRisks: () => Promise.resolve(risksOf(ephemerals > 0)) };
+  const findRisks = async (): Promise<Risk[]> => [
+    ...(await applications.findRisks('application-removal')),
+    ...risksOf(ephemerals > 0),
+  ];
+  return { nodes, ephemerals, revisions, findRisks };
 }
 
 /** Rejects with `not-found` if the znode does not exist. It need not be readable. */

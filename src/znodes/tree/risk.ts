@@ -2,6 +2,7 @@
  * What speaks against a change. The plan of the change finds its risks, so that the command line and the web UI cannot
  * check different things. Pure.
  */
+import type { Danger } from '../../applications/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 
 /**
@@ -12,6 +13,8 @@ export type ExposureCause = 'leaves-parent' | 'earlier-acl' | 'was-closed' | 'ma
 
 export type Risk =
   | { readonly kind: 'ephemerals' }
+  /** An application may lose its own data, because its znodes are removed, or replaced with those of another time. */
+  | { readonly kind: 'application-removal' | 'application-setback'; readonly danger: Danger }
   | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }

@@ -2,6 +2,7 @@
  * Reads and writes the snapshots and transaction logs of a server. It is not exported from `../index.ts`, because every
  * command loads that file.
  */
+export { findApplications, listApplications } from './applications.js';
 export { changesOf, type LoggedChange } from './changes.js';
 export { catchDamage, DamageError, decompress } from './compressed.js';
 export {

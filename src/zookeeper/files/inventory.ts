@@ -1,17 +1,23 @@
 /** Reads all snapshots and transaction logs of a server, and lists what each of them contains. */
+import { recognize } from '../../applications/index.js';
 import { compare } from '../../runtime/compare.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { OP } from '../jute/index.js';
-import { changesOf } from './changes.js';
+import { changesOf, type LoggedChange } from './changes.js';
 import { catchDamage, DamageError } from './compressed.js';
 import { CONFIG_NODE, isDataFile, zxidIn } from './data-files.js';
 import { addTransaction, type Effect, type LoggedRange } from './logged-range.js';
 import { readSnapshot } from './snapshot.js';
 import { LogReader, type LogEnd, type Transaction } from './transaction-log.js';
 
-export interface SnapshotEntry {
+interface FileEntry {
   readonly name: string;
+  /** The names of the applications whose znodes the file has. Set if zkd has read the file itself. */
+  readonly applications?: readonly string[];
+}
+
+export interface SnapshotEntry extends FileEntry {
   /** The last transaction before the snapshot was started. */
   readonly zxid: bigint;
   /** The last transaction of which the snapshot may contain a part. */
@@ -23,8 +29,7 @@ export interface SnapshotEntry {
   readonly config?: string;
 }
 
-export interface TransactionLogEntry {
-  readonly name: string;
+export interface TransactionLogEntry extends FileEntry {
   /** The transactions before any damage, which a server can load. */
   readonly ranges: readonly LoggedRange[];
   readonly end: LogEnd['kind'];
@@ -83,35 +88,46 @@ export async function readInventory(
   return { snapshots: snapshots.sort(byName), logs: logs.sort(byName) };
 }
 
+function noteApplication(names: Set<string>, { path }: { readonly path: string }): void {
+  const installation = recognize(path);
+  if (installation) names.add(installation.application.name);
+}
+
 async function readSnapshotEntry(name: string, content: Bytes): Promise<SnapshotEntry> {
   const zxid = zxidIn(name);
-  const snapshot = await readSnapshot(content).catch(catchDamage);
-  if (snapshot instanceof DamageError) return { name, zxid, maxZxid: zxid, lastChange: 0n, isIntact: false };
+  const names = new Set<string>();
+  const snapshot = await readSnapshot(content, (node) => noteApplication(names, node)).catch(catchDamage);
+  const file = { name, zxid, applications: [...names] };
+  if (snapshot instanceof DamageError) return { ...file, maxZxid: zxid, lastChange: 0n, isIntact: false };
   const { lastChange, config } = snapshot;
-  return { name, zxid, maxZxid: snapshot.maxZxid, lastChange, isIntact: true, config };
+  return { ...file, maxZxid: snapshot.maxZxid, lastChange, isIntact: true, config };
 }
 
 async function readLogEntry(name: string, content: Bytes): Promise<TransactionLogEntry> {
   const reader = new LogReader(name, { skipsDamage: true });
   const ranges: LoggedRange[] = [];
   const behindDamage: LoggedRange[] = [];
+  const names = new Set<string>();
   const add = (transaction: Transaction): void => {
     const { zxid, timeMs, end, followsDamage } = transaction;
-    addTransaction(followsDamage ? behindDamage : ranges, { zxid, timeMs, end, effect: effectOf(transaction) });
+    const effect = effectOf(transaction, (change) => noteApplication(names, change));
+    addTransaction(followsDamage ? behindDamage : ranges, { zxid, timeMs, end, effect });
   };
   for await (const chunk of content) for (const transaction of reader.push(chunk)) add(transaction);
   for (const transaction of reader.flush()) add(transaction);
   const end = reader.finish().kind;
   const damage = end === 'damaged' ? { ranges: behindDamage, hidesEnd: reader.endsInDamage } : undefined;
-  return { name, ranges, end, damage };
+  return { name, ranges, end, damage, applications: [...names] };
 }
 
 /** Health checks leave the users' data as it is, and sessions end in any recovery. */
-function effectOf(transaction: Transaction): Effect {
+function effectOf(transaction: Transaction, onChange: (change: LoggedChange) => void): Effect {
   if (transaction.type === OP.close) return 'none';
   if (transaction.type === OP.setAcl) return 'acl';
   try {
-    return changesOf(transaction).some(({ path }) => path !== CONFIG_NODE) ? 'znodes' : 'none';
+    const changes = changesOf(transaction);
+    for (const change of changes) onChange(change);
+    return changes.some(({ path }) => path !== CONFIG_NODE) ? 'znodes' : 'none';
   } catch (error) {
     logIgnoredError('A transaction that cannot be decoded counts as a write', error);
     return 'znodes';

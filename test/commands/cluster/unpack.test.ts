@@ -14,6 +14,7 @@ import {
   type Files,
   type Step,
 } from '../../support/data-files.js';
+import { creationsOf, KAFKA_ZNODES, partitionState } from '../../support/application-znodes.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { SAMPLE_BACKUP } from '../../support/worlds/backup-world.js';
 
@@ -271,5 +272,30 @@ describe('unpacking a log with one wrong byte', () => {
 
   it('reports no loss if another copy has all of its writes', async () => {
     expect((await unpack(...(await copies({ damaged, intact: withLog(log) })))).document).toMatchObject({ losses: [] });
+  });
+});
+
+describe('unpacking the data of Kafka', () => {
+  const creations = creationsOf(KAFKA_ZNODES);
+  const election = client.set('/brokers/topics/orders/partitions/0/state', partitionState(5, 2));
+  const withKafka = (...later: Step[]): Files => withLog(logOf(FIRST, [...creations, ...later]));
+
+  async function unpackOver(replaced: Readonly<Record<string, Files>>): Promise<string> {
+    const flags = [...(await copies({ backup: withKafka() })), ...(await copies(replaced, '--replaces'))];
+    return (await unpack(...flags, '--dry-run')).stderr;
+  }
+
+  it('names the topics that a server has changed since', async () => {
+    const stderr = await unpackOver({ a: withKafka(), b: withKafka(election) });
+    expect(stderr).toContain('may set back Kafka\'s metadata of topic "orders"');
+  });
+
+  it('does not warn if the servers have only other writes', async () => {
+    expect(await unpackOver({ a: withKafka(client.create('/other')) })).not.toContain('Kafka');
+  });
+
+  it('warns if damage hides the last writes of a server', async () => {
+    const stderr = await unpackOver({ a: withLog(damagedAtEnd(logOf(FIRST, [...creations, election]))) });
+    expect(stderr).toContain('may be older than what Kafka has last written');
   });
 });

@@ -89,6 +89,17 @@ describe('leader inspect', () => {
     });
   });
 
+  it.each([
+    [7, 'KRaft controller 3000', 'Kafka is migrating to KRaft'],
+    [-1, 'broker 3000', 'belongs to no session'],
+  ])('explains a persistent controller with the KRaft epoch %i', async (kraftControllerEpoch, name, warning) => {
+    const data = JSON.stringify({ version: 2, brokerid: 3000, timestamp: '1700000000000', kraftControllerEpoch });
+    world.znodes.put('/controller', { data });
+    expect((await world.json('leader:inspect', ['/controller'])).document).toMatchObject({
+      election: { leader: { data: name }, warnings: [expect.stringContaining(warning)] },
+    });
+  });
+
   it('treats an ephemeral node as the leader, and an empty node as an election without one', async () => {
     await second.create('/leaders/simple', Buffer.from('me'), { mode: 'ephemeral' });
     expect((await world.run('leader:inspect', ['/leaders/simple'])).stdout).toMatch(

@@ -65,7 +65,7 @@ describe('a runbook for containers', () => {
     const addRemote = (...flags: string[]) => succeed(['remote', 'add', 'prod', ...flags, '--protect'], { env });
     await addRemote(...connect);
     await direct.zkd(['backup', join(operator.folder, 'night.tar.gz'), '--no-verify']);
-    expect((await operator.write(['restore', 'night.tar.gz'])).stderr).toContain('stop Solr');
+    expect((await operator.write(['restore', 'night.tar.gz'])).stderr).not.toContain('Solr');
     expect(await operator.run(1)).toContain('The answer was not "prod"');
     await operator.run(1, { answers: 'prod\nno\n' });
     expect(await operator.run(0, { args: ['--cancel'] })).toContain('serving as before the stop: 1');

@@ -68,4 +68,4 @@ export async function enqueue(session: ZooKeeperSession, path: string, marker = 
 }
 
 /** Replaces each age in the output with the word AGE. */
-export const withoutAges = (text: string): string => text.replaceAll(/ \ds +/g, ' AGE  ');
+export const withoutAges = (text: string): string => text.replaceAll(/ \d+s +/g, ' AGE  ');

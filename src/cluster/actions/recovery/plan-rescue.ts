@@ -20,6 +20,7 @@ import { requireAvailableHosts } from '../../placement/seed-record.js';
 import { keepSecure } from '../../plan/lost-record.js';
 import { refuseUnfinishedRestore } from '../../plan/plan-guards.js';
 import type { PreparedRecovery } from '../../plan/recovery.js';
+import { suggestStoppingApplications } from '../../plan/recovery-applications.js';
 import { hasLostWrites, listStock, type EnsembleStock } from '../../plan/stock.js';
 import { topologyOf } from '../../topology/topology-of.js';
 import { waitUntilIdle } from '../wait-until-idle.js';
@@ -104,6 +105,7 @@ function noDataLeftError(name: string, stock: EnsembleStock): ZkdError {
   const summary = `Ensemble "${name}" has no usable data to continue with, so there is nothing to rescue`;
   return new ZkdError('refused', [summary, ...listStock(stock)].join('\n  '), {
     suggestions: [
+      ...suggestStoppingApplications(stock),
       suggestBackup(name),
       'Restore the data volumes, or start without data:',
       cmd`zkd cluster up ${name} --accept-data-loss`,

@@ -18,11 +18,12 @@ import type { EnsembleRecord } from '../../model/record.js';
 import { noSuchEnsemble, observe, type ObservedMember } from '../../observe/observe.js';
 import { placementOf } from '../../placement/placement-of.js';
 import { buildSeedRecord, checkForShrinkage } from '../../placement/seed-record.js';
+import { listRecoveryWarnings } from '../../plan/recovery-applications.js';
 import { previewOutcome, previewRecovery } from '../../plan/recovery-loss.js';
 import type { PreparedRecovery, Recovery } from '../../plan/recovery.js';
 import { describeMemberCopy, hasFiles, type MemberCopy } from '../../plan/stock.js';
 import { planRescue, type RescueRequest } from './plan-rescue.js';
-import { buildMemberQuestions } from '../questions.js';
+import { buildMemberQuestions, changeOptionsOf } from '../questions.js';
 import { unfinishedError } from './unfinished-error.js';
 import { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from '../up/up.js';
 import type { Consequence } from '../../model/consequence.js';
@@ -80,6 +81,7 @@ export async function rescueEnsemble(request: RescueRequest, baseContext: UpCont
     }
   };
   const planChange = (confirmed: PreparedRecovery): ChangePlan<RescueOutcome> => ({
+    warnings: listRecoveryWarnings(confirmed.planned.stock),
     questions: buildMemberQuestions(name, [describeConsequence(confirmed.planned), ...lockouts.map(describeLockout)]),
     preview() {
       context.observer.warn(previewRecovery(name, confirmed.planned));
@@ -92,7 +94,7 @@ export async function rescueEnsemble(request: RescueRequest, baseContext: UpCont
     },
   });
   const change = recovery ? planChange(recovery) : { preview: resume, apply: resume };
-  const outcome = await executeChange(change, { dryRun, yes, confirm: context.confirm });
+  const outcome = await executeChange(change, changeOptionsOf(request, context));
   return { ...outcome, changed: true, dryRun, tookMs: Math.round(performance.now() - startedAt) };
 }
 

@@ -4,7 +4,7 @@ import type { ActionContext } from '../../../action-context.js';
 import { ZkdError } from '../../../errors.js';
 import { PROBE_TIMEOUT_MS } from '../../../servers/health/index.js';
 import { confirmChange } from '../../../runtime/change.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { concurrentRemovalError } from '../../apply/apply.js';
 import { concurrentChangeError } from '../../apply/name-reservation.js';
 import { rejectOtherRecovery } from '../../apply/process-lock.js';
@@ -20,6 +20,7 @@ import { refuseUnfinishedRestore } from '../../plan/plan-guards.js';
 import { formatPlan } from '../../plan/plan.js';
 import { choicesOf, formatPreparation, stateAfter, type Preparation } from '../../plan/preparation.js';
 import { refuseUnreachableChange } from '../../plan/reachability-guards.js';
+import { listRecoveryWarnings } from '../../plan/recovery-applications.js';
 import { previewRecovery } from '../../plan/recovery-loss.js';
 import type { Stage, UpPlan } from '../../plan/stages.js';
 import { refuseUnsavedRoll } from '../../plan/unsaved-guards.js';
@@ -153,10 +154,16 @@ function stepsOf(round: Round): string[] {
 const consequencesOf = ({ stages }: Round): Consequence[] =>
   stages.flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
 
+function warningsOf(round: Round): Suggestion[] {
+  const recovery = preparationOf(round)?.recovery;
+  return recovery ? listRecoveryWarnings(recovery.planned.stock) : [];
+}
+
 /** Returns the result of a dry run, and prints what a real run would ask about. */
 export function previewRound(round: Round, run: UpRun, { observer }: ActionContext): UpOutcome {
   const recovery = preparationOf(round)?.recovery;
   if (recovery) observer.warn(previewRecovery(round.request.name, recovery.planned));
+  for (const warning of warningsOf(round)) observer.warn(warning);
   warnInDryRun(round.request, consequencesOf(round), observer);
   run.report(stepsOf(round));
   return run.outcome;
@@ -170,7 +177,8 @@ export async function confirmRound(round: Round, run: UpRun, context: UpContext)
     refuseUnverifiedQuorum(round);
     for (const { meaning } of questions) context.observer.warn(meaning);
   }
-  await confirmChange({ steps: stepsOf(round), questions }, changeOptionsOf(request, context));
+  const plan = { steps: stepsOf(round), warnings: warningsOf(round), questions };
+  await confirmChange(plan, changeOptionsOf(request, context));
   const mayBeStale = round.scope === 'all' && questions.length > 0 && !request.yes;
   const current = mayBeStale ? await observeAfterPrompt(round, run, context) : observed;
   run.accept(consequencesOf(round));

@@ -1,4 +1,5 @@
 /** Turns the members' problems into the commands that fix them. Pure. */
+import { STOP_ANY_APPLICATION } from '../../../applications/index.js';
 import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { quorumOf, isVoter, type Remedy, type ReadinessResult } from '../../../servers/health/index.js';
@@ -27,7 +28,7 @@ export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Su
   if (observed.restore && !observed.restore.isFilled) return [suggestRestoreAgain(name, observed.restore)];
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const votersLeft = voters - (isNeverStarted(observed) ? 0 : findLostVoters(view).length);
-  if (votersLeft === 0 && !hasObserverWithData(view)) return suggestLossRecovery(name);
+  if (votersLeft === 0 && !hasObserverWithData(view)) return [STOP_ANY_APPLICATION, ...suggestLossRecovery(name)];
   if (votersLeft < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
   const lostHosts = findLostHosts(observed).filter(({ member }) =>
     readiness.causes.some((cause) => cause.member === member.id),

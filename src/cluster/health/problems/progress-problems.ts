@@ -1,4 +1,5 @@
 /** Describes the problems that a check of the progress record has found, and how to fix them. Pure. */
+import { STOP_ANY_APPLICATION } from '../../../applications/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { committedZxid, needsRecovery, type Loss, type Progress } from '../../model/progress.js';
@@ -41,6 +42,6 @@ export const suggestLossRecovery = (name: string): Suggestion[] => [
  * all others, because another fix may stop a server whose data is only in memory.
  */
 export function suggestProgressFixes(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
-  if (needsRecovery(progress)) return suggestLossRecovery(name);
+  if (needsRecovery(progress)) return [STOP_ANY_APPLICATION, ...suggestLossRecovery(name)];
   return unsaved.length > 0 ? [cmd`zkd cluster up ${name}`] : undefined;
 }

@@ -25,6 +25,8 @@ export async function planUnpack(
 ): Promise<ChangePlan<DataSummary>> {
   for (const folder of distinctFolders(to)) await checkEmpty(folder);
   const prepared = await prepareData(request, context);
+  // This command changes no server, so the user needs no time to cancel it.
+  for (const warning of prepared.warnings) context.observer.warn(warning);
   return {
     preview: () => prepared.summary,
     async apply() {

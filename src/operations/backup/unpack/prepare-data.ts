@@ -1,4 +1,5 @@
 /** Prepares a backup, or the best of several copies, for servers that zkd does not manage. Changes nothing. */
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ExplicitSettings } from '../../../cluster/index.js';
 import {
   describeCopy,
@@ -25,6 +26,7 @@ import {
 import { warnAboutBackup } from '../plan-restore.js';
 import { DataRequirements, requireSettings } from '../required-settings.js';
 import { lastEpochIn } from '../restore.js';
+import { listUnpackWarnings } from './application-warnings.js';
 import {
   listLosses,
   listOmittedWrites,
@@ -74,8 +76,10 @@ interface ComparedCopy {
 }
 
 export interface PreparedData {
-  readonly state: LoadedState;
+  readonly state: LoadedState<DataRequirements>;
   readonly summary: DataSummary;
+  /** The warnings about applications. */
+  readonly warnings: readonly Suggestion[];
 }
 
 interface SelectedData extends Candidates {
@@ -116,7 +120,8 @@ export async function prepareData(request: PreparationRequest, context: SourceCo
     omitted: listOmittedWrites(selected, copies, kept),
     requiredSettings: required.map(({ key, value }) => `${key}=${value}`),
   };
-  return { state, summary };
+  const warnings = await listUnpackWarnings({ stock, copies, prepared: state.visitor.census }, context.signal);
+  return { state, summary, warnings };
 }
 
 async function compare(

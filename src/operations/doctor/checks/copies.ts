@@ -2,6 +2,7 @@
  * Lists what each server has on disk, and advises the smallest safe step for damaged or lost data. That step follows
  * from the state of the whole ensemble. Pure.
  */
+import { ANY_APPLICATION } from '../../../applications/index.js';
 import { posix } from 'node:path';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { ifAvailable, Unavailable } from '../../../servers/access/index.js';
@@ -112,7 +113,11 @@ function checkServedCopies({ copies }: Copies, comparison: Comparison, facts: Fa
 function checkEmptyTree({ servers }: Facts): Finding | undefined {
   if (!servers.every(hasEmptyTree)) return undefined;
   const refusesClients = servers.some(({ log }) => log?.findings.some(({ kind }) => kind === 'client-ahead'));
-  if (!refusesClients) return pass('the ensemble has no znodes', advice`If it has lost its volumes, run: ${RESTORE}`);
+  if (!refusesClients)
+    return pass(
+      'the ensemble has no znodes',
+      advice`If it has lost its volumes, first stop any ${ANY_APPLICATION}, and then run: ${RESTORE}`,
+    );
   return dataFailure('the ensemble has no znodes, and refuses clients that have seen later writes', [RESTORE]);
 }
 

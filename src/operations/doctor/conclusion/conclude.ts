@@ -1,8 +1,15 @@
 /** Chooses the causes and the next steps with which the report starts. Pure. */
-import { advice, cmd, uniqueSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import {
+  advice,
+  cmd,
+  isAboutApplications,
+  uniqueSuggestions,
+  type Suggestion,
+} from '../../../runtime/text/suggestion.js';
 import type { ServerFacts } from '../server-facts.js';
 import { nameServersOf } from './all-servers.js';
 import { suggestKeepingData } from './keep-data.js';
+import { suggestStoppingApplications } from './stop-applications.js';
 import { causesOutage, isCause, type Problem } from './ranking.js';
 
 export interface Conclusion<Text = Suggestion> {
@@ -81,11 +88,17 @@ function limitSteps(problems: readonly Problem[], servers: readonly ServerFacts[
 }
 
 const listSteps = (problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] => [
+  ...suggestStoppingApplications(
+    problems.flatMap(({ fixes }) => fixes),
+    servers,
+  ),
   ...suggestKeepingData(problems, servers),
   ...listFixes(
     problems.map((problem) => ({
       ...problem,
-      fixes: problem.fixes.map((fix) => nameServersOf(fix, problems, servers)),
+      fixes: problem.fixes
+        .filter((fix) => !isAboutApplications(fix))
+        .map((fix) => nameServersOf(fix, problems, servers)),
     })),
   ),
 ];

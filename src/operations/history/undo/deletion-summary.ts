@@ -1,5 +1,6 @@
 /** Summarizes a deletion as the trees that it has removed. Pure. */
-import { isWithin, relativePath } from '../../../znodes/index.js';
+import { isDeleteRequest } from '../../../applications/index.js';
+import { absolutePath, isWithin, relativePath } from '../../../znodes/index.js';
 import type { TransactionStamp } from '../../data/index.js';
 
 export interface DeletedTree {
@@ -29,8 +30,8 @@ export class DeletionSummary {
   constructor(private readonly root: string) {}
 
   /** Adds a deleted znode. Znodes must be added in tree order. */
-  add(absolutePath: string, createdMs: number, { zxid, timeMs }: TransactionStamp): void {
-    const path = relativePath(this.root, absolutePath);
+  add(fullPath: string, createdMs: number, { zxid, timeMs }: TransactionStamp): void {
+    const path = relativePath(this.root, fullPath);
     if (!this.#current || !isWithin(this.#current.path, path)) {
       this.#current = { path, ageMs: Math.max(timeMs - createdMs, 0), count: 0, firstZxid: zxid };
       this.treeCount += 1;
@@ -42,11 +43,13 @@ export class DeletionSummary {
   }
 
   /**
-   * Returns the trees that may have told the application to delete the others, as Kafka's `/admin/delete_topics/T`
-   * does. They were created just before the deletion, and all others are much older.
+   * Returns the trees that may have told the application to delete the others. Unless the application's
+   * description names them, they were created just before the deletion, and all others are much older.
    */
   findRequests(): DeletedTree[] {
     if (this.treeCount > this.trees.length) return [];
+    const known = this.trees.filter(({ path }) => isDeleteRequest(absolutePath(this.root, path)));
+    if (known.length > 0 && known.length < this.trees.length) return known;
     const byAge = this.trees.toSorted((a, b) => a.ageMs - b.ageMs);
     const last = byAge.findLastIndex(({ ageMs }, index) => {
       const nextAgeMs = byAge[index + 1]?.ageMs ?? 0;

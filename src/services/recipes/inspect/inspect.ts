@@ -167,7 +167,8 @@ async function readKnownElection(
       }),
     );
   const isHeld = node.stat.ephemeralOwner !== null;
-  const warnings = isHeld ? [] : ['The leader znode belongs to no session: it remains until it is removed manually'];
+  const leftover = 'The leader znode belongs to no session: it remains until it is removed manually';
+  const warnings = isHeld ? [] : [known.persistence ?? leftover];
   return { path, recipe: known.recipe, leader, candidates, warnings };
 }
 

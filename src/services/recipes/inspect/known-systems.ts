@@ -1,13 +1,12 @@
 /**
  * Recognizes elections of well-known systems. In most of them, one ephemeral node represents the leader. A system is
- * identified by that node's path and, for text or JSON, by its data. Sources: `ZkData` of Kafka, `ZNodePaths` and
- * `MasterAddressTracker` of HBase, `ActiveStandbyElector` of Hadoop, `ActiveRMInfoProto` and
- * `CuratorBasedElectorService` of YARN, `CuratorElectionStream` of Marathon, `zookeeper.py` of Patroni,
- * `LeaderElectionService` of Pulsar, Solr's overseer. Pure.
+ * identified by that node's path and, for text or JSON, by its data. Sources: `ZNodePaths` and `MasterAddressTracker`
+ * of HBase, `ActiveStandbyElector` of Hadoop, `ActiveRMInfoProto` and `CuratorBasedElectorService` of YARN,
+ * `CuratorElectionStream` of Marathon, `zookeeper.py` of Patroni, `LeaderElectionService` of Pulsar. Pure.
  */
+import { APPLICATIONS, jsonFieldReader, type Election } from '../../../applications/index.js';
 import { nodeName } from '../../../zookeeper/index.js';
 import type { Recipe } from './contender.js';
-import { solrCandidateName } from './layouts.js';
 import { textOf } from './snapshot.js';
 
 export interface KnownLeader {
@@ -18,36 +17,16 @@ export interface KnownLeader {
   readonly candidates: string | null;
   /** Returns a candidate's display name, from the data or the name of its node, or null if that is not text. */
   readonly readCandidate: (data: Buffer | null, name: string) => string | null;
+  /** Why the leader's node is persistent, if the system has a reason for that. */
+  readonly persistence: string | undefined;
 }
 
-interface KnownSystem {
-  readonly recipe: Recipe;
-  /** Matches the end of the leader node's usual path. The start varies, because it may be a chroot or configurable. */
-  readonly path: RegExp;
+interface KnownSystem extends Election<Recipe> {
   /** The name of the leader node and the siblings that identify the system at an unusual path. */
   readonly layout?: { readonly name: string; readonly siblings: readonly string[] };
-  /** Returns the leader's name, null if it is not text, or undefined if the data does not belong to this system. */
-  readonly read: (data: Buffer | null) => string | null | undefined;
-  readonly candidates?: (path: string) => string;
-  readonly readCandidate?: KnownLeader['readCandidate'];
 }
 
 const readNonEmptyText = (data: Buffer | null): string | undefined => textOf(data) || undefined;
-
-/** Creates a function that returns the first of these fields of a JSON object, as text. */
-const jsonFieldReader =
-  (...names: readonly string[]) =>
-  (data: Buffer | null): string | undefined => {
-    try {
-      const document = JSON.parse(textOf(data) ?? '') as Record<string, unknown> | null;
-      const value = names
-        .map((name) => document?.[name])
-        .find((candidate) => typeof candidate === 'string' || typeof candidate === 'number');
-      return value === undefined ? undefined : String(value);
-    } catch {
-      return undefined;
-    }
-  };
 
 /** The wire types of protocol buffers that these systems use. */
 const VARINT = 0;
@@ -114,28 +93,7 @@ function readHbaseServer(data: Buffer | null): string | null {
 const HADOOP_ELECTOR_LAYOUT = { name: 'ActiveStandbyElectorLock', siblings: [] };
 
 const KNOWN_SYSTEMS: readonly KnownSystem[] = [
-  {
-    recipe: 'kafka-controller',
-    path: /(^|\/)controller$/,
-    read: (data) => {
-      const id = jsonFieldReader('brokerid')(data);
-      return id === undefined ? undefined : `broker ${id}`;
-    },
-  },
-  {
-    recipe: 'solr-overseer',
-    path: /\/overseer_elect\/leader$/,
-    read: jsonFieldReader('id'),
-    candidates: (path) => path.replace(/leader$/, 'election'),
-    readCandidate: (_, name) => solrCandidateName(name),
-  },
-  {
-    recipe: 'solr-shard',
-    path: /\/collections\/[^/]+\/leaders\/[^/]+(\/leader)?$/,
-    read: jsonFieldReader('core', 'node_name'),
-    candidates: (path) => path.replace(/\/leaders\/([^/]+)(\/leader)?$/, '/leader_elect/$1/election'),
-    readCandidate: (_, name) => solrCandidateName(name),
-  },
+  ...APPLICATIONS.flatMap(({ elections }): readonly KnownSystem[] => elections),
   { recipe: 'pulsar', path: /\/loadbalance\/leader$/, read: jsonFieldReader('serviceUrl', 'brokerId') },
   {
     recipe: 'patroni',
@@ -193,9 +151,17 @@ export function readLeader(
     ({ layout, read }) =>
       layout?.name === nodeName(path) && layout.siblings.every((name) => siblings.includes(name)) && read(data),
   );
-  for (const { recipe, read, candidates, readCandidate = textOf } of [...matchesByPath, ...matchesByLayout]) {
+  for (const system of [...matchesByPath, ...matchesByLayout]) {
+    const { recipe, read, candidates, readCandidate = textOf, explainPersistence } = system;
     const name = read(data);
-    if (name !== undefined) return { recipe, name, candidates: candidates?.(path) ?? null, readCandidate };
+    if (name === undefined) continue;
+    return {
+      recipe,
+      name,
+      candidates: candidates?.(path) ?? null,
+      readCandidate,
+      persistence: explainPersistence?.(data),
+    };
   }
   return undefined;
 }

@@ -81,9 +81,6 @@ export function parseContenderName(name: string): ContenderName | undefined {
   return undefined;
 }
 
-/** Returns a Solr candidate's name, such as `10.0.0.1:8983_solr`, from the name of its znode, which has no data. */
-export const solrCandidateName = (name: string): string | null => /^-?[0-9]+-(.+)-n_/.exec(name)?.[1] ?? null;
-
 /** Families whose clients sort the sequence number by value, not as text. */
 const NUMERIC_SORT_KEYS: Partial<Record<RecipeFamily, (number: string) => number>> = {
   'zookeeper-election': Number,

@@ -1,9 +1,10 @@
 /** Derives the state of locks and elections from the znodes of a path. Pure. */
+import { solrCandidateName } from '../../../applications/index.js';
 import { readPermits } from '../../../servers/sessions/index.js';
 import { nodeName } from '../../../zookeeper/index.js';
 import type { ElectionState, LockKind, LockState, QueuedNode, Recipe } from './contender.js';
 import { latchRecipe } from './known-systems.js';
-import { groupByFamily, solrCandidateName, type ContenderName, type RecipeFamily } from './layouts.js';
+import { groupByFamily, type ContenderName, type RecipeFamily } from './layouts.js';
 import { numberWarnings } from './number-warnings.js';
 import { buildQueueWithPossibleHolders, buildSemaphoreQueue, type QueueEntry } from './queue.js';
 import { textOf, type SnapshotNode, type Snapshot } from './snapshot.js';

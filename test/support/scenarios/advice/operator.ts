@@ -51,6 +51,8 @@ async function editFile(file: string, settings: readonly string[]): Promise<void
 }
 
 const STAND_INS: readonly StandIn[] = [
+  // None of these applications uses the servers of the test.
+  { pattern: /^If Kafka, Solr or ClickHouse uses this ensemble, stop it first, .*$/, action: () => Promise.resolve() },
   { pattern: /^((?:docker|zkd) .*)$/, action: execute },
   { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: (zkd .*)$/, action: execute },
   { pattern: /^Do the same with the logs of the next container: (zkd .*)$/, action: execute },

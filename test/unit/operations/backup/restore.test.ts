@@ -354,52 +354,6 @@ it('a dry run is rejected like the restore if the current data cannot be backed 
   expect(await failureOf(world.restore(request))).toMatchObject({ code: 'refused' });
 });
 
-describe.each([
-  ['Solr', '/search/live_nodes/10.0.0.1:8983_solr', '/overseer_elect'],
-  ['ClickHouse', '/clickhouse/events/replicas/r1/is_active', '/block_numbers'],
-])('the warning about %s', (application, ephemeralPath, persistentPath) => {
-  const isWarning = (line: string): boolean => line.startsWith('warning: ') && line.includes(application);
-
-  /** Returns a world with a client that has this ephemeral znode. */
-  async function createWorldWith(path: string): Promise<BackupWorld> {
-    const world = await createBackupWorld();
-    const client = { id: '0x1', address: null, ephemerals: [path], watched: [] };
-    world.zooKeeper.znodes = { clients: [client] } as unknown as BackupWorld['zooKeeper']['znodes'];
-    return world;
-  }
-
-  it.each([true, false])('precedes any change if it is connected, with dryRun %s', async (dryRun) => {
-    const world = await createWorldWith(ephemeralPath);
-    await world.restore({ file, replace: true, dryRun });
-    const lines = world.progressLines;
-    expect(lines.filter(isWarning)).toHaveLength(1);
-    expect(lines.slice(0, lines.findIndex(isWarning)).join()).not.toMatch(/stop|remove/);
-  });
-
-  it('appears if no member lists its clients', async () => {
-    const world = await createBackupWorld();
-    for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { forbids: ['dump'] });
-    await world.restore({ file, replace: true, dryRun: true });
-    expect(world.progressLines.filter(isWarning)).toHaveLength(1);
-  });
-
-  it('appears for its data, because it may be about to reconnect', async () => {
-    const world = await createBackupWorld();
-    const log = logOf(1n, [stepsOf(1n).create(persistentPath)]);
-    const name = await writeFolder(inFolder(application), { 'snapshot.0': snapshotOf(application), 'log.1': log });
-    const from = { places: [{ kind: 'dir', name } as const] };
-    await world.restore({ from, replace: true, folder: inFolder('.'), dryRun: true });
-    expect(world.progressLines.filter(isWarning)).toHaveLength(1);
-  });
-
-  it('is left out for other clients, and for a new ensemble', async () => {
-    const world = await createWorldWith('/brokers/ids/1');
-    await world.restore({ file, replace: true, dryRun: true });
-    await world.restore({ file, name: 'copy', replace: true, dryRun: true });
-    expect(world.progressLines.filter(isWarning)).toEqual([]);
-  });
-});
-
 it('a dry run pulls no image', async () => {
   const world = await createBackupWorld();
   await world.restore({ file, name: 'copy', dryRun: true, settings: () => ({ image: 'missing:1' }) });

@@ -7,6 +7,7 @@ import { Unavailable } from '../../../../src/servers/access/index.js';
 import { findRestartLoss } from '../../../../src/servers/copies/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { readInventory } from '../../../../src/zookeeper/files/index.js';
+import { creationsOf, KAFKA_ZNODES } from '../../../support/application-znodes.js';
 import { flipped, logOf, snapshotOf, type Files } from '../../../support/data-files.js';
 import { DOWN, factsWith, HEALTHY, status } from '../../../support/doctor-facts.js';
 import { readSample } from '../../../support/logs/samples.js';
@@ -74,6 +75,13 @@ describe('the next step', () => {
       ['looking', upTo(5)],
     ],
     [
+      'two damaged members under Kafka',
+      /^Kafka uses this ensemble.* Stop all brokers first.*\nzkd cluster rescue/,
+      ['down', DAMAGED],
+      ['down', DAMAGED],
+      ['looking', { ...EMPTY, 'log.100000001': logOf(FIRST, creationsOf(KAFKA_ZNODES)) }],
+    ],
+    [
       'a damaged member and a stopped one',
       /^Bring the other members back/,
       ['down', DAMAGED],
@@ -82,7 +90,7 @@ describe('the next step', () => {
     ],
     [
       'three members without usable data',
-      /^zkd cluster restore/,
+      /^If Kafka, Solr or ClickHouse .* stop it first.*\nzkd cluster restore/,
       ['down', DAMAGED],
       ['down', DAMAGED],
       ['down', DAMAGED],

@@ -1,0 +1,15 @@
+/** Describes the applications whose own data depends on their znodes. Other modules import from here only. */
+export type { Application, Election } from './application.js';
+export { ApplicationCensus } from './census.js';
+export { DangerList, type Danger } from './dangers.js';
+export { jsonFieldReader } from './json-data.js';
+export { APPLICATIONS, applicationsNamed, isDeleteRequest, matchVitalZnode, recognize } from './recognize.js';
+export { solrCandidateName } from './solr.js';
+export {
+  ANY_APPLICATION,
+  describeRemoval,
+  describeSetback,
+  describeUnknownSetback,
+  listStepsBeforeRecovery,
+  STOP_ANY_APPLICATION,
+} from './warnings.js';

@@ -1,0 +1,68 @@
+/** Words the warnings about applications. Pure. */
+import { aboutApplications, type Advice } from '../runtime/text/suggestion.js';
+import type { Application } from './application.js';
+import type { Danger } from './dangers.js';
+import { APPLICATIONS } from './recognize.js';
+
+const MAX_LISTED_SUBJECTS = 5;
+
+function joinWords(words: readonly string[], conjunction: 'and' | 'or'): string {
+  const start = words.slice(0, -1).join(', ');
+  return words.length > 1 ? `${start} ${conjunction} ${words.at(-1)}` : words.join('');
+}
+
+function listSubjects(subjects: readonly string[]): string {
+  const rest = subjects.length - MAX_LISTED_SUBJECTS;
+  const listed = subjects.slice(0, MAX_LISTED_SUBJECTS);
+  return joinWords(rest > 0 ? [...listed, `${rest} more`] : listed, 'and');
+}
+
+const describeSteps = ({ setback, page }: Application): string =>
+  `${setback.before}, and follow "Restore ZooKeeper" in ${page} ${setback.after}`;
+
+/** Describes a change that only removes znodes. */
+export function describeRemoval({ application: { name, removal }, removed, setBack }: Danger): Advice {
+  const effect = `This removes ${name}'s metadata of ${listSubjects([...removed, ...setBack])}`;
+  return aboutApplications(`${effect}. ${removal.loss}. ${removal.advice}`);
+}
+
+/** Describes a change that replaces znodes with those of another time. */
+export function describeSetback({ application, removed, setBack }: Danger): Advice {
+  const metadata = `${application.name}'s metadata`;
+  const effects = [
+    ...(removed.length > 0 ? [`removes ${metadata} of ${listSubjects(removed)}`] : []),
+    ...(setBack.length > 0
+      ? [`may set back ${removed.length > 0 ? 'that' : metadata} of ${listSubjects(setBack)}`]
+      : []),
+  ];
+  return aboutApplications(
+    `This ${effects.join(', and ')}. ${application.setback.loss}. ${describeSteps(application)}`,
+  );
+}
+
+/** Describes a restore or a recovery for which zkd cannot compare the new data with what the application last saw. */
+export const describeUnknownSetback = (application: Application): Advice =>
+  aboutApplications(
+    `The data may be older than what ${application.name} has last written. ` +
+      `${application.setback.loss}. ${describeSteps(application)}`,
+  );
+
+/** Returns one short step for each application, to precede a suggested restore or recovery. */
+export const listStepsBeforeRecovery = (applications: readonly Application[]): Advice[] =>
+  applications.map((application) =>
+    aboutApplications(`${application.name} uses this ensemble, and could lose data. ${describeSteps(application)}`),
+  );
+
+export const ANY_APPLICATION = joinWords(
+  APPLICATIONS.map(({ name }) => name),
+  'or',
+);
+const ANY_PAGE = joinWords(
+  APPLICATIONS.map(({ page }) => page),
+  'or',
+);
+
+/** The step for data that is gone, so that nothing shows which applications have used it. */
+export const STOP_ANY_APPLICATION: Advice = aboutApplications(
+  `If ${ANY_APPLICATION} uses this ensemble, stop it first, or it may delete its own data. See ${ANY_PAGE}`,
+);

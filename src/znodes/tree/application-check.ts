@@ -1,0 +1,61 @@
+/** Finds out whether a change to znodes endangers the data of an application. */
+import { DangerList, type Danger } from '../../applications/index.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { CONCURRENCY } from './pace.js';
+import { readStat } from './removal-guard.js';
+import type { Risk } from './risk.js';
+import { absolutePath, isWithin, relativePath } from './tree-path.js';
+
+/** Takes the paths that a plan reads anyway. It sends requests only if one of them looks like a vital znode. */
+export class ApplicationCheck {
+  readonly #list = new DangerList();
+  readonly #chroot: string;
+
+  constructor(private readonly session: ZooKeeperSession) {
+    this.#chroot = session.chroot ?? '/';
+  }
+
+  /** Notes a znode that the plan has read. */
+  see(path: string): void {
+    this.#list.see(absolutePath(this.#chroot, path));
+  }
+
+  remove(path: string): void {
+    this.#list.remove(absolutePath(this.#chroot, path));
+  }
+
+  /** Notes a write. Data that is missing or unreadable is null. */
+  write(path: string, current: Buffer | null, next: Buffer | null): void {
+    this.#list.write(absolutePath(this.#chroot, path), current, next);
+  }
+
+  /** `kind` says whether the change is meant to remove znodes, or to replace them with those of another time. */
+  async findRisks(kind: 'application-removal' | 'application-setback'): Promise<Risk[]> {
+    const dangers = await this.#findDangers();
+    return dangers.map((danger) => ({ kind, danger }));
+  }
+
+  async #findDangers(): Promise<Danger[]> {
+    const anchors = this.#list.unconfirmed.flatMap(({ application, root }) =>
+      application.anchors.map((anchor) => `${root}${anchor}`),
+    );
+    await forEachConcurrently(anchors, CONCURRENCY, async (anchor) => {
+      if (await this.#mayExist(anchor)) this.#list.see(anchor);
+    });
+    return this.#list.dangers;
+  }
+
+  /** A session cannot see what is outside its chroot. */
+  async #mayExist(fullPath: string): Promise<boolean> {
+    if (!isWithin(this.#chroot, fullPath)) return true;
+    return (await readStat(this.session, relativePath(this.#chroot, fullPath))) !== null;
+  }
+}
+
+/** Returns the risks for applications if these znodes are removed. */
+export function findRemovalDangers(session: ZooKeeperSession, paths: Iterable<string>): Promise<Risk[]> {
+  const check = new ApplicationCheck(session);
+  for (const path of paths) check.remove(path);
+  return check.findRisks('application-removal');
+}
