@@ -19,6 +19,7 @@ export const jsonFieldReader =
   (...names: readonly string[]) =>
   (data: Buffer | null): string | undefined => {
     const fields = parseFields(data);
-    const value = names.map((name) => fields?.[name]).find((each) => ['string', 'number'].includes(typeof each));
+    const values = names.map((name) => fields?.[name]);
+    const value = values.find((each) => typeof each === 'string' || typeof each === 'number');
     return value === undefined ? undefined : String(value);
   };

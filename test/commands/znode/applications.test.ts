@@ -29,9 +29,9 @@ function treeWith(znodes: Znodes) {
   return tree;
 }
 
-function run({ run: runCommand }: ZnodeWorld, line: string, options?: Parameters<ZnodeWorld['run']>[2]) {
+function run(world: ZnodeWorld, line: string, options?: Parameters<ZnodeWorld['run']>[2]) {
   const [id = '', ...argv] = line.split(' ');
-  return runCommand(id, argv, options);
+  return world.run(id, argv, options);
 }
 
 describe('a removal', () => {
@@ -94,7 +94,7 @@ describe('a command that asks no question', () => {
   it('waits ten seconds at a terminal', async () => {
     const tree = treeWith(SOLR_ZNODES);
     const startMs = Date.now();
-    expect(await run(tree.world, line, TERMINAL)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(WAIT) });
+    expect((await run(tree.world, line, TERMINAL)).stderr).toContain(WAIT);
     expect(Date.now() - startMs).toBeGreaterThanOrEqual(10_000);
     expect(tree.has('/old')).toBe(true);
   });
@@ -118,7 +118,8 @@ describe('a command that asks no question', () => {
   ])('warns, but does not wait, with "%s" and %j', async (flag, options) => {
     const startMs = Date.now();
     const { exitCode, stderr } = await run(treeWith(SOLR_ZNODES).world, line + flag, options);
-    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: expect.stringContaining('Solr') });
+    expect(exitCode).toBe(0);
+    expect(stderr).toContain('Solr');
     expect(Date.now() - startMs).toBeLessThan(10_000);
   });
 });

@@ -17,6 +17,7 @@ import { handleChange } from '../../../src/ui/write.js';
 import { temporaryAclOf } from '../../../src/znodes/transfer/temporary-acl.js';
 import { digestId, formatHex, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
+import { SOLR_ZNODES } from '../../support/application-znodes.js';
 import { writeFolder } from '../../support/data-files.js';
 import { useFolder } from '../../support/worlds/backup-world.js';
 import { admin, CONFIRM, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
@@ -46,6 +47,10 @@ async function setAcl(tree: LoggedTree, path: string, text: string): Promise<str
 
 async function addEphemeral(tree: LoggedTree): Promise<void> {
   await (await connect(tree)).create('/app/lock', Buffer.alloc(0), { mode: 'ephemeral' });
+}
+
+function addSolr(tree: LoggedTree): void {
+  for (const [path, data] of Object.entries(SOLR_ZNODES)) tree.put(path, data);
 }
 
 /** One change, as the arguments of a `znode` command and as a request of the web UI. */
@@ -124,6 +129,8 @@ const CASES: Readonly<Record<string, Case>> = {
   'a delete of a tree with a lock': warned(after(addEphemeral, remove('/app')), /may lose a lock/),
   'a delete of a lock': warned(after(addEphemeral, remove('/app/lock', '')), /may lose a lock/),
 
+  'a delete of a Solr collection': warned(after(addSolr, remove('/collections/shop')), /Solr's .* "shop"/),
+
   'a copy of a closed tree': harmless(after(closeVault, copy('/app/vault', '/copy'))),
   'a copy below the same closed parent': harmless(after(closeVault, copy('/app/vault/key', '/app/vault/copy'))),
   'a copy out of a closed parent': exposing(after(closeVault, copy('/app/vault/key', '/copy'))),
@@ -148,6 +155,7 @@ const CASES: Readonly<Record<string, Case>> = {
 
   'a move of a closed tree': harmless(after(closeVault, move('/app/vault', '/moved'))),
   'a move out of a closed parent': exposing(after(closeVault, move('/app/vault/key', '/moved'))),
+  'a move of a Solr collection': warned(after(addSolr, move('/collections/shop', '/moved')), /Solr's .* "shop"/),
   'a move into /zookeeper': refused(move('/app', '/zookeeper/moved'), /its own data/),
   'a move of a tree with a lock': {
     ...refused(move('/app', '/moved'), /is ephemeral/),

@@ -64,10 +64,14 @@ describe('a runbook for containers', () => {
     const operator = new Operator(['--cluster', 'prod'], env);
     const addRemote = (...flags: string[]) => succeed(['remote', 'add', 'prod', ...flags, '--protect'], { env });
     await addRemote(...connect);
+    await succeed(['znode', 'create', '/solr/live_nodes', '--parents', ...connect]);
     await direct.zkd(['backup', join(operator.folder, 'night.tar.gz'), '--no-verify']);
-    expect((await operator.write(['restore', 'night.tar.gz'])).stderr).not.toContain('Solr');
+    await succeed(['znode', 'create', '/solr/collections/later', '--parents', ...connect]);
+    const { stderr } = await operator.write(['restore', 'night.tar.gz']);
+    expect(stderr).toContain('Stop all Solr nodes first');
+    expect(stderr).not.toContain('Kafka');
     expect(await operator.run(1)).toContain('The answer was not "prod"');
-    await operator.run(1, { answers: 'prod\nno\n' });
+    expect(await operator.run(1, { answers: 'prod\nno\n' })).toContain('collection "later" in /solr');
     expect(await operator.run(0, { args: ['--cancel'] })).toContain('serving as before the stop: 1');
     await ledger.check();
 

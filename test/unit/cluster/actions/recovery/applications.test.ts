@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { bringUp, rescueEnsemble, UP_WITH_STORED_SETTINGS } from '../../../../../src/cluster/index.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
-import { interceptEngine, isReadOnlyCall } from '../../../../fakes/intercepted-engine.js';
+import { interceptEngine } from '../../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../../support/failure-of.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
@@ -53,14 +53,14 @@ describe.each([
 
   it('an accepted loss can be cancelled after the warning, before any member starts', async () => {
     const world = await createLossy(path, lost);
-    const changes: string[] = [];
-    const engine = interceptEngine(world.engine, (method) => {
-      if (!isReadOnlyCall(method)) changes.push(method);
+    const calls: string[] = [];
+    const engine = interceptEngine(world.engine, ({ method }) => {
+      calls.push(method);
     });
     const allowCancelling = () => Promise.reject(new Error('Ctrl-C'));
     await expect(bringUp(ACCEPT, { ...contextOf(world), engine, allowCancelling })).rejects.toThrow('Ctrl-C');
     expect(warningsOf(world)).toEqual([expect.stringMatching(pattern)]);
-    expect(changes).not.toContain('startContainer');
+    expect(calls).not.toContain('startContainer');
   });
 });
 
