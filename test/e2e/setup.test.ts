@@ -54,6 +54,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'compose',
         'actionlint',
         'kubernetes',
+        'solr',
         ...[20, 22, 24, 26].map((major) => `node/${major}`),
       ])
         if (!missing.includes(part)) await symlink(join(sandbox.cache, part), join(cache, part));
@@ -104,7 +105,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(result).toMatchObject({ exitCode: 0, stderr: '' });
       expect(result.stdout).toMatch(/^packages +none missing$/m);
       expect(result.stdout).toMatch(/^images +\S+:3\.9 is there$/m);
-      expect(result.stdout).not.toMatch(/^(client|curator|kazoo|kerberos|compose|node|kubernetes) |:3\.8 /m);
+      expect(result.stdout).not.toMatch(/^(client|curator|kazoo|kerberos|compose|node|kubernetes|solr) |:3\.8 /m);
     });
 
     it('calls no package manager if everything is installed', async () => {
@@ -127,6 +128,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^compose +docker compose is in \S+$/m,
         /^actionlint +it is in /m,
         /^kubernetes +its programs are in /m,
+        /^solr +Solr and Kafka are in /m,
       ]) {
         expect(result.stdout).toMatch(line);
       }
@@ -287,6 +289,45 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
       expect((await readdir(join(cache, 'kubernetes/bin'))).sort()).toEqual(['etcd', ...programs]);
       expect((await stat(join(cache, 'kubernetes/bin/kubectl'))).mode & 0o777).toBe(0o755);
+    });
+
+    it('downloads the official Solr and Java, and leaves them out if a checksum is wrong', async () => {
+      const cache = await cacheWithout('solr');
+      await failInstallers();
+      await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
+      onTestFinished(async () => {
+        await rm(join(sandbox.folder, 'shims/curl'));
+        await sandbox.calls();
+      });
+      const PATH = await sandbox.pathWithout(['micromamba']);
+      const env = { ...machineEngine, ZKD_CACHE_DIR: cache, ZKD_ALL_TESTS: '', PATH };
+
+      // Both projects release an archive with one folder, and a file with its checksum and its name.
+      const release = await mkdtemp(join(sandbox.folder, 'release-'));
+      const publish = async (archive: string, program: string, checksum: string[], suffix: string) => {
+        await mkdir(join(release, program, 'bin'), { recursive: true });
+        await writeFile(join(release, program, 'bin', program), program);
+        await execa('tar', ['-czf', archive, program], { cwd: release });
+        const { stdout } = await execa('env', [...checksum, archive], { cwd: release });
+        await writeFile(join(release, `${archive}${suffix}`), stdout);
+      };
+      for (const architecture of ['x64', 'aarch64']) {
+        const archive = `OpenJDK25U-jdk_${architecture}_linux_hotspot_25.0.2_10.tar.gz`;
+        await publish(archive, 'java', ['sha256sum'], '.sha256.txt');
+      }
+      await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; cp "${release}/\${3##*/}" "$2"`);
+
+      await publish('solr-10.0.0.tgz', 'solr', ['sha512sum', '--binary'], '.sha512');
+      await writeFile(join(release, 'solr-10.0.0.tgz'), 'damaged');
+      const damaged = await sandbox.setup(['--with-tests'], env);
+      expect(damaged).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(damaged.stdout).toMatch(/^solr +left out: solr-10\.0\.0\.tgz does not have the checksum/m);
+      expect(await sandbox.setup(['--with-tests'], { ...env, ZKD_ALL_TESTS: '1' })).toMatchObject({ exitCode: 1 });
+
+      await publish('solr-10.0.0.tgz', 'solr', ['sha512sum', '--binary'], '.sha512');
+      expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(await readFile(join(cache, 'solr/libexec/apache-solr/bin/solr'), 'utf8')).toBe('solr');
+      expect(await readFile(join(cache, 'solr/bin/java'), 'utf8')).toBe('java');
     });
 
     it('uses the docker compose that the machine has', async () => {

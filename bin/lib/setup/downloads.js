@@ -33,6 +33,32 @@ export async function installFromArchive(runner, { url, checksumFile, system, fo
   if (checksumOf(archive) !== checksum) {
     throw new Error(`${name} does not have the checksum that ${checksumFile} lists`);
   }
+  await unpack(runner, archive, { folder, stripComponents });
+}
+
+/**
+ * Downloads an archive that holds one folder, verifies its checksum, and unpacks that folder as `folder`.
+ * @param {Runner} runner
+ * @param {{ url: string, checksumSuffix: string, algorithm: string, folder: string }} options The checksum is the first
+ *   word of the file at the same address with `checksumSuffix`.
+ */
+export async function installArchive(runner, { url, checksumSuffix, algorithm, folder }) {
+  const name = basename(url);
+  const [checksum] = readFileSync(await download(runner, `${url}${checksumSuffix}`), 'utf8').split(/\s/);
+  const archive = await download(runner, url);
+  if (checksumOf(archive, algorithm) !== checksum) {
+    throw new Error(`${name} does not have the checksum that ${name}${checksumSuffix} lists`);
+  }
+  await unpack(runner, archive, { folder, stripComponents: 1 });
+}
+
+/**
+ * Unpacks an archive, and removes it.
+ * @param {Runner} runner
+ * @param {string} archive
+ * @param {{ folder: string, stripComponents: number }} options
+ */
+async function unpack(runner, archive, { folder, stripComponents }) {
   mkdirSync(folder, { recursive: true });
   await runner.run('tar', ['-xzf', archive, '-C', folder, `--strip-components=${stripComponents}`, '--no-same-owner']);
   rmSync(archive);
@@ -55,7 +81,8 @@ export async function installProgram(runner, { url, folder }) {
 }
 
 /** @param {string} path */
-export const checksumOf = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
+export const checksumOf = (path, algorithm = 'sha256') =>
+  createHash(algorithm).update(readFileSync(path)).digest('hex');
 
 /**
  * Downloads a file and returns its path. Unlike Node's fetch, curl uses the proxy variables.

@@ -14,6 +14,7 @@ import { parseOptions, USAGE } from './options.js';
 import { printError, report, SetupError, UNAVAILABLE } from './output.js';
 import { installPackages } from './packages.js';
 import { provideActionlint, provideTraefik } from './released-programs.js';
+import { provideSolr } from './solr.js';
 import { removeOldFolders, runSteps, stopProgramsOnSignal } from './steps.js';
 import {
   provideCompose,
@@ -95,8 +96,9 @@ function stepsForShortTests(host, { isPartial: isOptional }) {
  * @returns {Step[]}
  */
 function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
-  // Debian has no package of it, so root on Debian may be unable to download it.
+  // Debian has no packages of these, so root on Debian may be unable to download them.
   const kubernetes = { name: 'kubernetes', isOptional: !forbidsSkipping, run: provideKubernetes };
+  const solr = { name: 'solr', isOptional: !forbidsSkipping, run: provideSolr };
   return [
     { name: 'client', isOptional, run: compileNpmClient },
     { name: 'curator', isOptional, run: provideCurator },
@@ -104,8 +106,8 @@ function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
     { name: 'kerberos', isOptional, run: provideKerberos },
     { name: 'compose', isOptional, run: provideCompose },
     { name: 'node', isOptional, run: provideNodeReleases },
-    // The download is large, and a partial run would skip its tests anyway.
-    ...(isOptional ? [] : [kubernetes]),
+    // The downloads are large, so a partial run leaves them out.
+    ...(isOptional ? [] : [kubernetes, solr]),
     // It only checks an example, so not even root on Debian has to be able to download it.
     { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
   ];

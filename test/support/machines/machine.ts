@@ -9,6 +9,9 @@ export { CACHE, DEFAULT_SOCKET, isRoot };
 
 export const COMPOSE = join(CACHE, 'compose/docker-compose');
 export const ACTIONLINT = join(CACHE, 'actionlint/bin/actionlint');
+/** Solr's distribution, which includes the jars of a Kafka broker, and the JDK that runs both. */
+export const SOLR_DISTRIBUTION = join(CACHE, 'solr/libexec/apache-solr');
+export const SOLR_JDK = join(CACHE, 'solr/lib/jvm');
 
 /** The socket of the machine's engine, even while a test uses another engine. */
 export const ENGINE_SOCKET = selectEndpoint().host.replace('unix://', '');

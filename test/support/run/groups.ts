@@ -1,8 +1,8 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
  * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Without that variable, root may skip what apt
- * does not have: Kubernetes, actionlint, an official Node, and Chromium on Ubuntu. Elsewhere, groups with missing
- * requirements are skipped.
+ * does not have: Kubernetes, Solr, Kafka, actionlint, an official Node, and Chromium on Ubuntu. Elsewhere, groups with
+ * missing requirements are skipped.
  */
 import { spawnSync } from 'node:child_process';
 import { findPortableNode } from '../../../bin/lib/release/portable-node.js';
@@ -71,6 +71,9 @@ const GROUPS = {
     "root on Debian or Ubuntu, Kubernetes from bin/setup, an official Node, containerd, and Debian's CNI plugins",
     `${isInstalled('kubernetes')} && test "$(id -u)" = 0 && ls "$PORTABLE_NODE" /usr/bin/containerd /usr/lib/cni/bridge`,
   ],
+  solr: ['the steps for Solr', 'Solr from bin/setup, and python3', `${isInstalled('solr')} && command -v python3`],
+  // Solr's distribution includes the jars of a broker.
+  kafka: ['the steps for Kafka', 'Kafka from bin/setup', isInstalled('solr')],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
 } as const;
 
@@ -79,7 +82,7 @@ export const ALL_GROUPS = Object.keys(GROUPS) as Group[];
 
 export function findMissingGroups({ isShortRun = false } = {}): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  const downloaded: Group[] = ['kubernetes', 'actionlint', 'portable-node'];
+  const downloaded: Group[] = ['kubernetes', 'solr', 'kafka', 'actionlint', 'portable-node'];
   const skippableForRoot: Group[] = hasChromiumPackage() ? downloaded : ['chromium', ...downloaded];
   const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
   const used = skippable.filter((group) => !isShortRun || SHORT_RUN_GROUPS.includes(group));
