@@ -82,7 +82,7 @@ const countReadOnly = (replica: Replica, table: Table): Promise<string> =>
 
 /** Follows the section for one table. `restore` runs its shell commands. SQL blocks are identified by their order. */
 async function followSection(table: Table, restore?: (section: string) => Promise<void>): Promise<void> {
-  const page = await readSection('docs/backup.md', 'ClickHouse after a restore');
+  const page = await readSection('docs/clickhouse.md', 'Restore ZooKeeper');
   const section = page.replaceAll('events', table.name).replaceAll(/\bzk\b(?!\.)/g, name);
   const blocks = Array.from(section.matchAll(/^```sql\n(.*?);\n```/gms), ([, block = '']) => block.split(';\n'));
   expect(blocks).toHaveLength(4);
