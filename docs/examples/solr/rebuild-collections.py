@@ -169,7 +169,7 @@ def write_collection(export, name, state, cores):
             report(f"warning: no node has a core of {shard_name} of {name}, so its documents are missing")
         set_replicas(shard, shard_cores)
         warn_about_election(shard_cores)
-        # Outdated terms can elect a replica that has fallen behind since. With equal ones, Solr compares the replicas.
+        # Outdated terms can favour a replica that has since fallen behind. With equal ones, Solr compares the replicas.
         terms = {core["coreNodeName"]: 1 for core in shard_cores if can_lead(core)}
         export.write(f"/{name}/terms/{shard_name}", json.dumps(terms).encode())
     if str(state.pop("perReplicaState", False)).lower() == "true":
