@@ -38,7 +38,7 @@ it('Solr runs below a chroot of a secure ensemble, and loses no document when th
     .trim()
     .split('\n')
     .map((line) => `-D${line}`);
-  await expectNoLossDuring(site, () => up(site.name, '--size', '3'));
+  await expectNoLossDuring(site, () => up(site.name, '--size', '3', '--yes'));
   const overseer = await site.run('leader', 'inspect', '/solr/overseer_elect/leader');
   expect(JSON.stringify(overseer)).toContain('_solr');
 });
