@@ -9,7 +9,7 @@ import { CACHE } from '../machines/machine.js';
 export const JARS = join(CACHE, 'curator', '*');
 
 /** Returns the folder with the classes of a source file. Compiles the file unless this content is already cached. */
-export async function javaClasses(source: string): Promise<string> {
+export async function javaClasses(source: string, classPath = JARS): Promise<string> {
   const key = createHash('sha256')
     .update(await readFile(source))
     .digest('hex');
@@ -17,10 +17,10 @@ export async function javaClasses(source: string): Promise<string> {
   if (await exists(classes)) return classes;
   await mkdir(join(CACHE, 'classes'), { recursive: true });
   const fresh = await mkdtemp(`${classes}.`);
-  const { exitCode, all } = await execa('javac', ['-cp', JARS, '-d', fresh, source], { reject: false, all: true });
+  const { exitCode, all } = await execa('javac', ['-cp', classPath, '-d', fresh, source], { reject: false, all: true });
   if (exitCode !== 0) {
     await rm(fresh, { recursive: true });
-    throw new Error(`the Curator program does not compile; bin/setup --yes --with-tests brings what it needs\n${all}`);
+    throw new Error(`${source} does not compile; bin/setup --yes --with-tests brings what it needs\n${all}`);
   }
   // Two test files may compile at the same time. The result of the first one is kept.
   await rename(fresh, classes).catch(() => rm(fresh, { recursive: true }));

@@ -73,7 +73,11 @@ const GROUPS = {
   ],
   solr: ['the steps for Solr', 'Solr from bin/setup, and python3', `${isInstalled('solr')} && command -v python3`],
   // Solr's distribution includes the jars of a broker.
-  kafka: ['the steps for Kafka', 'Kafka from bin/setup', isInstalled('solr')],
+  kafka: [
+    'the steps for Kafka',
+    'Kafka from bin/setup, a JDK and python3',
+    `${isInstalled('solr')} && command -v javac && command -v python3`,
+  ],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
 } as const;
 
