@@ -1,0 +1,113 @@
+/**
+ * Follows the steps of docs/kafka.md under real brokers. A ledger has the acknowledged messages. ZKD_SEED sets the
+ * first of the ten rounds, and `-t 'round 7 '` selects one.
+ */
+// @module-tag kafka
+import { afterEach, describe, expect, it, onTestFailed } from 'vitest';
+import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../support/clients/kafka-client.js';
+import type { Kafka } from '../support/clients/kafka.js';
+import { succeed, up, useEnsembles } from '../support/scenario.js';
+import { KafkaPast } from '../support/scenarios/kafka-past.js';
+import { startKafkaSite } from '../support/scenarios/kafka-site.js';
+import { Random } from '../support/zab/random.js';
+
+const SEED_COUNT = 10;
+const seedSetting = process.env['ZKD_SEED'] ?? '1';
+const firstSeed = seedSetting === 'random' ? Date.now() % 1e9 : Number(seedSetting);
+
+const ensembles = useEnsembles();
+afterEach(({ task }) => (task.result?.state === 'fail' ? undefined : ensembles.removeAll()));
+
+/** Starts one broker ahead of the others, so that it becomes the controller while other replicas are offline. */
+async function startBrokers(kafka: Kafka, firstId: number): Promise<void> {
+  await kafka.broker(firstId).start();
+  await kafka.start();
+  await kafka.client.waitUntilInSync();
+}
+
+describe("the manual's steps keep every acknowledged message, with and without the previous data,", () => {
+  for (let seed = firstSeed; seed < firstSeed + SEED_COUNT; seed += 1)
+    it(`in round ${seed} of a random past`, async () => {
+      const random = new Random(seed);
+      const { kafka, page } = await startKafkaSite(ensembles, 3, seed % 2 === 0 ? '/apps/kafka' : '');
+      const { client } = kafka;
+      const past = new KafkaPast(kafka, random);
+      onTestFailed(() => console.error(past.events.join('\n')));
+      await past.runUntilBackup();
+      await page.backUp();
+      await past.runAfterBackup();
+      const resetBrokers = await kafka.saveState();
+
+      const recover = async (situation: string, corrections: ReadonlyMap<string, number>): Promise<void> => {
+        past.events.push(situation);
+        await page.follow(situation);
+        await page.follow('3. Correct the metadata');
+        await startBrokers(kafka, 1 + random.below(3));
+        await client.send();
+        await page.correctRetentions(corrections);
+        await page.follow('5. Let Kafka delete again');
+        await kafka.expectLedgerAfterRestart();
+        expect(await client.readCommitted('orders')).toEqual([past.committedOffset]);
+        for (const topic of client.ledger.keys())
+          expect(await client.readSetting(topic, 'retention.ms'), topic).toBe(String(LONG_RETENTION_MS));
+      };
+      await recover('If the previous data is at hand', new Map());
+      await kafka.stop('SIGKILL');
+      await resetBrokers();
+      await recover('If all volumes were lost', past.laterRetentions);
+    });
+});
+
+/** Moves a partition off broker 1 and raises a retention after the backup. Then stops the brokers. */
+async function prepareLoss(): ReturnType<typeof startKafkaSite> {
+  const site = await startKafkaSite(ensembles, 2, '/kafka');
+  const { client } = site.kafka;
+  await client.create('orders', [[1, 2]]);
+  await client.create('audit', [[2]], DAY_MS);
+  await site.page.backUp();
+  await client.configure('audit', 'retention.ms', LONG_RETENTION_MS);
+  await client.move('orders', 0, [2]);
+  await client.send();
+  await site.kafka.stop();
+  return site;
+}
+
+it('without the corrections, Kafka deletes acknowledged messages after a restore', async () => {
+  const { kafka, page } = await prepareLoss();
+  await page.follow('If all volumes were lost');
+  await startBrokers(kafka, 1);
+  for (const [topic, messages] of kafka.client.ledger)
+    await expect.poll(() => kafka.client.findMissing(topic), KAFKA_POLL).toEqual(messages);
+});
+
+it('the steps keep every acknowledged message without any backup', async () => {
+  const { kafka, page, name, settings } = await prepareLoss();
+  await succeed(['cluster', 'down', name, '--volumes', '--yes']);
+  await up(name, ...settings);
+  await succeed(['znode', 'create', '/kafka', '--cluster', name]);
+  await page.follow('3. Correct the metadata', '--set-cluster-id');
+  await startBrokers(kafka, 1);
+  await kafka.client.send();
+  await kafka.expectLedgerAfterRestart();
+});
+
+it('the steps keep every acknowledged message after the restore of a removed /brokers/topics', async () => {
+  const { kafka, page, name } = await prepareLoss();
+  await succeed(['znode', 'rm', '/kafka/brokers/topics', '--recursive', '--yes', '--cluster', name]);
+  await page.follow('If one tree is damaged');
+  await page.follow('3. Correct the metadata');
+  await startBrokers(kafka, 1);
+  await kafka.client.send();
+  await page.follow('5. Let Kafka delete again');
+  await kafka.expectLedgerAfterRestart();
+});
+
+it("the restore of a topic's removed settings keeps its messages", async () => {
+  const { kafka, page, name } = await startKafkaSite(ensembles, 1, '');
+  await kafka.client.create('orders', [[1]]);
+  await page.backUp();
+  await kafka.client.send();
+  await succeed(['znode', 'rm', '/config/topics/orders', '--yes', '--cluster', name]);
+  await page.follow('Restore one tree');
+  await kafka.expectLedgerAfterRestart();
+});
