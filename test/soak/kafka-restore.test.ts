@@ -1,9 +1,9 @@
 /**
  * Follows the steps of docs/kafka.md under real brokers. A ledger has the acknowledged messages. ZKD_SEED sets the
- * first of the ten rounds, and `-t 'round 7 '` selects one.
+ * first of the ten rounds, and `-t 'round 7 '` selects one. The files of a failed one are in `test-results/kafka`.
  */
 // @module-tag kafka
-import { afterEach, describe, expect, it, onTestFailed } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../support/clients/kafka-client.js';
 import type { Kafka } from '../support/clients/kafka.js';
 import { succeed, up, useEnsembles } from '../support/scenario.js';
@@ -32,14 +32,12 @@ describe("the manual's steps keep every acknowledged message, with and without t
       const { kafka, page } = await startKafkaSite(ensembles, 3, seed % 2 === 0 ? '/apps/kafka' : '');
       const { client } = kafka;
       const past = new KafkaPast(kafka, random);
-      onTestFailed(() => console.error(past.events.join('\n')));
       await past.runUntilBackup();
       await page.backUp();
       await past.runAfterBackup();
       const resetBrokers = await kafka.saveState();
 
       const recover = async (situation: string, corrections: ReadonlyMap<string, number>): Promise<void> => {
-        past.events.push(situation);
         await page.follow(situation);
         await page.follow('3. Correct the metadata');
         await startBrokers(kafka, 1 + random.below(3));

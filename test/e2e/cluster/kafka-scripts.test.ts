@@ -126,8 +126,16 @@ describe('reconcile.py', () => {
   });
 
   itInSoak('gives new znodes the ACL of their parent', async () => {
-    const acl = ['--acl', 'ip:0.0.0.0/0:cdrwa'];
-    await succeed(['znode', 'acl', 'set', `${chroot}/brokers/topics/orders`, ...acl, '--yes', '--connect', connect]);
+    await succeed([
+      'znode',
+      'acl',
+      'set',
+      `${chroot}/brokers/topics/orders`,
+      'ip:0.0.0.0/0:cdrwa',
+      '--yes',
+      '--connect',
+      connect,
+    ]);
     await listBrokers(ORDERS, ORDERS);
     await reconcile();
     expect((await exportTree()).find((line) => line.includes(STATE))).toContain('0.0.0.0/0');

@@ -1,4 +1,6 @@
 /** Gives a Kafka with three brokers a random past, and random changes after a backup of its ZooKeeper. */
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../clients/kafka-client.js';
 import type { Kafka } from '../clients/kafka.js';
@@ -6,10 +8,8 @@ import type { Random } from '../zab/random.js';
 
 const BROKERS = [1, 2, 3];
 
-/** The seed fixes the events, but not their timing. */
+/** The seed fixes the events, but not their timing. They are listed in `events.log` in Kafka's folder. */
 export class KafkaPast {
-  /** What has happened, for the message of a failure. */
-  readonly events: string[] = [];
   /** The retentions that were set after the backup. */
   readonly laterRetentions = new Map<string, number>();
   committedOffset = 0;
@@ -34,7 +34,7 @@ export class KafkaPast {
 
   /** Ends with all brokers stopped, one of which lags behind. */
   async runAfterBackup(): Promise<void> {
-    this.events.push('backup');
+    this.#record('backup');
     await this.#raiseRetention();
     const always = [
       () => this.#moveReplica(),
@@ -50,8 +50,12 @@ export class KafkaPast {
     }
     await this.#leaveBrokerBehind();
     const signal = this.#random.pick(['SIGTERM', 'SIGKILL'] as const);
-    this.events.push(`${signal} for all brokers`);
+    this.#record(`${signal} for all brokers`);
     await this.#kafka.stop(signal);
+  }
+
+  #record(event: string): void {
+    appendFileSync(join(this.#kafka.folder, 'events.log'), `${event}\n`);
   }
 
   #assign(partitions: number): number[][] {
@@ -67,7 +71,7 @@ export class KafkaPast {
 
   async #commit(): Promise<void> {
     this.committedOffset += 1;
-    this.events.push(`commit offset ${this.committedOffset}`);
+    this.#record(`commit offset ${this.committedOffset}`);
     await this.#kafka.client.commit('orders', this.committedOffset);
   }
 
@@ -77,14 +81,14 @@ export class KafkaPast {
     const partition = this.#random.below(partitions.length);
     const others = BROKERS.filter((id) => id !== partitions[partition]?.replicas[0]);
     const brokers = this.#random.sample(others, 2);
-    this.events.push(`move orders-${partition} to ${brokers.join()}`);
+    this.#record(`move orders-${partition} to ${brokers.join()}`);
     await this.#kafka.client.move('orders', partition, brokers);
   }
 
   async #restartLeader(): Promise<void> {
     const { client } = this.#kafka;
     const { leader } = this.#random.pick(await client.describe('orders'));
-    this.events.push(`restart broker ${leader}`);
+    this.#record(`restart broker ${leader}`);
     await client.waitUntilInSync();
     await this.#kafka.broker(leader).stop();
     await client.send('orders');
@@ -94,21 +98,21 @@ export class KafkaPast {
 
   async #createTopic(topic = 'later'): Promise<void> {
     const assignment = this.#assign(1 + this.#random.below(2));
-    this.events.push(`create ${topic} on ${assignment.join(' ')}`);
+    this.#record(`create ${topic} on ${assignment.join(' ')}`);
     // Kafka rejects the name of a topic until its deletion has finished.
     await vi.waitFor(() => this.#kafka.client.create(topic, assignment), KAFKA_POLL);
     this.laterRetentions.set(topic, LONG_RETENTION_MS);
   }
 
   async #recreateTopic(): Promise<void> {
-    this.events.push('delete events');
+    this.#record('delete events');
     await this.#kafka.client.delete('events');
     await this.#createTopic('events');
   }
 
   async #addPartition(): Promise<void> {
     const brokers = this.#random.sample(BROKERS, 2);
-    this.events.push(`add a partition of orders on ${brokers.join()}`);
+    this.#record(`add a partition of orders on ${brokers.join()}`);
     await this.#kafka.client.addPartition('orders', brokers);
   }
 
@@ -116,12 +120,12 @@ export class KafkaPast {
   async #leaveBrokerBehind(): Promise<void> {
     const { client } = this.#kafka;
     const [id = 1] = this.#random.pick(await client.describe('orders')).replicas;
-    this.events.push(`stop broker ${id}`);
+    this.#record(`stop broker ${id}`);
     await client.waitUntilInSync();
     await this.#kafka.broker(id).stop();
     if (this.#random.chance(0.5)) {
       const brokers = [id, this.#random.pick(BROKERS.filter((other) => other !== id))];
-      this.events.push(`start to move audit-0 to ${brokers.join()}`);
+      this.#record(`start to move audit-0 to ${brokers.join()}`);
       await client.startMove('audit', 0, brokers);
     }
     await client.send();
