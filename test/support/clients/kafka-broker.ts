@@ -15,6 +15,8 @@ const SETTINGS = [
   // A broker applies the retention as soon as it starts, so a test need not wait for a wrong one to take effect.
   'log.initial.task.delay.ms=0',
   'log.retention.check.interval.ms=1000',
+  // On a busy machine, a first TLS handshake can time out, and a broker would exit before its second attempt ends.
+  'zookeeper.connection.timeout.ms=120000',
   'controlled.shutdown.max.retries=1',
   'controlled.shutdown.retry.backoff.ms=100',
   'replica.fetch.backoff.ms=200',
