@@ -23,6 +23,9 @@ async function expectNoLossDuring({ cloud, ledger }: SolrSite, operation: () => 
 
 it('Solr loses no document in a drill and a resize', async () => {
   const site = await SolrSite.create(ensembles, { chroot: '', settings: ['--size', '3'] });
+  // Solr's Curator switches to the names of the members, so the manual requires this entry.
+  const members = [1, 2, 3, 4, 5].map((id) => `zkd-${site.name}-${id}`);
+  for (const node of site.cloud.nodes) await node.addHostsEntry(`127.0.0.1 ${members.join(' ')}`);
   await expectNoLossDuring(site, async () => {
     await succeed(['cluster', 'drill', site.name, '--scenario', 'kill-leader,pause-majority', '--hold', '5s', '--yes']);
     await up(site.name, '--size', '5');

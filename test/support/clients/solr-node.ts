@@ -2,7 +2,7 @@
 import { generateKeyPairSync, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createServer } from 'node:net';
 import { hostname } from 'node:os';
@@ -81,6 +81,11 @@ export class SolrNode {
 
   get isRunning(): boolean {
     return this.#process?.exitCode === null && this.#process.signalCode === null;
+  }
+
+  /** Adds a line to the node's equivalent of /etc/hosts. */
+  async addHostsEntry(entry: string): Promise<void> {
+    await appendFile(join(this.#folder, 'hosts'), `${entry}\n`);
   }
 
   /** Starts the node, and waits until it has joined the cloud. Its cores may still be loading. */
