@@ -52,6 +52,19 @@ export const stepsOf = (session: bigint) => ({
     writeBody: (body) => withAcl(body.string(path), 1).int(1),
   }),
   delete: (path: string): Step => ({ session, type: OP.delete, writeBody: (body) => body.string(path) }),
+  multi: (...steps: Step[]): Step => ({
+    session,
+    type: OP.multi,
+    writeBody(body) {
+      body.int(steps.length);
+      for (const { type, writeBody } of steps) {
+        const operation = new PacketWriter();
+        writeBody?.(operation);
+        body.int(type).buffer(operation.packet().subarray(4));
+      }
+      return body;
+    },
+  }),
 });
 
 export const RESERVE_BYTES = 200;

@@ -1,13 +1,12 @@
 /** Formats the advice on how to undo a change of data or ACLs, and the plan of that undo. */
 import { formatStamp } from '../../operations/data/index.js';
-import type { ChangeSummary, ChangeUndoPlan } from '../../operations/history/index.js';
+import type { ChangeSummary, ChangeUndoPlan, RunSummary } from '../../operations/history/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Owner } from '../../servers/sessions/index.js';
 import type { SkippedNode } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { MAX_LISTED, mentionRest, type UndoWarning } from './undo-plan.js';
-import { describeSession, type RestoreArguments } from './undo.js';
+import { describeSession, formatRange, type RestoreArguments, type UndoContext } from './undo.js';
 
 export interface ChangeDocument {
   readonly zxid: string;
@@ -28,35 +27,43 @@ export const changeDocument = ({ start, writtenCount, skipped }: ChangeUndoPlan)
   skippedCount: skipped.count,
 });
 
-/** Describes a change from the history, and gives the command that undoes it. */
-export function suggestChangeUndo(
-  { kind, session, first, area, count }: ChangeSummary,
-  owner: Owner | undefined,
-  fileFlags: readonly string[],
-): Suggestion[] {
-  const subject = count === 1 ? `in ${area} at` : `in ${area}, with ${formatNodeCount(count)}, starting at`;
+/** Describes a change from the history, and gives the command that undoes it. The context has the change's area. */
+export function suggestChangeUndo({ kind, session, first, count }: ChangeSummary, context: UndoContext): Suggestion[] {
+  const { path, owners } = context;
+  const writer = describeSession(session, owners.get(formatHex(session)));
+  const subject = count === 1 ? `in ${path} at` : `in ${path}, with ${formatNodeCount(count)}, starting at`;
   const label = kind === 'acl' ? 'ACLs' : 'data';
   return [
-    `${describeSession(session, owner)} made the last change of ${label} ${subject} ${formatStamp(first)}.`,
-    advice`  To undo only that change: ${changeUndoCommand({ path: area, fileFlags }, first.zxid)}`,
+    `${writer} made the last change of ${label} ${subject} ${formatStamp(first)}.`,
+    advice`  To undo only that change: ${changeUndoCommand(context, first.zxid)}`,
   ];
 }
 
-const changeUndoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint): Advice =>
-  cmd`zkd znode restore ${path} --changed --before ${formatHex(zxid)} ${fileFlags}`;
+/** Like {@link suggestChangeUndo}, for the writes that a session has made in a row. */
+export function suggestRunUndo({ session, first, last, count }: RunSummary, context: UndoContext): Suggestion[] {
+  const writer = describeSession(session, context.owners.get(formatHex(session)));
+  return [
+    `${writer} made ${count} writes in a row in ${context.path}, starting at ${formatStamp(first)}.`,
+    advice`  To undo all of them: ${changeUndoCommand({ ...context, until: last.zxid }, first.zxid)}`,
+  ];
+}
+
+const changeUndoCommand = ({ path, fileFlags, until }: RestoreArguments, zxid: bigint): Advice =>
+  cmd`zkd znode restore ${path} --changed ${formatRange(zxid, until)} ${fileFlags}`;
 
 export const describeChange = ({ start, writtenCount }: ChangeUndoPlan): string =>
   `${describeSession(start.session, null)} changed ${formatNodeCount(writtenCount)}, starting at ${formatStamp(start)}`;
 
 export function warnAboutSkipped(
-  { start, skipped }: ChangeUndoPlan,
+  { skipped }: ChangeUndoPlan,
   { fileFlags }: RestoreArguments,
 ): UndoWarning | undefined {
   if (skipped.count === 0) return undefined;
-  const describe = ({ path, reason, isNew }: SkippedNode): Suggestion => {
+  const describe = ({ path, reason, isNew, isEphemeral, changedAt }: SkippedNode): Suggestion => {
     if (reason === 'unreadable') return `  ${path} cannot be read with your credentials`;
     if (isNew) return advice`  ${path} was ${reason} later. To remove it: ${cmd`zkd znode rm ${path}`}`;
-    const revert = cmd`zkd znode restore ${path} --no-recursive --before ${formatHex(start.zxid)} ${fileFlags}`;
+    if (isEphemeral) return `  ${path} is ephemeral, and its ACL was changed later`;
+    const revert = cmd`zkd znode restore ${path} --no-recursive --before ${changedAt} ${fileFlags}`;
     return advice`  ${path} was ${reason} later. To restore it anyway: ${revert}`;
   };
   return {

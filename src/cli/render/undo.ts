@@ -17,6 +17,8 @@ export interface UndoAdvice {
 export interface RestoreArguments {
   readonly path: string;
   readonly fileFlags: readonly string[];
+  /** The end of the range, if the user has chosen one. */
+  readonly until?: bigint;
 }
 
 export const UNCLEAR_CHOICE = 'zkd cannot tell which deletion you want to undo';
@@ -40,8 +42,13 @@ export function renderUndo(choice: UndoChoice, context: UndoContext): UndoAdvice
 
 const flagsFor = ({ isInterrupted }: Deletion): string[] => (isInterrupted ? ['--accept-data-loss'] : []);
 
-export const undoCommand = ({ path, fileFlags }: RestoreArguments, zxid: bigint, ...flags: string[]): Advice =>
-  cmd`zkd znode restore ${path} --deleted --before ${formatHex(zxid)} ${fileFlags} ${flags}`;
+export function formatRange(zxid: bigint, until: bigint | undefined): string[] {
+  const start = ['--before', formatHex(zxid)];
+  return until === undefined ? start : [...start, '--until', formatHex(until)];
+}
+
+export const undoCommand = ({ path, fileFlags, until }: RestoreArguments, zxid: bigint, ...flags: string[]): Advice =>
+  cmd`zkd znode restore ${path} --deleted ${formatRange(zxid, until)} ${fileFlags} ${flags}`;
 
 /** Lists the deletions that the user may want to undo, the newest first, each with its restore commands. */
 export function listCandidates({ deletion, alternatives, omitted }: UndoChoice, context: UndoContext): Suggestion[] {

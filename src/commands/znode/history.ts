@@ -1,5 +1,10 @@
 import { boolean } from '@oclif/core/flags';
-import { chooseUndo, History, isUnclear, type HistoryEntry } from '../../operations/history/index.js';
+import {
+  History,
+  listUndoSuggestions,
+  type HistoryEntry,
+  type UndoSuggestion,
+} from '../../operations/history/index.js';
 import {
   formatStamp,
   openReachableLogs,
@@ -14,8 +19,8 @@ import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/clu
 import { logPointFlag } from '../../cli/flags/cluster/log-point.js';
 import { pathArgument } from '../../cli/flags/znode/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
-import { suggestChangeUndo } from '../../cli/render/undo-change.js';
-import { renderUndo } from '../../cli/render/undo.js';
+import { suggestChangeUndo, suggestRunUndo } from '../../cli/render/undo-change.js';
+import { renderUndo, type UndoContext } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import type { Owner, Owners, SessionlessLookupContext } from '../../servers/sessions/index.js';
@@ -25,13 +30,12 @@ import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { isWithin, relativePath } from '../../znodes/index.js';
-import { formatHex } from '../../zookeeper/index.js';
 
 interface UndoRequest {
   readonly path: string;
   /** The files that the user has named. */
   readonly files: DataOrigin | undefined;
-  /** The known clients of the sessions that have changed or deleted znodes. */
+  /** The known clients of the sessions that have written znodes. */
   readonly writers: ReadonlyMap<string, Owner>;
 }
 
@@ -53,7 +57,7 @@ export default class ZnodeHistory extends SessionCommand<Streamed> {
     'refused',
   ];
   static override summary = 'Show who created, changed and deleted a znode, and when.';
-  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. It ends with the "znode restore" commands that undo a deletion, and the last changes of data and of ACLs. Without a quorum, it reads the most complete logs that it can reach, and exits with 9.
+  static override description = `Reads the members' transaction logs and prints one line for each change, oldest first. It ends with the "znode restore" commands that undo the last run of writes, a deletion, and the last changes of data and of ACLs. Without a quorum, it reads the most complete logs that it can reach, and exits with 9.
 
 TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
   static override examples = [
@@ -106,7 +110,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       const describe = (entry: HistoryEntry): HistoryDocument => {
         const document = historyDocument(entry, flags.data, owners);
         const { type, cause, session, owner } = document;
-        if (type !== 'created' && cause !== 'session-end' && owner) writers.set(session, owner);
+        if (cause !== 'session-end' && owner) writers.set(session, owner);
         return document;
       };
       const trackedSource = withProgress(source, signal, this.#createProgressPrinter());
@@ -167,9 +171,8 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     if (this.output.isJson) return;
     if (history.hasDeleteBehindDamage)
       this.output.printInfo('The deletions behind the damage cannot be undone from these files.');
-    const choice = chooseUndo(history.deletions);
-    const changes = history.latestChanges;
-    if (!choice && changes.length === 0) return;
+    const suggestions = listUndoSuggestions(history);
+    if (suggestions.length === 0) return;
     // The paths in named files are absolute, but "znode restore" works below the target's chroot.
     const chroot = files ? (this.targets.selection.chroot ?? '/') : '/';
     if (!isWithin(chroot, path)) {
@@ -179,17 +182,25 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
     const fileFlags = files ? formatOriginFlags(files) : [];
     const { cluster, connect, access } = this.targets.selection;
     if (files && (cluster ?? connect ?? access.kube) === undefined) this.output.printInfo(SELECT_TARGET);
-    // A `config apply` that removes keys is more than a deletion.
-    const isPartOfChange = changes.some(({ first }) => first.zxid === choice?.deletion.first.zxid);
-    if (choice && (!isPartOfChange || isUnclear(choice))) {
-      const { notes, next } = renderUndo(choice, { path: relativePath(chroot, path), fileFlags, owners: writers });
+    const context = { path: relativePath(chroot, path), fileFlags, owners: writers };
+    for (const suggestion of suggestions) this.#printSuggestion(suggestion, chroot, context);
+  }
+
+  #printSuggestion(suggestion: UndoSuggestion, chroot: string, context: UndoContext): void {
+    if (suggestion.kind === 'deletion') {
+      const { notes, next } = renderUndo(suggestion.choice, context);
       this.#printNotes(notes);
       if (next) this.output.suggestNext(next);
+      return;
     }
-    for (const change of changes.filter(({ area }) => isWithin(chroot, area))) {
-      const owner = writers.get(formatHex(change.session));
-      this.#printNotes(suggestChangeUndo({ ...change, area: relativePath(chroot, change.area) }, owner, fileFlags));
-    }
+    const { area } = suggestion.writes;
+    if (!isWithin(chroot, area)) return;
+    const restore = { ...context, path: relativePath(chroot, area) };
+    const notes =
+      suggestion.kind === 'run'
+        ? suggestRunUndo(suggestion.writes, restore)
+        : suggestChangeUndo(suggestion.writes, restore);
+    this.#printNotes(notes);
   }
 
   #printNotes(notes: readonly Suggestion[]): void {

@@ -64,6 +64,7 @@ interface FlagValues extends RestoreFlagValues {
   readonly changed: boolean;
   readonly before?: LogPoint;
   readonly since?: LogPoint;
+  readonly until?: LogPoint;
 }
 
 interface RestoreRequest extends RestoreArguments {
@@ -83,7 +84,7 @@ export default class ZnodeRestore extends RestoreCommand {
   ];
   static override changes = true;
   static override summary = 'Undo a delete or a change, or restore a tree of znodes to an earlier state.';
-  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
+  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Add --until to choose where either one ends. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
 
 Ephemeral znodes are not restored. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
@@ -113,6 +114,13 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     before: logPointFlag({
       summary: 'Restore the state before this zxid or time, such as 10m. With --deleted, the zxid of the first delete.',
     }),
+    until: {
+      ...logPointFlag({
+        summary:
+          'With --deleted or --changed, undo all that the session did from --before up to and including this zxid.',
+      }),
+      helpValue: 'ZXID',
+    },
     prune: boolean({ summary: 'Also delete znodes that were created later.' }),
     ...filesFlags,
     ...dryRunFlag,
@@ -134,6 +142,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const files = dataOriginOf(flags);
     const fileFlags = files ? formatOriginFlags(files) : [];
     checkFlags(flags, { path, fileFlags }, this.isDryRun);
+    const until = parseUntil(flags);
     const target = await this.targets.first();
     // For other files, addresses alone do not make this command the super user.
     const findEnsemble = files ? findNamedEnsemble : findEnsembleWithFiles;
@@ -145,7 +154,7 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     const progress = await this.output.progress();
     const isSuperUser = cluster !== undefined && cluster === (await findServingEnsemble(target, this.targets.context));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
-    const request = { path, fileFlags, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
+    const request = { path, fileFlags, origin, before, until, prune, acceptDataLoss: flags['accept-data-loss'] };
     return withCleanUp(async (defer) => {
       const context = {
         session,
@@ -253,6 +262,15 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
     await this.output.writeLongResult(result);
     return result;
   }
+}
+
+function parseUntil({ deleted, changed, before, until }: FlagValues): bigint | undefined {
+  if (!until) return undefined;
+  if (!deleted && !changed) throw new ZkdError('usage', '--until requires --deleted or --changed');
+  if (!before || !('zxid' in before)) throw new ZkdError('usage', '--until requires --before ZXID');
+  if (!('zxid' in until)) throw new ZkdError('usage', '--until must be a zxid');
+  if (until.zxid < before.zxid) throw new ZkdError('usage', '--until must not be lower than --before');
+  return until.zxid;
 }
 
 function checkFlags(

@@ -11,7 +11,9 @@ import {
 } from '../../zookeeper/files/index.js';
 import { OP, toAcl } from '../../zookeeper/jute/index.js';
 import { compareToPoint, type LogBatch, type LogPoint, type TransactionStamp } from '../data/index.js';
+import { createsEphemeral } from './changes/group-changes.js';
 import { isUndoable, LatestChanges, type ChangeSummary } from './changes/latest-changes.js';
+import type { RunSummary } from './changes/latest-runs.js';
 import { DeletionList, type Deletion } from './deletions/deletion-list.js';
 import { isTransient, type OldEphemerals } from './deletions/removal-finder.js';
 
@@ -63,6 +65,8 @@ export class HistoryScan {
   readonly openSessions = new Set<string>();
   /** Whether a listed delete follows damage. No replay reaches it, so it is not among the deletions. */
   hasDeleteBehindDamage = false;
+  /** The transactions that have deleted a persistent znode in the tree, and also created an ephemeral one. */
+  readonly deletesWithEphemerals = new Set<bigint>();
   /** The last transaction that does not follow damage in its log. The next gap starts there. */
   #lastReplayable: TransactionStamp | undefined;
   readonly #declared = new Map<bigint, DeclaredOwner>();
@@ -97,7 +101,16 @@ export class HistoryScan {
 
   /** The last listed changes of data and of ACLs that can be undone. */
   get latestChanges(): ChangeSummary[] {
-    return this.#latestChanges.all
+    return this.#keepRestorable(this.#latestChanges.all);
+  }
+
+  /** The last listed runs of writes that can be undone. */
+  get latestRuns(): RunSummary[] {
+    return this.#keepRestorable(this.#latestChanges.runs);
+  }
+
+  #keepRestorable<Summary extends ChangeSummary | RunSummary>(summaries: readonly Summary[]): Summary[] {
+    return summaries
       .filter(({ first, area }) => this.#deletions.isRestorable(first.zxid) && isWithin(this.#chroot, area))
       .map((change) => ({ ...change, area: relativePath(this.#chroot, change.area) }));
   }
@@ -177,14 +190,16 @@ export class HistoryScan {
   #recordWrites(transaction: Transaction, changes: readonly LoggedChange[], isListed: boolean): void {
     const root = this.#root;
     const relevant = changes.filter(
-      ({ path }, index) =>
+      ({ type, path }, index) =>
         isUndoable(root, path, this.#chroot) &&
         !isReserved(path, null) &&
-        !this.#owners.has(path) &&
+        (!this.#owners.has(path) || (type === 'acl' && this.#owners.get(path) !== transaction.session)) &&
         !isTransient(changes, index),
     );
     const isRequested = isListed && (this.request.recursive || relevant.some(({ path }) => path === root));
     this.#latestChanges.add(transaction, changes, relevant, isRequested);
+    if (createsEphemeral(changes) && relevant.some(({ type }) => type === 'deleted'))
+      this.deletesWithEphemerals.add(transaction.zxid);
   }
 
   #trackEphemeralOwner(change: LoggedChange): void {

@@ -15,6 +15,7 @@ import {
   type TransactionStamp,
 } from '../data/index.js';
 import type { ChangeSummary } from './changes/latest-changes.js';
+import type { RunSummary } from './changes/latest-runs.js';
 import type { Deletion } from './deletions/deletion-list.js';
 import { findCandidates, findEarlierBound, findSnapshotBefore } from './deletions/look-back.js';
 import type { OldEphemerals } from './deletions/removal-finder.js';
@@ -45,6 +46,10 @@ export class History {
   deletions: Deletion[] = [];
   /** See {@link HistoryScan.latestChanges}. */
   latestChanges: ChangeSummary[] = [];
+  /** See {@link HistoryScan.latestRuns}. */
+  latestRuns: RunSummary[] = [];
+  /** See {@link HistoryScan.deletesWithEphemerals}. */
+  deletesWithEphemerals: ReadonlySet<bigint> = new Set();
   /** See {@link HistoryScan.hasDeleteBehindDamage}. */
   hasDeleteBehindDamage = false;
 
@@ -79,6 +84,8 @@ export class History {
     this.last = last && end !== undefined && last.zxid >= end ? undefined : last;
     this.openSessions = openSessions;
     this.latestChanges = scan.latestChanges;
+    this.latestRuns = scan.latestRuns;
+    this.deletesWithEphemerals = scan.deletesWithEphemerals;
     this.hasDeleteBehindDamage = scan.hasDeleteBehindDamage;
     // The files of a running server may have grown by the next scan.
     this.deletions = await this.#completeDeletions(source, scan, { start, end: last && last.zxid + 1n });

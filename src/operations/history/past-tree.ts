@@ -13,7 +13,7 @@ import {
   type TreeRecord,
 } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
-import { changesOf, type LoggedChange } from '../../zookeeper/files/index.js';
+import { changesOf, type LoggedChange, type TransactionHeader } from '../../zookeeper/files/index.js';
 import {
   formatStamp,
   loadData,
@@ -26,6 +26,13 @@ import {
 } from '../data/index.js';
 import { isRelated, parentCounterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
 import { step } from '../../runtime/step-observer.js';
+
+export interface PastTreeRequest extends LoadRequest {
+  /** Whether the root may have been missing or ephemeral. */
+  readonly acceptsAnyRoot?: boolean;
+  /** Selects the changes after the point in time that are applied nevertheless. */
+  readonly keepsLater?: (transaction: TransactionHeader, change: LoggedChange) => boolean;
+}
 
 /** Collects the changes of a tree and of the parents of its root. */
 class SubtreeVisitor implements DataVisitor {
@@ -56,11 +63,11 @@ class SubtreeVisitor implements DataVisitor {
 export async function readPastTree(
   source: DataSource,
   root: string,
-  request: LoadRequest,
+  request: PastTreeRequest,
   context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastTree & { readonly zxid: string }> {
   const state = await loadData(source, request, () => new SubtreeVisitor(root, context.scratch), context);
-  if (request.before) await recordLaterCounters(source, state, context);
+  if (request.before) await followLaterChanges(source, state, request, context);
   const readNodes = await sortChanges(state.visitor.changes, context);
   const parents = new Map<string, TreeRecord>();
   let rootRecord: TreeRecord | undefined;
@@ -70,7 +77,8 @@ export async function readPastTree(
     if (isWithin(root, path)) break;
     parents.set(path, record);
   }
-  if (!rootRecord || rootRecord.kind === 'ephemeral') {
+  const hasPersistentRoot = rootRecord !== undefined && rootRecord.kind !== 'ephemeral';
+  if (!hasPersistentRoot && !request.acceptsAnyRoot) {
     const problem = rootRecord ? 'was ephemeral' : 'did not exist';
     throw new ZkdError('not-found', `Znode "${root}" ${problem} at ${formatStamp(state)}`, {
       suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
@@ -85,14 +93,19 @@ export async function readPastTree(
 }
 
 /** Records the sequence counters after the restored point, so that no sequence number is used a second time. */
-async function recordLaterCounters(
+async function followLaterChanges(
   source: DataSource,
   { zxid, visitor }: LoadedState<SubtreeVisitor>,
+  { keepsLater }: PastTreeRequest,
   { signal }: ReadContext,
 ): Promise<void> {
   for await (const { transactions } of readTransactionLogs(source, zxid)) {
     signal.throwIfAborted();
-    for (const change of transactions.flatMap(changesOf)) visitor.recordCounter(change);
+    for (const transaction of transactions)
+      for (const change of changesOf(transaction)) {
+        if (keepsLater?.(transaction, change)) visitor.visit(change);
+        else visitor.recordCounter(change);
+      }
   }
 }
 

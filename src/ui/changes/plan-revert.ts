@@ -82,7 +82,12 @@ async function planPastAcl(path: string, acl: readonly AclEntry[], context: Plan
 
 export async function planRevertedChange(path: string, id: string, context: PlanContext): Promise<Plan> {
   checkRestorable(path, context.session.chroot);
-  const { data, acl } = await findChange(path, id, context);
+  const { data, acl, createsEphemeral } = await findChange(path, id, context);
+  if (createsEphemeral)
+    throw new ZkdError(
+      'refused',
+      'This change cannot be undone alone: its transaction also created an ephemeral znode',
+    );
   if (data?.before?.content) return planData(path, data.before, data.before.content, context);
   if (acl?.before?.content) return planPastAcl(path, acl.before.content, context);
   throw new ZkdError('not-found', `The files do not have the state of "${path}" before this change`);

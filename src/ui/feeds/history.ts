@@ -32,7 +32,7 @@ function showChanges(changes: readonly PastChange[], visibility: Visibility) {
     return shown;
   };
   return changes.map((change) => {
-    const { type, path, cause, deletedCount, isEphemeral, data, acl } = change;
+    const { type, path, cause, deletedCount, isEphemeral, createsEphemeral, data, acl } = change;
     return {
       id: idOfChange(change),
       zxid: formatHex(change.zxid),
@@ -43,6 +43,7 @@ function showChanges(changes: readonly PastChange[], visibility: Visibility) {
       cause,
       deletedCount,
       isEphemeral,
+      createsEphemeral,
       // What a client has declared about itself is the data of some other znode, which may have been secret.
       declared: visibility.showsSecrets ? change.declared : null,
       data: data && { before: show(path, data.before), after: show(path, data.after) },

@@ -68,7 +68,7 @@ export class RecordWriter {
         acl,
         isAclKept: ignoreAcl || record.isAclKept === true,
         isDataKept: record.isDataKept ?? false,
-        kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
+        kind: kind === 'ephemeral' && !record.isDataKept ? ('persistent' as const) : kind,
         ttlMs,
       };
       // Check first whether the node exists if choosing its ACL needs extra requests, which an existing node can skip.

@@ -182,7 +182,8 @@ class PlanBuilder {
   add({ path, past, current, difference }: ComparedNode): void {
     if (difference) this.different.add(difference);
     const revision = current?.stat ?? null;
-    if (past?.kind === 'ephemeral') {
+    const isLeftOut = past?.kind === 'ephemeral' && difference?.kind !== 'changed';
+    if (isLeftOut) {
       this.records.add(past);
     } else if (past && difference) {
       this.records.add({ planned: revision, ...(revision ? asPersistent(past) : past) });
@@ -195,7 +196,7 @@ class PlanBuilder {
         this.lowCounterCount += 1;
       }
     }
-    const isRestored = past !== undefined && past.kind !== 'ephemeral';
+    const isRestored = past !== undefined && !isLeftOut;
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
   }
 

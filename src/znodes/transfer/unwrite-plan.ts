@@ -1,6 +1,6 @@
 /** Plans how to revert the writes of one change, without touching what another change has written since. */
 import { inBatches } from '../../runtime/async/in-batches.js';
-import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { formatHex, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, comparePaths } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/pace.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
@@ -13,6 +13,9 @@ import { isTemporaryAcl } from './temporary-acl.js';
 
 /** The state in which a change has left a znode. It has only the fields that the change has written. */
 export interface WrittenNode {
+  /** The first and the last transaction with which the change has written the znode. */
+  readonly firstZxid: bigint;
+  readonly lastZxid: bigint;
   readonly isDeleted: boolean;
   readonly data?: Buffer;
   readonly acl?: readonly AclEntry[];
@@ -24,6 +27,9 @@ export interface SkippedNode {
   readonly reason: 'changed' | 'deleted' | 'unreadable';
   /** Whether the change has created the znode. */
   readonly isNew: boolean;
+  readonly isEphemeral: boolean;
+  /** The zxid at which the change has first written the znode. */
+  readonly changedAt: string;
 }
 
 export interface SkippedNodes {
@@ -37,16 +43,19 @@ export interface UnwritePlan extends RevertPlan {
 }
 
 interface Change {
-  /** The tree before the change. */
+  /** The tree before the change, with the writes of other sessions that the change has overwritten. */
   readonly past: PastTree;
   /** The znodes of the change, by the path relative to the root. */
   readonly written: ReadonlyMap<string, WrittenNode>;
+  /** The relative paths of the znodes that another session has written between two writes of the change. */
+  readonly shared: ReadonlySet<string>;
 }
 
 interface NodeStates {
   readonly path: string;
   readonly past: PastRecord | undefined;
   readonly written: WrittenNode;
+  readonly isShared: boolean;
   readonly current: TreeRecord | undefined;
 }
 
@@ -72,8 +81,7 @@ export async function planUnwrite(
       if (typeof outcome === 'object') yield outcome;
       if (typeof outcome !== 'string') continue;
       skipped.count += 1;
-      if (skipped.listed.length < MAX_LISTED)
-        skipped.listed.push({ path: states.path, reason: outcome, isNew: !states.past });
+      if (skipped.listed.length < MAX_LISTED) skipped.listed.push(describeSkipped(states, outcome));
     }
   }
   const comparison = { compare, past: change.past, mode: 'overwrite' } as const;
@@ -81,11 +89,20 @@ export async function planUnwrite(
   return { ...sparingOthers(plan), skipped };
 }
 
+const describeSkipped = ({ path, past, written }: NodeStates, reason: SkippedNode['reason']): SkippedNode => ({
+  path,
+  reason,
+  isNew: !past,
+  isEphemeral: past?.kind === 'ephemeral',
+  changedAt: formatHex(written.firstZxid),
+});
+
 /** What to write, why the znode is skipped, or undefined if it needs nothing. */
 type Outcome = ComparedNode | SkippedNode['reason'] | undefined;
 
-function revertNode({ path, written, current }: NodeStates, past: PastRecord): Outcome {
-  if (past.kind === 'ephemeral') return { path, past, current, difference: undefined };
+function revertNode(states: NodeStates, past: PastRecord): Outcome {
+  const { path, written, current } = states;
+  if (past.kind === 'ephemeral') return revertEphemeral(states, past);
   if (!current) {
     if (written.isDeleted) return { path, past, current, difference: { path, kind: 'missing', fields: [] } };
     // A znode that is gone needs no ACL.
@@ -103,12 +120,29 @@ function revertNode({ path, written, current }: NodeStates, past: PastRecord): O
   return { path, past: record, current, difference: { path, kind: 'changed', fields } };
 }
 
-function removeNode({ path, written, current }: NodeStates, removable: ReadonlySet<string>): Outcome {
-  if (!current) return undefined;
+/** The data of an ephemeral znode belongs to its session, so only the ACL is reverted. */
+function revertEphemeral({ path, written, current }: NodeStates, past: PastRecord): Outcome {
+  const leftOut = { path, past, current: undefined, difference: undefined };
+  if (!written.acl || !current) return leftOut;
+  if (!current.stat || !current.acl) return 'unreadable';
+  const isSameNode = current.kind === 'ephemeral' && BigInt(current.stat.czxid) < written.lastZxid;
+  if (!isSameNode) return leftOut;
+  if (!differingFields(past, current).includes('acl')) return undefined;
+  if (fieldsOverwrittenIn(current, written).includes('acl')) return 'changed';
+  const record = { ...past, isDataKept: true, version: undefined };
+  return { path, past: record, current, difference: { path, kind: 'changed', fields: ['acl'] } };
+}
+
+const wasChangedByOthers = ({ written, isShared }: NodeStates, current: TreeRecord): boolean =>
+  isShared || fieldsOverwrittenIn(current, written).length > 0;
+
+function removeNode(states: NodeStates, removable: ReadonlySet<string>): Outcome {
+  const { path, written, current } = states;
+  if (!current || written.isDeleted) return undefined;
   if (removable.has(path)) return { path, past: undefined, current, difference: { path, kind: 'extra', fields: [] } };
   if (!current.data) return 'unreadable';
   // Otherwise, it is needed as the parent of newer znodes.
-  return fieldsOverwrittenIn(current, written).length > 0 ? 'changed' : undefined;
+  return wasChangedByOthers(states, current) ? 'changed' : undefined;
 }
 
 function fieldsOverwrittenIn(current: TreeRecord, { data, acl }: WrittenNode): readonly Field[] {
@@ -124,9 +158,10 @@ async function findRemovable(session: ZooKeeperSession, created: AsyncIterable<N
   for await (const states of created) all.push(states);
   const removable = new Set<string>();
   const removableChildren = new Map<string, number>();
-  for (const { path, written, current } of all.reverse()) {
+  for (const states of all.reverse()) {
+    const { path, written, current } = states;
     if (!current?.data || written.isDeleted || current.kind === 'ephemeral') continue;
-    if (fieldsOverwrittenIn(current, written).length > 0) continue;
+    if (wasChangedByOthers(states, current)) continue;
     const stat = await session.exists(path);
     if (stat?.numChildren !== (removableChildren.get(path) ?? 0)) continue;
     removable.add(path);
@@ -140,7 +175,7 @@ async function findRemovable(session: ZooKeeperSession, created: AsyncIterable<N
 async function* readNodeStates(
   session: ZooKeeperSession,
   root: string,
-  { past: tree, written: nodes }: Change,
+  { past: tree, written: nodes, shared }: Change,
   signal: AbortSignal,
   filter: (past: PastRecord | undefined) => boolean = () => true,
 ): AsyncGenerator<NodeStates, void, undefined> {
@@ -150,7 +185,8 @@ async function* readNodeStates(
   }
   async function* readPairs(): AsyncGenerator<Omit<NodeStates, 'current'>, void, undefined> {
     for await (const { path, left: past, right } of pairByPath(tree.readRecords(), readWritten()))
-      if (right && filter(past)) yield { path: absolutePath(root, path), past, written: right.written };
+      if (right && filter(past))
+        yield { path: absolutePath(root, path), past, written: right.written, isShared: shared.has(path) };
   }
   for await (const batch of inBatches(readPairs(), CONCURRENCY)) {
     signal.throwIfAborted();

@@ -19,7 +19,10 @@ export interface PlannedRecord extends TreeRecord {
   readonly planned?: Revision | null;
   /** Whether the node is in the plan only because its sequence counter is too low. It is then not written. */
   readonly isCounterOnly?: boolean;
-  /** Whether an existing node keeps its data, so that `data` applies only to a new node. */
+  /**
+   * Whether an existing node keeps its data, so that `data` applies only to a new node. With this, a planned ephemeral
+   * node gets its ACL, and stays ephemeral.
+   */
   readonly isDataKept?: boolean;
   /** Whether an existing node keeps its ACL. */
   readonly isAclKept?: boolean;

@@ -211,7 +211,7 @@ class TreeWriter {
   async #schedule(sourceRecord: AnnotatedRecord): Promise<void> {
     const record = this.#withTargetAcl(sourceRecord);
     const path = absolutePath(this.#target, record.path);
-    if (record.kind === 'ephemeral' && this.#options.ephemerals !== true) {
+    if (record.kind === 'ephemeral' && !record.isDataKept && this.#options.ephemerals !== true) {
       this.#counts.leftOut += 1;
       // The omitted node's sequence number still shows what its parent's counter must be.
       if (this.#parentsReady) this.#branches.settle(this.#branches.enter(path, record), 'omitted');

@@ -1,7 +1,6 @@
 /** Where the change that `znode restore --changed` undoes starts and ends. */
 import { describe, expect, it } from 'vitest';
 import { formatHex, OPEN_ACL, parseAcl } from '../../../src/zookeeper/index.js';
-import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { admin, app, other, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
 
 const createTree = useLoggedTrees();
@@ -56,16 +55,60 @@ describe('the undo of a recursive change of ACLs', () => {
   });
 });
 
+describe('the undo of a change of ACLs, for an ephemeral znode,', () => {
+  const LEADER = '/app/leader';
+
+  async function lockOut() {
+    const tree = createTree();
+    const owner = await tree.putEphemeral(LEADER, 'me');
+    const zxid = await tree.setAcl('/app', WRONG_ACL);
+    await tree.setAcl(LEADER, WRONG_ACL);
+    return { tree, owner, zxid };
+  }
+
+  it('restores the ACL, and keeps the owner and the later data', async () => {
+    const { tree, owner, zxid } = await lockOut();
+    await owner.set(LEADER, Buffer.from('later'));
+    const { exitCode, stdout, stderr } = await undo(tree, zxid);
+    expect([exitCode, await tree.readAcl(LEADER), tree.znodes.text(LEADER)]).toEqual([0, OPEN_ACL, 'later']);
+    expect(tree.znodes.tree.stat(LEADER)?.ephemeralOwner).toBe(owner.id);
+    expect(stdout).toContain('/app: 2 changed (');
+    expect(stderr).not.toContain('are kept');
+  });
+
+  it('is suggested and works if no other znode has changed', async () => {
+    const tree = createTree();
+    await tree.putEphemeral(LEADER, 'me');
+    await tree.setAcl(LEADER, WRONG_ACL);
+    expect(await tree.follow(await tree.readAdvice())).toBe(1);
+    expect(await tree.readAcl(LEADER)).toEqual(OPEN_ACL);
+  });
+
+  it('does not create it after its session has ended', async () => {
+    const { tree, owner, zxid } = await lockOut();
+    await owner.close();
+    expect([(await undo(tree, zxid)).exitCode, tree.has(LEADER)]).toEqual([0, false]);
+  });
+
+  it('keeps a later ACL, and exits with 9', async () => {
+    const { tree, zxid } = await lockOut();
+    await tree.setAcl(LEADER, OTHER_ACL, other);
+    expect([(await undo(tree, zxid)).exitCode, await tree.readAcl(LEADER)]).toEqual([9, OTHER_ACL]);
+  });
+
+  it('keeps a persistent znode that has taken its name', async () => {
+    const { tree, owner, zxid } = await lockOut();
+    await owner.close();
+    tree.znodes.put(LEADER, { data: 'persistent' });
+    expect([(await undo(tree, zxid)).exitCode, tree.znodes.text(LEADER)]).toEqual([0, 'persistent']);
+  });
+});
+
 it('the undo of a change that needs several transactions covers those after the write of another session', async () => {
   const tree = createTree('/app/a', '/app/b', '/app/c');
   const data = 'x'.repeat(50_000);
   const setInTransaction = (path: string): void => {
-    const operation = new PacketWriter().string(path).string(data).int(1).packet().subarray(4);
-    tree.log({
-      ...admin.set(path, data),
-      type: OP.multi,
-      writeBody: (body) => body.int(1).int(OP.set).buffer(operation),
-    });
+    tree.log(admin.multi(admin.set(path, data)));
     tree.znodes.put(path, { data });
   };
   const zxid = formatHex(tree.zxid);

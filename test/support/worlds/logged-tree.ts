@@ -56,6 +56,22 @@ export class LoggedTree {
     this.znodes.put(path, { data });
   }
 
+  /** Creates an ephemeral znode for `app`, and returns the session that keeps it. */
+  async putEphemeral(path: string, data: string) {
+    const session = await openFakeSession(this.znodes);
+    this.log(app.create(path, data, true, this.counterOf(parentPath(path) ?? '/') + 1));
+    await session.create(path, Buffer.from(data), { mode: 'ephemeral' });
+    // The tree in memory has its own zxids, and the later changes must follow those.
+    const { czxid = '0' } = this.znodes.tree.stat(path) ?? {};
+    while (this.zxid <= BigInt(czxid)) this.elect();
+    return session;
+  }
+
+  /** The zxid of the last transaction. */
+  get lastZxid() {
+    return formatHex(this.zxid - 1n);
+  }
+
   /** Replaces the ACL of a znode, and returns the zxid of that change. */
   async setAcl(path: string, acl: readonly AclEntry[], client = admin) {
     const zxid = formatHex(this.zxid);
@@ -95,6 +111,12 @@ export class LoggedTree {
   async restore(line: string, options?: RunOptions) {
     const folder = await writeFolder(this.folder(), this.files);
     return this.world.run('restore', [...line.split(' '), '--from-dir', folder], options);
+  }
+
+  /** Returns what `znode history` prints after the changes. */
+  async readAdvice(path = '/app') {
+    const folder = await writeFolder(this.folder(), this.files);
+    return (await this.world.run('history', [path, '--recursive', '--from-dir', folder])).stderr;
   }
 
   undo = (zxid: string, path = '/app') => this.restore(`${path} --deleted --before ${zxid} --yes`);

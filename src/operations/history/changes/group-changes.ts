@@ -21,6 +21,13 @@ export function toWrite({ zxid, timeMs, session, type, bytes }: Transaction, [ch
   return { zxid, timeMs, session, type, sizeBytes: bytes.length, acl };
 }
 
+/**
+ * Returns whether a transaction ties its writes to a session, as an election does that also raises an epoch. An undo
+ * would revert only a part of it.
+ */
+export const createsEphemeral = (changes: readonly LoggedChange[]): boolean =>
+  changes.some((change) => change.type === 'created' && change.owner !== null);
+
 /** Returns whether a change may still continue at the time of a transaction. */
 export function isInTime(previous: Write, { zxid, timeMs }: TransactionHeader): boolean {
   const hasElection = epochOf(previous.zxid) !== epochOf(zxid);

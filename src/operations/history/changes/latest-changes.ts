@@ -1,10 +1,11 @@
-/** Finds the latest change of data and that of ACLs in a tree, for `history` to suggest their undo. Pure. */
+/** Finds the latest change of data, that of ACLs, and the latest runs in a tree, for `history` to suggest their undo. Pure. */
 import { commonAncestor, isTemporaryAcl, isWithin } from '../../../znodes/index.js';
 import { parentPath } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import type { LoggedChange, Transaction } from '../../../zookeeper/files/index.js';
 import type { TransactionStamp } from '../../data/index.js';
-import { continuesChange, toWrite, type Write } from './group-changes.js';
+import { continuesChange, createsEphemeral, toWrite, type Write } from './group-changes.js';
+import { LatestRuns, type RunSummary } from './latest-runs.js';
 
 /** zkd keeps the revisions of configuration roots here, which must never go back. */
 const OWN_STATE = '/zkd';
@@ -32,10 +33,19 @@ export class LatestChanges {
   readonly #open = new Map<bigint, OpenChange>();
   /** The znodes that zkd has created with a temporary ACL. Their final ACL is no change that a user has made. */
   readonly #unfinished = new Set<string>();
+  readonly #runs = new LatestRuns();
 
   /** The changes, the oldest first. */
   get all(): ChangeSummary[] {
     return [...this.#latest.values()].sort((a, b) => Number(a.first.zxid - b.first.zxid));
+  }
+
+  /** The runs that are more than one of the changes, the oldest first. */
+  get runs(): RunSummary[] {
+    const changes = this.all;
+    return this.#runs.all.filter((run) =>
+      changes.every(({ first, count }) => first.zxid !== run.first.zxid || count !== run.count),
+    );
   }
 
   /**
@@ -48,11 +58,15 @@ export class LatestChanges {
     relevant: readonly LoggedChange[],
     isRequested: boolean,
   ): void {
-    if (transaction.type === OP.close) return void this.#open.delete(transaction.session);
+    if (transaction.type === OP.close) return this.#close(transaction.session);
     const written = relevant.filter((change) => !this.#isOwnBookkeeping(change));
     if (written.length === 0) return;
     for (const change of written) if (change.type === 'deleted') this.#forgetChangesOf(change.path);
-    const open = this.#continueOrStart(toWrite(transaction, written), written);
+    const write = toWrite(transaction, written);
+    const hasEphemeral = createsEphemeral(changes);
+    this.#runs.add(write, written, { isRequested, isBookkeeping: hasEphemeral });
+    if (hasEphemeral) return void this.#open.delete(write.session);
+    const open = this.#continueOrStart(write, written);
     const { summary } = open;
     for (const change of written) summary.area = commonAncestor(summary.area, areaOf(change));
     summary.count += written.length;
@@ -64,9 +78,15 @@ export class LatestChanges {
     if (open.hasOverwritten && open.isRequested) this.#latest.set(summary.kind, summary);
   }
 
+  #close(session: bigint): void {
+    this.#open.delete(session);
+    this.#runs.finish(session);
+  }
+
   /** Nothing is left of a change in a tree that has been deleted since. */
   #forgetChangesOf(deleted: string): void {
     for (const [kind, { area }] of this.#latest) if (area === deleted) this.#latest.delete(kind);
+    this.#runs.forget(deleted);
   }
 
   #isOwnBookkeeping(change: LoggedChange): boolean {

@@ -24,6 +24,8 @@ interface UndoRequest {
   readonly acceptDataLoss: boolean;
   /** Returns the zxid at which the deletion starts. */
   readonly findStart: (source: DataSource) => Promise<bigint>;
+  /** If set, the deletion is all that its session has deleted up to this zxid. */
+  readonly until?: bigint;
 }
 
 export interface UndoPlan extends TreeRestorePlan, UndeletePlan {
@@ -33,13 +35,13 @@ export interface UndoPlan extends TreeRestorePlan, UndeletePlan {
 
 /** The plan is valid until the caller's clean-up runs. Rejects with `not-found` if there is nothing to bring back. */
 export async function planUndo(request: UndoRequest, context: TreeRestoreContext): Promise<UndoPlan> {
-  const { path, acceptDataLoss, findStart } = request;
+  const { path, until, acceptDataLoss, findStart } = request;
   const { session, signal } = context;
   const root = absolutePath(session.chroot ?? '/', path);
   const { past, start, scratch } = await readForRestore(request, context, async (source, scratch) => {
     const zxid = await findStart(source);
-    const past = await readDeletion(source, { root, zxid, acceptDataLoss }, { ...context, scratch });
-    if (!past.start || past.summary.nodeCount === 0) throw nothingDeletedError(path, zxid, past);
+    const past = await readDeletion(source, { root, zxid, until, acceptDataLoss }, { ...context, scratch });
+    if (!past.start || past.summary.nodeCount === 0) throw nothingDeletedError(request, zxid, past);
     return { past, start: past.start, scratch };
   });
   const { onProgress, done } = context.trackComparison();
@@ -48,14 +50,17 @@ export async function planUndo(request: UndoRequest, context: TreeRestoreContext
   return { ...plan, zxid: past.zxid, past, start };
 }
 
-function nothingDeletedError(path: string, zxid: bigint, { ephemeralCount }: PastDeletion): ZkdError {
-  const message =
-    ephemeralCount > 0
-      ? `The deletion at ${formatHex(zxid)} removed only ephemeral znodes from "${path}", which cannot be restored`
-      : `No deletion at or below "${path}" starts at ${formatHex(zxid)}`;
-  return new ZkdError('not-found', message, {
+function explainNoDeletion({ path, until }: UndoRequest, zxid: bigint, { ephemeralCount }: PastDeletion): string {
+  if (ephemeralCount > 0)
+    return `The deletion at ${formatHex(zxid)} removed only ephemeral znodes from "${path}", which cannot be restored`;
+  if (until === undefined) return `No deletion at or below "${path}" starts at ${formatHex(zxid)}`;
+  return `The session of ${formatHex(zxid)} deleted nothing at or below "${path}" until ${formatHex(until)}`;
+}
+
+function nothingDeletedError(request: UndoRequest, zxid: bigint, past: PastDeletion): ZkdError {
+  return new ZkdError('not-found', explainNoDeletion(request, zxid, past), {
     suggestions: ['Use "znode history --recursive" with the same files to find the zxid of the first delete'],
-    details: { path },
+    details: { path: request.path },
   });
 }
 

@@ -26,13 +26,15 @@ import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import { DeletionReplay, type DeletionStart } from './deletion-replay.js';
 import { DeletionSummary } from './deletion-summary.js';
 import { EarlierUndo } from './earlier-undo.js';
-import { selectDeletes, type OtherDeletes, type SelectedDeletes } from './select-deletes.js';
+import { selectDeletes, selectDeletesInRange, type OtherDeletes, type SelectedDeletes } from './select-deletes.js';
 
 export interface DeletionRequest {
   /** The root of the tree, as the logs have it. */
   readonly root: string;
   /** The transaction with which the deletion starts. */
   readonly zxid: bigint;
+  /** If set, the deletion is all that its session has deleted up to this zxid. */
+  readonly until?: bigint;
   readonly acceptDataLoss: boolean;
 }
 
@@ -51,7 +53,7 @@ export interface PastDeletion extends PastTree<DeletedRecord> {
 /** The records of the result can be read as long as `scratch` is open, even after the source is closed. */
 export async function readDeletion(
   source: DataSource,
-  { root, zxid, acceptDataLoss }: DeletionRequest,
+  { root, zxid, until, acceptDataLoss }: DeletionRequest,
   context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastDeletion> {
   const { scratch, observer, signal } = context;
@@ -61,8 +63,12 @@ export async function readDeletion(
   const stepName = 'read the deletion';
   const trackedSource = withProgress(source, signal, (note) => observer.update(stepName, note));
   return step(context, stepName, async () => {
-    const selected = await selectDeletes(trackedSource, root, zxid);
-    if (selected) await followLogs(trackedSource, state, selected, onLoss);
+    const faults = { onLoss, warn: (text: string) => observer.warn(text) };
+    const selected =
+      until === undefined
+        ? await selectDeletes(trackedSource, root, zxid)
+        : await selectDeletesInRange(trackedSource, root, { zxid, until }, faults);
+    if (selected) await followLogs(trackedSource, state, selected, { onLoss, isEndKnown: until !== undefined });
     const { nodes, start, ephemeralCount } = state.visitor;
     const readNodes = await nodes.finish(signal);
     const deleted = await keepDeleted(readNodes(), root, { scratch, signal, onLoss });
@@ -78,9 +84,9 @@ async function followLogs(
   source: DataSource,
   { zxid, visitor: replay }: LoadedState<DeletionReplay>,
   selected: SelectedDeletes,
-  onLoss: (message: string) => void,
+  { onLoss, isEndKnown }: { readonly onLoss: (message: string) => void; readonly isEndKnown: boolean },
 ): Promise<void> {
-  let mayContinue = true;
+  let mayContinue = !isEndKnown;
   for await (const { fault, transactions } of readTransactionLogs(source, zxid)) {
     if (fault?.kind === 'loss' && mayContinue) onLoss(`${fault.message}. The deletion may continue there`);
     for (const transaction of transactions) {

@@ -1,4 +1,4 @@
-/** Finds the transactions of the removal that starts at a zxid. */
+/** Finds the transactions of the deletion that starts at a zxid. */
 import { commonAncestor, isWithin } from '../../../znodes/index.js';
 import {
   changesOf,
@@ -7,8 +7,9 @@ import {
   type TransactionHeader,
 } from '../../../zookeeper/files/index.js';
 import { findLogStart, readTransactionLogs, type DataSource, type TransactionStamp } from '../../data/index.js';
-import { RemovalFinder } from '../deletions/removal-finder.js';
+import { isTransient, RemovalFinder } from '../deletions/removal-finder.js';
 import { IDLE_PAUSE_MS, MAX_PAUSE_MS, type Removal } from '../deletions/removal.js';
+import { visitSessionRange, type RangeFaults, type SessionRange } from '../session-range.js';
 
 /** Deletes of the same session during or right after the removal, which do not belong to it. */
 export interface OtherDeletes extends TransactionStamp {
@@ -22,6 +23,29 @@ export interface SelectedDeletes {
   readonly last: TransactionStamp;
   readonly zxids: ReadonlySet<bigint>;
   readonly others: readonly OtherDeletes[];
+}
+
+/** Selects all deletes of a session in a range. Returns undefined if the logs do not have its first transaction. */
+export async function selectDeletesInRange(
+  source: DataSource,
+  root: string,
+  range: SessionRange,
+  faults: RangeFaults,
+): Promise<SelectedDeletes | undefined> {
+  const zxids = new Set<bigint>();
+  let first: TransactionHeader | undefined;
+  let last: TransactionStamp | undefined;
+  await visitSessionRange(source, range, faults, (transaction) => {
+    const { zxid, timeMs, session, type } = transaction;
+    first ??= { zxid, timeMs, session, type };
+    const hasDelete = changesOf(transaction).some(
+      (change, index, all) => change.type === 'deleted' && isWithin(root, change.path) && !isTransient(all, index),
+    );
+    if (!hasDelete) return;
+    zxids.add(zxid);
+    last = { zxid, timeMs };
+  });
+  return first && { first, last: last ?? first, zxids, others: [] };
 }
 
 /** Returns undefined if the logs have no delete at `zxid`. Faults in the logs are left to the replay. */

@@ -21,8 +21,9 @@ import {
   type DataSource,
   type LogFault,
 } from '../../data/index.js';
+import { createsEphemeral } from '../changes/group-changes.js';
 import { findStarts } from '../deletions/find-starts.js';
-import { RemovalFinder } from '../deletions/removal-finder.js';
+import { isTransient, RemovalFinder } from '../deletions/removal-finder.js';
 import type { Removal } from '../deletions/removal.js';
 import { groupIntoTrees } from '../deletions/steps.js';
 import { CAUSES, type HistoryEntry } from '../history.js';
@@ -38,6 +39,8 @@ export interface PastChange extends Transition, Pick<HistoryEntry, 'type' | 'pat
   readonly deletedCount: number;
   /** Whether the znode is known to have been ephemeral. */
   readonly isEphemeral: boolean;
+  /** Whether its transaction has created an ephemeral znode, so that the change must not be undone alone. */
+  readonly createsEphemeral: boolean;
 }
 
 interface Versions {
@@ -69,6 +72,8 @@ class ChangeCollector {
   readonly #ownSizes = new Map<bigint, number>();
   readonly #finder: RemovalFinder;
   readonly #declared = new Map<bigint, DeclaredOwner>();
+  /** The transactions that have deleted a znode in the tree, and created an ephemeral one. */
+  readonly #deletesWithEphemerals = new Set<bigint>();
   #isEphemeral = false;
   #isTruncated = false;
 
@@ -79,14 +84,17 @@ class ChangeCollector {
   collect(transaction: Transaction, state: PastState): void {
     const { session, zxid, type } = transaction;
     const changes = changesOf(transaction);
+    const hasEphemeral = createsEphemeral(changes);
     for (const [index, change] of changes.entries()) {
+      if (hasEphemeral && this.#isDeleteInTree(changes, index)) this.#deletesWithEphemerals.add(zxid);
       const isEphemeral = change.type === 'created' && change.owner !== null;
       const declared = isEphemeral && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
       const transition = state.apply(change, zxid);
       if (!transition) continue;
       this.#isEphemeral ||= isEphemeral || type === OP.close;
-      this.#addOwn({ ...this.#describe(transaction, change, index), ...transition, isEphemeral: this.#isEphemeral });
+      const flags = { isEphemeral: this.#isEphemeral, createsEphemeral: hasEphemeral };
+      this.#addOwn({ ...this.#describe(transaction, change, index), ...transition, ...flags });
       if (change.type === 'deleted') this.#isEphemeral = false;
     }
     this.#finder.add(transaction, changes);
@@ -100,6 +108,11 @@ class ChangeCollector {
       change.type === 'deleted' ? { ...change, deletedCount: this.#ownSizes.get(change.zxid) ?? 1 } : change,
     );
     return { changes: [...own, ...this.#deleted].sort(newestFirst), isTruncated: this.#isTruncated };
+  }
+
+  #isDeleteInTree(changes: readonly LoggedChange[], index: number): boolean {
+    const change = changes[index];
+    return change?.type === 'deleted' && isWithin(this.path, change.path) && !isTransient(changes, index);
   }
 
   #addOwn(change: PastChange): void {
@@ -145,6 +158,7 @@ class ChangeCollector {
       declared: this.#declared.get(session) ?? null,
       deletedCount: 0,
       isEphemeral: false,
+      createsEphemeral: this.#deletesWithEphemerals.has(zxid),
     };
   }
 }

@@ -18,7 +18,8 @@ const OPEN_ACL = 'world:anyone:cdrwa';
 const TONES = { created: 'good', changed: 'accent', acl: 'warn', deleted: 'bad' } as const;
 const CAUSES = { transaction: 'in a transaction', 'session-end': 'with its session', expiry: 'expired' } as const;
 
-function findObstacle({ type, isEphemeral, data, acl }: Change, exists: boolean): string | false {
+function findObstacle({ type, isEphemeral, createsEphemeral, data, acl }: Change, exists: boolean): string | false {
+  if (createsEphemeral) return 'This transaction also created an ephemeral znode, as an election does';
   if (type === 'deleted') return isEphemeral && 'An ephemeral znode belongs to its session, and cannot be restored';
   const isKnown = type === 'acl' ? acl?.before !== undefined : data?.before?.state !== 'unknown';
   if (!isKnown) return 'The files do not have the state before this change';

@@ -5,7 +5,7 @@ import { showValue } from '../../../../src/ui/past-changes.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
 import { logOf, snapshotOf, sourceWith, stepsOf, type Files, type Step } from '../../../support/data-files.js';
 
-const { create, set, readOnly: open, delete: remove } = stepsOf(1n);
+const { create, set, multi, readOnly: open, delete: remove } = stepsOf(1n);
 const other = stepsOf(2n);
 const close = (path: string): Step => ({
   session: 1n,
@@ -43,6 +43,13 @@ describe('the versions of a znode', () => {
     const log = logOf(5n, [set('/app', 'a'), set('/app', 'b'), set('/app', 'c')]);
     const files = { 'snapshot.6': snapshotOf('b', { mzxid: 6n }), 'log.5': log };
     expect(await listValues('/app', files)).toEqual(['(unknown) > a', 'a > b', 'b > c']);
+  });
+
+  it('mark the changes of a transaction that has created an ephemeral znode', async () => {
+    const elect = (step: Step): Step => multi(create('/leader', '', true), step);
+    const steps = [create('/app/job'), set('/app', '1'), elect(set('/app', '2')), elect(remove('/app/job'))];
+    const { changes } = await read('/app', filesOf(steps));
+    expect(changes.map(({ createsEphemeral }) => createsEphemeral)).toEqual([true, true, false]);
   });
 
   it('are limited to the latest', async () => {
