@@ -1,4 +1,5 @@
 /** What zkd knows about an application that keeps its data on its own disks, and its metadata in ZooKeeper. */
+import type { UndoRules } from './undo-rules.js';
 
 /**
  * Patterns match the end of a path. What precedes the match is the root of one installation, such as a chroot. Groups
@@ -19,6 +20,7 @@ export interface Application<Recipe extends string = string> {
   readonly removal: { readonly loss: string; readonly advice: string };
   /** What happens if they go back. `before` is a sentence, and `after` says by when to finish the page's steps. */
   readonly setback: { readonly loss: string; readonly before: string; readonly after: string };
+  readonly undo: UndoRules;
   readonly elections: readonly Election<Recipe>[];
 }
 

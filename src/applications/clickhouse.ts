@@ -23,5 +23,16 @@ export const CLICKHOUSE: Application<never> = {
     before: 'Stop all inserts first',
     after: 'before you resume them',
   },
+  undo: {
+    bookkeeping: /\/(?:block_numbers(?:\/.+)?|log\/log-\d{10}|replicas\/[^/]+\/(?:log_pointer|(?:parts|queue)\/.+))$/,
+    losses: [],
+    followUps: [
+      {
+        path: /\/(?:block_numbers|log\/log-\d{10}|replicas\/.+)$/,
+        after: ['created', 'acl'],
+        list: (_, { root }) => [`Run SYSTEM RESTART REPLICA on every replica of ${table('', root)}.`],
+      },
+    ],
+  },
   elections: [],
 };

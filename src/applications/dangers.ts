@@ -26,6 +26,10 @@ export class DangerList {
     if (installation) this.#recognized.add(keyOf(installation));
   }
 
+  hasSeen(installation: Installation): boolean {
+    return this.#recognized.has(keyOf(installation));
+  }
+
   remove(path: string): void {
     this.see(path);
     const match = matchVitalZnode(path);

@@ -4,7 +4,17 @@ export { ApplicationCensus } from './census.js';
 export { DangerList, type Danger } from './dangers.js';
 export { jsonFieldReader } from './json-data.js';
 export { APPLICATIONS, applicationsNamed, isDeleteRequest, matchVitalZnode, recognize } from './recognize.js';
+export type { Installation } from './recognize.js';
 export { solrCandidateName } from './solr.js';
+export {
+  describeLosses,
+  isAtomicTree,
+  isBookkeeping,
+  matchVersionedZnode,
+  UndoEffects,
+  type InstallationEffects,
+} from './undo-effects.js';
+export type { Site, UndoWrite, WriteKind } from './undo-rules.js';
 export {
   ANY_APPLICATION,
   describeRemoval,

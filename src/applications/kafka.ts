@@ -1,6 +1,8 @@
 /** Describes Apache Kafka up to 3.9, which is the last release that uses ZooKeeper. Source: its `ZkData`. Pure. */
+import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { namedSubject, type Application } from './application.js';
 import { fieldsOf, jsonFieldReader, parseFields } from './json-data.js';
+import type { Site, UndoRules } from './undo-rules.js';
 
 const topic = namedSubject('topic');
 
@@ -48,6 +50,62 @@ const KRAFT_MIGRATION =
   'Kafka is migrating to KRaft, or has finished that, so this znode is persistent. ' +
   'Remove it only to roll the migration back, after all KRaft controllers have stopped';
 
+function listChangeNotes(entities: readonly string[], { root }: Site): Suggestion[] {
+  const commands = entities.map((entity) => {
+    const note = JSON.stringify({ version: 2, entity_path: entity });
+    return advice`  ${cmd`zkd znode create ${root}/config/changes/config_change_ ${note} --sequential`}`;
+  });
+  return ['Brokers apply restored settings only after a notification:', ...commands];
+}
+
+async function listElection(_: readonly string[], site: Site): Promise<Suggestion[]> {
+  const controller = await site.read('/controller');
+  // The removal would roll the migration back.
+  if (isKraftController(controller)) return ['Kafka is migrating to KRaft, whose controller has its own metadata.'];
+  if (!controller) return [];
+  return [
+    'The controller reads restored topics only when it is elected, so start an election:',
+    advice`  ${cmd`zkd znode rm ${site.root}/controller`}`,
+  ];
+}
+
+const UNDO: UndoRules = {
+  bookkeeping:
+    /\/(?:brokers\/(?:ids|topics)|admin\/delete_topics|isr_change_notification)(?:\/.+)?$|\/controller_epoch$/,
+  // The version is the partition epoch. Running brokers ignore a state with a lower one than they know.
+  versionedZnode: /\/brokers\/topics\/[^/]+\/partitions\/\d+\/state$/,
+  // The controller would create the states of the remaining partitions, with the leader epoch 0.
+  atomicTree: /\/brokers\/topics\/[^/]+$/,
+  losses: [
+    {
+      path: /\/brokers\/topics\/([^/]+)$/,
+      subject: topic,
+      applies: ({ kinds }, { name, hadRequest }) =>
+        kinds.includes('created') && hadRequest(`/admin/delete_topics/${name}`),
+      describe: (topics) => `Kafka has deleted the messages of ${topics} from its disks. No undo brings them back`,
+    },
+    {
+      path: /\/config\/topics\/([^/]+)$/,
+      subject: topic,
+      applies: ({ current, next }) => current !== null && next !== null && deletesMore(next, current),
+      describe: (topics) => `If Kafka has deleted messages of ${topics} because of the current settings, they are gone`,
+    },
+  ],
+  followUps: [
+    {
+      path: /\/config\/((?:topics|brokers|users|clients|ips|users\/[^/]+\/clients)\/[^/]+)$/,
+      after: ['created', 'data', 'removed'],
+      list: listChangeNotes,
+    },
+    { path: /\/brokers\/topics\/.+$/, after: ['created', 'data', 'removed', 'acl', 'version'], list: listElection },
+    {
+      path: /\/(?:brokers\/(?:ids|topics)|config\/changes|controller_epoch)$/,
+      after: ['created', 'acl'],
+      list: () => ['Restart the brokers one at a time, because they may have lost their registration and watches.'],
+    },
+  ],
+};
+
 export const KAFKA: Application<'kafka-controller'> = {
   name: 'Kafka',
   page: 'docs/kafka.md',
@@ -79,6 +137,7 @@ export const KAFKA: Application<'kafka-controller'> = {
     before: 'Stop all brokers first',
     after: 'before you start them',
   },
+  undo: UNDO,
   elections: [
     {
       recipe: 'kafka-controller',

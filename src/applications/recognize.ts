@@ -18,7 +18,8 @@ export interface VitalMatch extends Installation, Omit<VitalZnode, 'subject'> {
   readonly subject: string;
 }
 
-const anyOf = (patterns: readonly RegExp[]): RegExp => new RegExp(patterns.map(({ source }) => source).join('|'));
+export const anyOf = (patterns: readonly RegExp[]): RegExp =>
+  new RegExp(patterns.map(({ source }) => source).join('|'));
 
 const SIGNS = APPLICATIONS.map((application) => {
   const anchors = application.anchors.map((anchor) => new RegExp(`${escapeRegExp(anchor)}$`));

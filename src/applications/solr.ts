@@ -1,6 +1,8 @@
 /** Describes SolrCloud. Sources: its `ZkStateReader`, `ZkShardTerms` and `LeaderElector`. Pure. */
+import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { namedSubject, type Application } from './application.js';
 import { fieldsOf, jsonFieldReader, parseFields } from './json-data.js';
+import type { Site, UndoRules } from './undo-rules.js';
 
 const collection = namedSubject('collection');
 
@@ -38,6 +40,63 @@ function promotesLaggingReplica(current: Buffer, next: Buffer): boolean {
   return listEligible(next).some((replica) => !upToDate.includes(replica));
 }
 
+/** Returns the address of a running node that has a replica of a collection. Some releases do not store it. */
+function findBaseUrl(state: Readonly<Record<string, unknown>>, liveNodes: readonly string[]): string {
+  const shards = Object.values(fieldsOf(state['shards']));
+  const replicas = shards.flatMap((shard) => Object.values(fieldsOf(fieldsOf(shard)['replicas'])).map(fieldsOf));
+  const url = String(replicas.find((replica) => liveNodes.includes(String(replica['node_name'])))?.['base_url']);
+  return /^https?:\/\//.test(url) ? url : 'SOLR_URL';
+}
+
+async function listReloads(configsets: readonly string[], site: Site): Promise<Suggestion[]> {
+  const liveNodes = await site.list('/live_nodes');
+  const commands: Suggestion[] = [];
+  for (const name of await site.list('/collections')) {
+    const state = fieldsOf(parseFields(await site.read(`/collections/${name}/state.json`))?.[name]);
+    // Solr 8 has the configset in the collection's own znode.
+    const configset = state['configName'] ?? parseFields(await site.read(`/collections/${name}`))?.['configName'];
+    // A collection with a compressed or unreadable state may use any configset.
+    if (typeof configset === 'string' && !configsets.includes(configset)) continue;
+    const url = `${findBaseUrl(state, liveNodes)}/admin/collections?action=RELOAD&name=${encodeURIComponent(name)}`;
+    commands.push(advice`  ${cmd`curl ${url}`}`);
+  }
+  if (commands.length === 0) return [];
+  return [
+    'A collection reads restored files only when it is reloaded:',
+    ...commands,
+    'If a node has started since the accident and could not load a replica, restart that node.',
+  ];
+}
+
+const UNDO: UndoRules = {
+  bookkeeping:
+    /\/(?:overseer|overseer_elect|live_nodes|collections\/[^/]+\/(?:state\.json|terms|leaders|leader_elect))(?:\/.+)?$/,
+  losses: [
+    {
+      path: /\/collections\/([^/]+)\/state\.json$/,
+      subject: collection,
+      applies: ({ kinds }) => kinds.includes('created'),
+      describe: (collections) =>
+        `Each Solr node that was running has deleted the documents of ${collections}. No undo brings them back`,
+    },
+    {
+      path: /\/configs\/([^/]+)\/.+$/,
+      subject: namedSubject('configset'),
+      applies: ({ kinds }) => kinds.includes('data'),
+      describe: (configsets) =>
+        `Documents that Solr has indexed with the wrong files of ${configsets} stay as they are, until you index them again`,
+    },
+  ],
+  followUps: [
+    {
+      path: /\/(?:overseer|overseer_elect|live_nodes|collections)$/,
+      after: ['created', 'acl'],
+      list: () => ['Restart the Solr nodes one at a time, because the overseer stops at its first error.'],
+    },
+    { path: /\/configs\/([^/]+)\/.+$/, after: ['created', 'data', 'removed'], list: listReloads },
+  ],
+};
+
 export const SOLR: Application<'solr-overseer' | 'solr-shard'> = {
   name: 'Solr',
   page: 'docs/solr.md',
@@ -62,6 +121,7 @@ export const SOLR: Application<'solr-overseer' | 'solr-shard'> = {
     before: 'Stop all Solr nodes first',
     after: 'before you start them',
   },
+  undo: UNDO,
   elections: [
     {
       recipe: 'solr-overseer',

@@ -11,7 +11,7 @@ function joinWords(words: readonly string[], conjunction: 'and' | 'or'): string 
   return words.length > 1 ? `${start} ${conjunction} ${words.at(-1)}` : words.join('');
 }
 
-function listSubjects(subjects: readonly string[]): string {
+export function listSubjects(subjects: readonly string[]): string {
   const rest = subjects.length - MAX_LISTED_SUBJECTS;
   const listed = subjects.slice(0, MAX_LISTED_SUBJECTS);
   return joinWords(rest > 0 ? [...listed, `${rest} more`] : listed, 'and');

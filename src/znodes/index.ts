@@ -65,6 +65,8 @@ export {
   type LowCounter,
 } from './transfer/counters.js';
 export { planRevert, type RevertPlan } from './transfer/revert-plan.js';
+export { ApplicationUndo } from './transfer/application-undo.js';
+export type { VersionReport, VersionResult } from './transfer/versions.js';
 export { rehearse } from './transfer/rehearse.js';
 export { planUndelete, type DeletedRecord, type RecreatedNode, type UndeletePlan } from './transfer/undelete-plan.js';
 export { planUnwrite, type SkippedNode, type UnwritePlan, type WrittenNode } from './transfer/unwrite-plan.js';

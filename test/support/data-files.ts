@@ -32,10 +32,10 @@ export const stepsOf = (session: bigint) => ({
     type: OP.createTtl,
     writeBody: (body) => withAcl(body.string(path).string('')).int(1).long(60_000n),
   }),
-  set: (path: string, data: string): Step => ({
+  set: (path: string, data: string, version = 1): Step => ({
     session,
     type: OP.set,
-    writeBody: (body) => body.string(path).string(data).int(1),
+    writeBody: (body) => body.string(path).string(data).int(version),
   }),
   setAcl: (path: string, acl: readonly AclEntry[]): Step => ({
     session,

@@ -1,15 +1,18 @@
 /** The base class of `znode restore`, which shows, confirms and applies a plan, however that plan was made. */
-import { ZkdError } from '../../errors.js';
+import { hasCode, ZkdError } from '../../errors.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import {
   hasLowCounters,
   rehearse,
   type CounterReport,
   type RevertPlan,
+  type Risk,
+  type VersionReport,
   type WriteTreeResult,
 } from '../../znodes/index.js';
 import { counterOptions, type CounterFlagValues, type CounterOptions } from '../flags/znode/write-tree.js';
-import { describeRisk, listWarnings } from '../render/risks.js';
+import { describeRisk } from '../render/risks.js';
+import { describeRaisedVersions, versionWarnings } from '../render/versions.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from './write-tree-command.js';
@@ -29,25 +32,27 @@ interface PlanPresentation {
   readonly noTerminalError?: ZkdError;
 }
 
+export interface RestoreOutcome extends WriteTreeCommandResult {
+  /** The versions that an application relies on, and that were too low. */
+  readonly versions: VersionReport;
+  /** The lines that say how to make applications notice the restore. */
+  readonly followUps: readonly string[];
+}
+
+const isAboutLoss = ({ kind }: Risk): boolean => kind.startsWith('application-') || kind === 'delete-requests';
+
 export abstract class RestoreCommand extends WriteTreeCommand {
-  /** Exits with 9 if a sequence counter stays too low. */
+  /** Exits with 9 if a sequence counter or a version stays too low. */
   protected async executePlan(
     path: string,
     plan: RevertPlan,
     { prune, yes, ...flags }: RestoreFlagValues,
     { explain, noTerminalError }: PlanPresentation = {},
-  ): Promise<WriteTreeCommandResult> {
-    const { differentCount, changeCount, parents, write } = plan;
+  ): Promise<RestoreOutcome> {
     const counters = counterOptions(flags);
-    const lowCounterCount = flags['keep-counters'] ? plan.lowCounterCount : 0;
-    if (lowCounterCount > 0)
-      this.output.printInfo(`Unchanged except for a lower sequence counter: ${formatNodeCount(lowCounterCount)}`);
-    const count = changeCount + parents.length + lowCounterCount;
-    const newerCount = prune ? 0 : differentCount - changeCount;
-    if (newerCount > 0)
-      this.output.printInfo(
-        `Created after the restore point, and kept unless you use --prune: ${formatNodeCount(newerCount)}`,
-      );
+    const count = this.#announceCounts(plan, prune, flags['keep-counters']);
+    const risks = await plan.findRisks();
+    let versions = plan.previewVersions(counters.counterLimit);
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await this.#preview(plan, counters);
       this.output.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
@@ -58,27 +63,43 @@ export abstract class RestoreCommand extends WriteTreeCommand {
       this.output.printWarning(
         `These znodes have changed since the plan was shown, and are skipped: ${listPaths(paths, total)}`,
       );
+    const onVersions = (report: VersionReport): void => {
+      versions = report;
+      for (const warning of versionWarnings(report)) this.output.printWarning(warning);
+    };
     // With --yes, the planned paths are restored even if they have changed since the plan was made. Otherwise a
     // frequently changing znode could never be restored.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>
-      this.applyWrite(`restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));
+      this.#apply(path, plan, { ...counters, ...concurrency, onVersions });
+    // What matters most comes first, and the general remarks on counters and versions last.
+    const explainPlan = (): void => {
+      this.#printRisks(risks.filter(isAboutLoss));
+      explain?.();
+      this.#printRisks(risks.filter((risk) => !isAboutLoss(risk)));
+      this.#reportPlannedVersions(versions);
+    };
     const showSteps = async (): Promise<void> => {
       await this.#printPlan(plan);
-      explain?.();
+      explainPlan();
       if (!this.isDryRun) await this.#rehearse(plan, counters);
     };
     // Without changes nothing is confirmed, so the steps would not be shown.
-    if (count === 0) explain?.();
+    if (count === 0) explainPlan();
     const outcome = await this.execute({
       showSteps: count === 0 ? undefined : showSteps,
-      warnings: await listWarnings(plan),
       questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?`, noTerminalError }],
       preview,
       apply: count === 0 ? preview : apply,
     });
     if (hasLowCounters(outcome.counters)) this.reportShortfall('A sequence counter is still too low');
-    return outcome;
+    if (versions.overLimit + versions.failed > 0) this.reportShortfall('A version is still too low');
+    return { ...outcome, versions, followUps: await this.#renderFollowUps(plan) };
+  }
+
+  /** Prints them even with `--quiet`, because an application may not work without these steps. */
+  protected printFollowUps(lines: readonly string[]): void {
+    for (const line of lines) this.output.printUrgent(line);
   }
 
   /** Makes the command exit with 9, unless it is a dry run. */
@@ -86,6 +107,47 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     if (this.isDryRun) return;
     this.output.printError(`${reason}, so the restore is incomplete`);
     this.setExitCode('partial');
+  }
+
+  /** Mentions the znodes that the list of changes does not have, and returns how many znodes will be changed. */
+  #announceCounts(plan: RevertPlan, prune: boolean, keepsCounters: boolean): number {
+    const { differentCount, changeCount, lowVersionCount, parents } = plan;
+    const lowCounterCount = keepsCounters ? plan.lowCounterCount : 0;
+    const counts = [
+      ['Unchanged except for a lower sequence counter', lowCounterCount],
+      ['Unchanged except for a lower version', lowVersionCount],
+      ['Created after the restore point, and kept unless you use --prune', prune ? 0 : differentCount - changeCount],
+    ] as const;
+    for (const [label, count] of counts) if (count > 0) this.output.printInfo(`${label}: ${formatNodeCount(count)}`);
+    return changeCount + parents.length + lowCounterCount + lowVersionCount;
+  }
+
+  async #apply(
+    path: string,
+    plan: RevertPlan,
+    options: Parameters<RevertPlan['write']>[0],
+  ): Promise<WriteTreeCommandResult> {
+    try {
+      return await this.applyWrite(`restore ${path}`, (hooks) => plan.write({ ...hooks, ...options }));
+    } catch (error) {
+      // A second run would no longer know what this one has written.
+      if (hasCode(error, 'partial')) this.printFollowUps(await this.#renderFollowUps(plan));
+      throw error;
+    }
+  }
+
+  async #renderFollowUps(plan: RevertPlan): Promise<string[]> {
+    return this.output.suggestions.render(await plan.listFollowUps());
+  }
+
+  #printRisks(risks: readonly Risk[]): void {
+    for (const risk of risks) this.output.printWarning(describeRisk(risk));
+  }
+
+  #reportPlannedVersions(versions: VersionReport): void {
+    for (const warning of versionWarnings(versions)) this.output.printWarning(warning);
+    for (const line of describeRaisedVersions(versions, this.isDryRun ? 'Would raise' : 'Will raise'))
+      this.output.printInfo(line);
   }
 
   /** Runs the plan without writing, and rejects if it would fail. */
@@ -104,7 +166,7 @@ export abstract class RestoreCommand extends WriteTreeCommand {
   async #rehearse(plan: RevertPlan, options: CounterOptions): Promise<void> {
     const { counters, risks } = await rehearse(plan, { ...options, signal: this.interruption() });
     if (counters) this.#reportPlannedCounters(counters);
-    for (const risk of risks) this.output.printWarning(describeRisk(risk));
+    this.#printRisks(risks);
   }
 
   #reportPlannedCounters(counters: CounterReport): void {

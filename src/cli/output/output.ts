@@ -244,6 +244,11 @@ export class Output {
     for (const text of this.#renderWarning(warning)) this.#printMessage(text);
   }
 
+  /** Prints a line on stderr even with `--quiet`. */
+  printUrgent(text: string): void {
+    this.#printMessage(text);
+  }
+
   #renderWarning(warning: Suggestion): string[] {
     const label = this.style.stderr.warning('Warning:');
     return this.suggestions.render([warning]).map((text) => `${label} ${text}`);

@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 const MAX_LISTED_COUNTERS = 3;
 
-const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
+export const describeCost = (bytes: number): string => `about ${formatSize(bytes)} of transaction logs on each server`;
 
 export function describeRaisedCounters(report: CounterReport, verb: 'Would raise' | 'Will raise' | 'Raised'): string[] {
   if (report.raised === 0) return [];

@@ -1,6 +1,6 @@
 /** Describes the risks of a plan, for the terminal and the web UI. */
 import { describeRemoval, describeSetback } from '../../applications/index.js';
-import { advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { aboutApplications, advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { reservedAclCommands, type CheckedPlan, type ExposureCause, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
@@ -34,6 +34,13 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
       return describeRemoval(risk.danger);
     case 'application-setback':
       return describeSetback(risk.danger);
+    case 'application-loss':
+      return risk.text;
+    case 'delete-requests':
+      return aboutApplications(
+        `This brings back a request to delete, which the application will carry out again: ${listPaths(risk.paths)}. ` +
+          'To leave it out, name a longer path',
+      );
     case 'exposure':
       return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
     case 'opens-secrets':

@@ -93,7 +93,7 @@ export interface UndoWarning {
 }
 
 export function listUndoWarnings(plan: UndoPlan, restore: RestoreArguments): UndoWarning[] {
-  return [warnAboutRecreated, warnAboutClosedParents, warnAboutOthers, warnAboutRequests]
+  return [warnAboutRequests, warnAboutClosedParents, warnAboutOthers, warnAboutRecreated]
     .map((warn) => warn(plan, restore))
     .filter((one) => one !== undefined);
 }

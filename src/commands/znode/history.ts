@@ -109,7 +109,7 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       const writers = new Map<string, Owner>();
       const describe = (entry: HistoryEntry): HistoryDocument => {
         const document = historyDocument(entry, flags.data, owners);
-        const { type, cause, session, owner } = document;
+        const { cause, session, owner } = document;
         if (cause !== 'session-end' && owner) writers.set(session, owner);
         return document;
       };

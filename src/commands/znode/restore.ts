@@ -10,9 +10,8 @@ import {
   type UndoPlan,
 } from '../../operations/history/index.js';
 import { parseLogPoint, type DataSource, type HistoryOrigin, type LogPoint } from '../../operations/data/index.js';
-import { RestoreCommand, type RestoreFlagValues } from '../../cli/base/restore-command.js';
+import { RestoreCommand, type RestoreFlagValues, type RestoreOutcome } from '../../cli/base/restore-command.js';
 import type { Flags } from '../../cli/base/session-command.js';
-import type { WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { filesFlags, dataOriginOf, formatOriginFlags } from '../../cli/flags/cluster/data-origin.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
@@ -47,7 +46,7 @@ import type { LookupContext, Owner, Owners } from '../../servers/sessions/index.
 import type { Difference } from '../../znodes/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 
-interface RestoreResult extends WriteTreeCommandResult {
+interface RestoreResult extends RestoreOutcome {
   /** The zxid of the last transaction in the restored state, or before the deletion. */
   readonly zxid: string;
   readonly different: AsyncIterable<Difference>;
@@ -86,7 +85,7 @@ export default class ZnodeRestore extends RestoreCommand {
   static override summary = 'Undo a delete or a change, or restore a tree of znodes to an earlier state.';
   static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Add --until to choose where either one ends. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
 
-Ephemeral znodes are not restored. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
+Ephemeral znodes are not restored. For Kafka, Solr and ClickHouse, it ends with the steps that make them notice. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
     {
       description: 'Undo a delete of the last hour on Kubernetes',
@@ -202,9 +201,11 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
       { ...flags, 'keep-counters': true },
       { explain, noTerminalError },
     );
-    const { overLimit, neededLimit } = outcome.counters;
+    const { counters, versions } = outcome;
+    const neededLimit = Math.max(counters.neededLimit, versions.neededLimit);
     if (plan.past.lostCount > 0) this.reportShortfall('The files do not contain all deleted znodes');
-    if (overLimit > 0) this.output.suggestNext(undoCommand(request, zxid, '--counter-limit', String(neededLimit)));
+    if (counters.overLimit + versions.overLimit > 0)
+      this.output.suggestNext(undoCommand(request, zxid, '--counter-limit', String(neededLimit)));
     else if (plan.later.consumedCount > 0)
       this.#printNotes([
         advice`To find the later deletion: ${cmd`zkd znode history ${path} --recursive ${fileFlags}`}`,
@@ -255,11 +256,14 @@ Ephemeral znodes are not restored. The restore is not atomic: if it is interrupt
 
   async #report(
     { zxid, different, resetVersions }: TreeRestorePlan,
-    outcome: WriteTreeCommandResult,
+    outcome: RestoreOutcome,
     undone: Pick<RestoreResult, 'deletion' | 'change'> = {},
   ): Promise<RestoreResult> {
-    const result = { ...outcome, ...undone, resetVersions: resetVersions.count, zxid, different };
+    const { versions, followUps } = outcome;
+    const lowCount = resetVersions.count + versions.overLimit + versions.failed;
+    const result = { ...outcome, ...undone, resetVersions: lowCount, zxid, different };
     await this.output.writeLongResult(result);
+    this.printFollowUps(followUps);
     return result;
   }
 }

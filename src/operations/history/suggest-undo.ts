@@ -9,7 +9,7 @@ export type UndoSuggestion =
   | { readonly kind: 'run'; readonly writes: RunSummary }
   | { readonly kind: 'change'; readonly writes: ChangeSummary };
 
-/** Lists the undos for a history that has been read. A run precedes the deletion and the changes that it may include. */
+/** Lists the undos for a history that has been read. A run precedes the deletion and changes that it may include. */
 export function listUndoSuggestions(history: History): UndoSuggestion[] {
   const { latestChanges, latestRuns } = history;
   const choice = chooseDeletion(history);

@@ -4,13 +4,14 @@ import type { DataSource } from '../../operations/data/index.js';
 import { describeRaisedCounters } from '../../cli/render/counters.js';
 import { describeExceptions, listUndoWarnings } from '../../cli/render/undo-plan.js';
 import { describeStarts, undoCommand } from '../../cli/render/undo.js';
+import { describeRaisedVersions, versionWarnings } from '../../cli/render/versions.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { invalidValue } from '../../errors.js';
 import { absolutePath } from '../../znodes/index.js';
 import { describeFiles } from '../data-files.js';
 import { linesOfWrite } from './lines.js';
 import type { Plan, PlanContext } from './plan.js';
-import { rehearsePlan, writePlan } from './write-plan.js';
+import { rehearsePlan, warnOfFollowUps, writePlan } from './write-plan.js';
 
 const UNCLEAR_START = 'The start of this deletion is unclear, and the plan uses the most likely one. For the others:';
 
@@ -34,23 +35,28 @@ export async function planRestore(path: string, id: string, context: PlanContext
     { ...files.context, session, signal, defer, trackComparison },
   );
   const command = undoCommand(restore, plan.start.zxid);
-  const count = plan.changeCount + plan.parents.length + plan.lowCounterCount;
+  const count = plan.changeCount + plan.parents.length + plan.lowCounterCount + plan.lowVersionCount;
   for (const { text, details } of listUndoWarnings(plan, restore))
     warn([text, ...ui.renderSuggestions(details)].join('\n'));
   const counters = await rehearsePlan(plan, 'all', context);
-  const raised = counters ? describeRaisedCounters(counters, 'Will raise') : [];
+  const versions = plan.previewVersions();
+  for (const warning of versionWarnings(versions)) warn(warning);
+  const raisedCounters = counters ? describeRaisedCounters(counters, 'Will raise') : [];
+  const raised = [...describeRaisedVersions(versions, 'Will raise'), ...raisedCounters];
   return {
     summary: count > 0 ? `Restore ${formatNodeCount(count)}` : 'No deleted znode is left to restore',
     count,
     lines: linesOfWrite(plan),
     notes: [
-      'Ephemeral znodes, versions and times do not come back.',
+      'Ephemeral znodes, times and most versions do not come back.',
       ...[...describeExceptions(plan), ...raised].map((note) => `${note}.`),
     ],
     command,
     findRisks: plan.findRisks,
     async apply() {
-      return `Restored ${formatNodeCount(await writePlan(plan, 'all', context))}`;
+      const written = await writePlan(plan, 'all', context);
+      warnOfFollowUps(await plan.listFollowUps(), context);
+      return `Restored ${formatNodeCount(written)}`;
     },
   };
 }

@@ -3,13 +3,14 @@ import { checkRestorable, VersionReader, type PastChange, type PastValue } from 
 import { ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { ApplicationCheck, checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
+import { ApplicationCheck, ApplicationUndo, checkSameNode, isSecret, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { withDataFiles } from '../data-files.js';
 import { idOfChange, rateSecrecy, showData, showValue, type ShownValue } from '../past-changes.js';
 import { isHidden } from '../secret-filter.js';
 import { planSingleAcl } from './plan-acl.js';
 import type { Plan, PlanContext } from './plan.js';
+import { warnOfFollowUps } from './write-plan.js';
 
 const MAX_SHOWN_BYTES = 2 * MIB;
 /** Matches data that can be an argument of a command as it is. */
@@ -48,6 +49,10 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
   const isInline = isPublic && SHORT_TEXT.test(text);
   const command = cmd`zkd znode set ${path} ${isInline ? [text] : ['--file', 'FILE']} --version ${stat.version}`;
   const count = data.equals(current) ? 0 : 1;
+  const applications = new ApplicationCheck(session);
+  applications.write(path, current, data);
+  const undo = new ApplicationUndo(session);
+  if (count > 0) undo.add({ path, kinds: ['data'], current, next: data });
   return {
     summary: count > 0 ? 'Restore the data of this znode' : 'The znode already has this data',
     count,
@@ -57,9 +62,8 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
     command,
     commandNotes: isInline ? [] : [FILE_NOTE],
     async findRisks() {
-      const applications = new ApplicationCheck(session);
-      applications.write(path, current, data);
       return [
+        ...(await undo.findLosses()),
         ...(await applications.findRisks('application-setback')),
         ...(await findValueRisks(path, value, context)),
       ];
@@ -67,6 +71,8 @@ async function planData(path: string, value: PastValue, data: Buffer, context: P
     async apply() {
       await checkSameNode(session, path, stat.czxid);
       await session.set(path, data, { version: stat.version });
+      const setbacks = await applications.findRisks('application-setback');
+      warnOfFollowUps(await undo.listFollowUps(setbacks), context);
       return 'Restored the data';
     },
   };

@@ -1,6 +1,8 @@
 /** Rehearses and applies the plan of a copy or a restore. */
 import { counterWarnings } from '../../cli/render/counters.js';
-import { rehearse, type CounterReport, type RevertPlan } from '../../znodes/index.js';
+import { versionWarnings } from '../../cli/render/versions.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import { rehearse, type CounterReport, type RevertPlan, type VersionReport } from '../../znodes/index.js';
 import type { PlanContext } from './plan.js';
 import { warnOfRisks } from './risks.js';
 
@@ -16,6 +18,11 @@ export async function rehearsePlan(
   return counters;
 }
 
+/** Adds the steps that make applications notice an undo to its outcome. */
+export function warnOfFollowUps(followUps: readonly Suggestion[], { ui, warn }: PlanContext): void {
+  if (followUps.length > 0) warn(ui.renderSuggestions(followUps).join('\n'));
+}
+
 /** Writes the znodes that are still as they were planned, and returns their number. */
 export async function writePlan(
   plan: RevertPlan,
@@ -27,7 +34,10 @@ export async function writePlan(
     written += 1;
     onProgress(written);
   };
-  const result = await plan.write({ counters, signal, onNode });
+  const onVersions = (report: VersionReport): void => {
+    for (const warning of versionWarnings(report)) warn(warning);
+  };
+  const result = await plan.write({ counters, signal, onNode, onVersions });
   for (const warning of counterWarnings(result.counters)) warn(warning);
   return result.created + result.changed + result.parents.length;
 }

@@ -16,6 +16,8 @@ export interface PastTree<Node extends PastRecord = PastRecord> {
   readonly readRecords: () => AsyncGenerator<Node, void, undefined>;
   /** The ancestors of the tree's root. The keys are their full paths, including any chroot. */
   readonly parents: ReadonlyMap<string, TreeRecord>;
+  /** The full paths of the requests to delete that existed during a deletion, also outside of the tree. */
+  readonly deleteRequests?: ReadonlySet<string>;
 }
 
 export interface ComparedNode {

@@ -78,8 +78,8 @@ interface CounterOptions {
 
 /** Maximum number of listed parents for each outcome. */
 const MAX_LISTED_PARENTS = 1000;
-/** Maximum number of children that one transaction creates and deletes. */
-const MAX_PAIRS_PER_TRANSACTION = 1000;
+/** How often one transaction may repeat the steps that raise a counter or a version. */
+const MAX_REPEATS_PER_TRANSACTION = 1000;
 /** A request size that every server accepts. */
 const SMALL_REQUEST_BYTES = 1024;
 /** The ACL of the temporary child. It is unreadable, so that servers from 3.9.2 on hide it from recursive watches. */
@@ -164,7 +164,7 @@ export class Counters {
     const child = joinPath(path, COUNTER_CHILD_NAME);
     const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE_ACL };
     const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
-    const maxPairs = await this.#pairsPerTransaction(pair, expected - found);
+    const maxPairs = await countPerTransaction(this.#session, pair, expected - found);
     let isUndisturbed = true;
     let lostReplies = 0;
     for (let current = found; current < expected;) {
@@ -191,13 +191,17 @@ export class Counters {
     };
     return steps.length <= 2 * MAX_BATCH_NODES ? send() : this.#largeTransactions.run(send);
   }
+}
 
-  /** Returns how many pairs of a create and a delete fit into a request that the servers accept. */
-  async #pairsPerTransaction(pair: readonly TransactionStep[], missing: number): Promise<number> {
-    const pairBytes = pair.reduce((sum, step) => sum + stepSize(step, this.#session.chroot ?? ''), 0);
-    if (missing * pairBytes <= SMALL_REQUEST_BYTES) return missing;
-    let bytes = MAX_BATCH_BYTES;
-    while (bytes > SMALL_REQUEST_BYTES && !(await this.#session.acceptsRequestSize(bytes))) bytes /= 2;
-    return Math.max(1, Math.min(MAX_PAIRS_PER_TRANSACTION, Math.floor(bytes / pairBytes)));
-  }
+/** Returns how often these steps fit into a request that the servers accept. `needed` is how often they are sent. */
+export async function countPerTransaction(
+  session: ZooKeeperSession,
+  steps: readonly TransactionStep[],
+  needed: number,
+): Promise<number> {
+  const stepBytes = steps.reduce((sum, step) => sum + stepSize(step, session.chroot ?? ''), 0);
+  if (needed * stepBytes <= SMALL_REQUEST_BYTES) return needed;
+  let bytes = MAX_BATCH_BYTES;
+  while (bytes > SMALL_REQUEST_BYTES && !(await session.acceptsRequestSize(bytes))) bytes /= 2;
+  return Math.max(1, Math.min(MAX_REPEATS_PER_TRANSACTION, Math.floor(bytes / stepBytes)));
 }

@@ -1,12 +1,17 @@
 /** Plans how to return a tree to an earlier state, and applies exactly that plan. A large plan is stored on disk. */
+import { isDeleteRequest, type WriteKind } from '../../applications/index.js';
+import { hasCode } from '../../errors.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
 import { ApplicationCheck } from '../tree/application-check.js';
 import type { CheckedPlan, Risk } from '../tree/risk.js';
 import { absolutePath } from '../tree/tree-path.js';
+import { ApplicationUndo } from './application-undo.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
-import { compareWithPast, asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
+import { compareWithPast, asPersistent, type ComparedNode, type PastTree } from './compare-past.js';
+import { DEFAULT_COUNTER_LIMIT } from './counters.js';
 import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
 import { resumeImporterIdentity } from './importer-key.js';
@@ -14,6 +19,8 @@ import { pairByPath } from './pair-by-path.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import type { TreeRecord } from './record-format.js';
 import { findRestoreRisks } from './restore-risks.js';
+import { VersionPlan, type ResetVersions } from './version-plan.js';
+import { previewVersions, raiseVersions, type VersionReport } from './versions.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
@@ -26,16 +33,16 @@ export interface RevertPlan extends CheckedPlan {
   readonly changeCount: number;
   /** The number of znodes that differ only by a lower sequence counter. */
   readonly lowCounterCount: number;
+  /** The number of znodes that differ only by a lower version, into which an application reads a meaning. */
+  readonly lowVersionCount: number;
   readonly resetVersions: Readonly<ResetVersions>;
+  /** Returns what the write will do to those versions, and to the versions of such znodes that it writes. */
+  readonly previewVersions: (counterLimit?: number) => VersionReport;
+  /** Returns the lines that say how to make applications notice the restore. */
+  readonly listFollowUps: () => Promise<Suggestion[]>;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
   readonly write: (options: RevertOptions) => Promise<WriteTreeResult>;
-}
-
-/** The written znodes that end up with a lower version than they had. */
-interface ResetVersions {
-  count: number;
-  highest?: { readonly path: string; readonly version: number };
 }
 
 export interface PlanOptions {
@@ -57,6 +64,8 @@ interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
    * since the plan was made. It receives the first few paths of those znodes, and their total number.
    */
   readonly onDrift?: (paths: readonly string[], count: number) => void;
+  /** Called after the versions were raised, even if some znodes have failed. A dry run does not call it. */
+  readonly onVersions?: (report: VersionReport) => void;
 }
 
 const MAX_DRIFT_PATHS = 100;
@@ -90,14 +99,22 @@ export async function planWrites(
   await resumeImporterIdentity(session);
   const plan = new PlanBuilder(scratch, prune);
   const applications = new ApplicationCheck(session);
+  const undo = new ApplicationUndo(session, past.deleteRequests);
+  const versions = new VersionPlan(undo);
+  const requests: string[] = [];
   let nodes = 0;
   for await (const node of compare()) {
     plan.add(node);
+    versions.add(node);
+    noteUndo(undo, node, prune);
+    // An undelete has its own warning, with the commands that leave the request out.
+    if (mode === 'overwrite' && isRestoredRequest(session, node)) requests.push(node.path);
     // Deleted znodes come back as their application last saw them.
     if (mode === 'overwrite') noteChange(applications, node, prune);
     nodes += 1;
     onProgress?.(nodes);
   }
+  await versions.finish();
   const pastParent = (path: string): TreeRecord | undefined =>
     past.parents.get(absolutePath(session.chroot ?? '/', path));
   const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
@@ -106,10 +123,11 @@ export async function planWrites(
   const { different, records, extras } = plan;
   const readChanges = (): AsyncGenerator<Difference, void, undefined> => plan.readChanges();
   const findRisks = async (): Promise<Risk[]> => {
-    const dangers = await applications.findRisks('application-setback');
+    const dangers = [...(await undo.findLosses()), ...(await applications.findRisks('application-setback'))];
+    if (requests.length > 0) dangers.push({ kind: 'delete-requests', paths: requests });
     if (plan.writeCount === 0) return dangers;
     const risks = [...dangers, ...(await findRestoreRisks(session, { root, past, parents, readChanges }))];
-    const { count, highest } = plan.resetVersions;
+    const { count, highest } = versions.reset;
     return highest ? [...risks, { kind: 'reset-versions', count, ...highest }] : risks;
   };
   return {
@@ -119,19 +137,53 @@ export async function planWrites(
     changes: { [Symbol.asyncIterator]: readChanges },
     changeCount: plan.writeCount + extras.removableCount,
     lowCounterCount: plan.lowCounterCount,
-    resetVersions: plan.resetVersions,
+    lowVersionCount: versions.onlyLow.size,
+    resetVersions: versions.reset,
+    previewVersions: (limit = DEFAULT_COUNTER_LIMIT) => previewVersions(session, versions.low, limit),
+    listFollowUps: async () => undo.listFollowUps(await applications.findRisks('application-setback')),
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift && (await plan.findDrift(compare()));
       if (drift && drift.count > 0) onDrift(drift.paths, drift.count);
       const unchanged = plan.unchangedCount - (drift?.pastCount ?? 0);
-      return writeTree(session, root, records[Symbol.asyncIterator](), {
-        ...options,
-        mode,
-        plan: { parents, parentCounter, unchanged, extras, checksRevisions: !ignoresRevisions },
-      });
+      const writePlan = { parents, parentCounter, unchanged, extras, checksRevisions: !ignoresRevisions };
+      const write = (hooks: Pick<WriteTreeOptions, 'onNode'>): Promise<WriteTreeResult> =>
+        writeTree(session, root, records[Symbol.asyncIterator](), { ...options, ...hooks, mode, plan: writePlan });
+      return options.dryRun || versions.low.length === 0 ? write({}) : withVersions(session, versions, write, options);
     },
   };
+}
+
+/** Writes the znodes, and then raises the versions of those that were not left to another client. */
+async function withVersions(
+  session: ZooKeeperSession,
+  { low, onlyLow }: VersionPlan,
+  write: (hooks: Pick<WriteTreeOptions, 'onNode'>) => Promise<WriteTreeResult>,
+  { counterLimit: limit = DEFAULT_COUNTER_LIMIT, signal, onNode, onVersions }: RevertOptions,
+): Promise<WriteTreeResult> {
+  const unwritten = new Set(low.map(({ path }) => path).filter((path) => !onlyLow.has(path)));
+  const writing = write({
+    onNode(path, action) {
+      if (action !== 'kept') unwritten.delete(path);
+      onNode?.(path, action);
+    },
+  });
+  const [outcome] = await Promise.allSettled([writing]);
+  if (outcome.status === 'rejected' && !hasCode(outcome.reason, 'partial')) throw outcome.reason;
+  const written = low.filter(({ path }) => !unwritten.has(path));
+  const report = await raiseVersions(session, written, { limit, signal });
+  onVersions?.(report);
+  return writing;
+}
+
+const isRestoredRequest = ({ chroot }: ZooKeeperSession, { path, difference }: ComparedNode): boolean =>
+  difference?.kind === 'missing' && isDeleteRequest(absolutePath(chroot ?? '/', path));
+
+function noteUndo(undo: ApplicationUndo, { path, past, current, difference }: ComparedNode, prune: boolean): void {
+  if (!difference || (difference.kind === 'extra' && !prune)) return;
+  const changed = difference.fields.filter((field) => field !== 'kind');
+  const kinds: Record<Difference['kind'], WriteKind[]> = { missing: ['created'], extra: ['removed'], changed };
+  undo.add({ path, kinds: kinds[difference.kind], current: current?.data ?? null, next: past?.data ?? null });
 }
 
 function noteChange(check: ApplicationCheck, { path, past, current, difference }: ComparedNode, prune: boolean): void {
@@ -165,7 +217,6 @@ class PlanBuilder {
   /** The znodes to write. It also has the past tree's ephemeral znodes, which are counted but not written. */
   readonly records: Spool<PlannedRecord>;
   readonly extras: Extras;
-  readonly resetVersions: ResetVersions = { count: 0 };
   writeCount = 0;
   unchangedCount = 0;
   lowCounterCount = 0;
@@ -188,7 +239,6 @@ class PlanBuilder {
     } else if (past && difference) {
       this.records.add({ planned: revision, ...(revision ? asPersistent(past) : past) });
       this.writeCount += 1;
-      this.#checkVersion(path, past, revision ? revision.version + 1 : 0);
     } else if (past) {
       this.unchangedCount += 1;
       if (current && hasLowerCounter(current, past)) {
@@ -198,13 +248,6 @@ class PlanBuilder {
     }
     const isRestored = past !== undefined && !isLeftOut;
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
-  }
-
-  #checkVersion(path: string, { version = 0 }: PastRecord, newVersion: number): void {
-    if (version <= newVersion) return;
-    const reset = this.resetVersions;
-    reset.count += 1;
-    if (version > (reset.highest?.version ?? 0)) reset.highest = { path, version };
   }
 
   async *readChanges(): AsyncGenerator<Difference, void, undefined> {

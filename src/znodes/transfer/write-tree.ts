@@ -2,6 +2,7 @@
  * Writes a whole tree from records with 64 concurrent requests, for `import`, `cp` and `restore`. Missing nodes are
  * created many at a time in a transaction, and individually if that fails.
  */
+import { isAtomicTree } from '../../applications/index.js';
 import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import {
@@ -88,6 +89,8 @@ class TreeWriter {
   /** Nodes for the next transaction. */
   #batch: PendingNode[] = [];
   #batchBytes = 0;
+  /** The root of the last tree that should be created in one transaction. */
+  #atomicRoot: string | undefined;
   /** Resolves when the parents of the target exist. */
   #parentsReady: Promise<void> | undefined;
   #hasParentFailed = false;
@@ -227,6 +230,7 @@ class TreeWriter {
       return;
     }
     if (this.#options.plan) await this.#awaitProtection(path, record);
+    const isAtomic = await this.#trackAtomicTree(path);
     const pending = this.#enter(path, record);
     if (!pending.step) {
       await this.#flush();
@@ -237,7 +241,17 @@ class TreeWriter {
     }
     this.#batch.push(pending);
     this.#batchBytes += record.data?.length ?? 0;
-    if (this.#batch.length >= MAX_BATCH_NODES || this.#batchBytes >= MAX_BATCH_BYTES) await this.#flush();
+    const hasEnoughNodes = !isAtomic && this.#batch.length >= MAX_BATCH_NODES;
+    if (hasEnoughNodes || this.#batchBytes >= MAX_BATCH_BYTES) await this.#flush();
+  }
+
+  /** Returns whether a planned node is in a tree that an application must not see in part. Each starts a new batch. */
+  async #trackAtomicTree(path: string): Promise<boolean> {
+    if (this.#atomicRoot !== undefined && isWithin(this.#atomicRoot, path)) return true;
+    if (!this.#options.plan || !isAtomicTree(absolutePath(this.#session.chroot ?? '/', path))) return false;
+    await this.#flush();
+    this.#atomicRoot = path;
+    return true;
   }
 
   /** Holds back a node that only an ancestor's ACL protects, until it is known whether that ancestor was written. */

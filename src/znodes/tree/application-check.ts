@@ -1,5 +1,5 @@
 /** Finds out whether a change to znodes endangers the data of an application. */
-import { DangerList, type Danger } from '../../applications/index.js';
+import { DangerList, type Danger, type Installation } from '../../applications/index.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { CONCURRENCY } from './pace.js';
@@ -34,6 +34,16 @@ export class ApplicationCheck {
   async findRisks(kind: 'application-removal' | 'application-setback'): Promise<Risk[]> {
     const dangers = await this.#findDangers();
     return dangers.map((danger) => ({ kind, danger }));
+  }
+
+  /** Returns whether a noted znode or an anchor shows that an installation exists. */
+  async confirm(installation: Installation): Promise<boolean> {
+    for (const anchor of installation.application.anchors) {
+      if (this.#list.hasSeen(installation)) return true;
+      const path = `${installation.root}${anchor}`;
+      if (await this.#mayExist(path)) this.#list.see(path);
+    }
+    return this.#list.hasSeen(installation);
   }
 
   async #findDangers(): Promise<Danger[]> {

@@ -3,6 +3,7 @@
  * check different things. Pure.
  */
 import type { Danger } from '../../applications/index.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 
 /**
@@ -15,6 +16,10 @@ export type Risk =
   | { readonly kind: 'ephemerals' }
   /** An application may lose its own data, because its znodes are removed, or replaced with those of another time. */
   | { readonly kind: 'application-removal' | 'application-setback'; readonly danger: Danger }
+  /** The accident has cost an application data that the undo does not bring back. */
+  | { readonly kind: 'application-loss'; readonly text: Advice }
+  /** These znodes would tell an application to delete something again. */
+  | { readonly kind: 'delete-requests'; readonly paths: readonly string[] }
   | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }

@@ -153,7 +153,7 @@ const LATER_CHANGES: [string, string, string, string | undefined][] = [
 ];
 
 function expectWarning(stderr: string, text: string | undefined): void {
-  if (text === undefined) expect(stderr).not.toMatch(ANY_APPLICATION);
+  if (text === undefined) expect(stderr).not.toMatch(/(Kafka|Solr|ClickHouse)'s metadata/);
   else expect(stderr).toContain(text);
 }
 

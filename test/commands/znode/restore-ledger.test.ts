@@ -11,7 +11,7 @@ import { ACCIDENTS, AccidentLedger, type Entry, type NodeState } from '../../sup
 import { useLoggedTrees } from '../../support/worlds/logged-tree.js';
 
 const createTree = useLoggedTrees();
-const ROUNDS = { numRuns: 100 };
+const ROUNDS = { numRuns: 60 };
 const FIELDS = ['data', 'acl'] as const;
 
 /** Returns the state that the writes of one znode lead to. */

@@ -128,8 +128,20 @@ describe('znode history', () => {
     ['the entries of a queue', (tree) => upload(tree, ['/app/conf/n-0000000003', '/app/conf/n-0000000004'])],
     ['a loop over the same znodes', (tree) => upload(tree, [...FILES, ...FILES])],
     ['one transaction', (tree) => tree.log(admin.multi(...FILES.map((path) => admin.set(path, 'wrong'))))],
-    ['a tree that was deleted since', (tree) => [upload(tree, FILES), tree.remove('/app/conf', other)]],
-    ['a session that takes a lock', (tree) => [upload(tree, FILES, app), tree.log(app.create('/app/lock', '', true))]],
+    [
+      'a tree that was deleted since',
+      (tree) => {
+        upload(tree, FILES);
+        tree.remove('/app/conf', other);
+      },
+    ],
+    [
+      'a session that takes a lock',
+      (tree) => {
+        upload(tree, FILES, app);
+        tree.log(app.create('/app/lock', '', true));
+      },
+    ],
   ])('suggests no run for %s', async (_, write) => {
     const tree = createConfiguration();
     write(tree);

@@ -1,4 +1,4 @@
-/** Finds the latest change of data, that of ACLs, and the latest runs in a tree, for `history` to suggest their undo. Pure. */
+/** Finds the latest changes of data and of ACLs, and the latest runs, for `history` to suggest their undo. Pure. */
 import { commonAncestor, isTemporaryAcl, isWithin } from '../../../znodes/index.js';
 import { parentPath } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
@@ -60,12 +60,11 @@ export class LatestChanges {
   ): void {
     if (transaction.type === OP.close) return this.#close(transaction.session);
     const written = relevant.filter((change) => !this.#isOwnBookkeeping(change));
-    if (written.length === 0) return;
+    if (written.length === 0) return this.#runs.addOtherWrite(transaction.session, changes);
     for (const change of written) if (change.type === 'deleted') this.#forgetChangesOf(change.path);
     const write = toWrite(transaction, written);
-    const hasEphemeral = createsEphemeral(changes);
-    this.#runs.add(write, written, { isRequested, isBookkeeping: hasEphemeral });
-    if (hasEphemeral) return void this.#open.delete(write.session);
+    this.#runs.add(write, changes, written, isRequested);
+    if (createsEphemeral(changes)) return void this.#open.delete(write.session);
     const open = this.#continueOrStart(write, written);
     const { summary } = open;
     for (const change of written) summary.area = commonAncestor(summary.area, areaOf(change));

@@ -2,10 +2,11 @@
  * Finds the latest run in a tree, for `history` to suggest its undo. A run is what one session writes without a pause,
  * as in an upload of files. Pure.
  */
+import { isBookkeeping } from '../../../applications/index.js';
 import { commonAncestor, hasSequenceNumber } from '../../../znodes/index.js';
 import type { LoggedChange } from '../../../zookeeper/files/index.js';
 import type { TransactionStamp } from '../../data/index.js';
-import { isInTime, type Write } from './group-changes.js';
+import { createsEphemeral, isInTime, type Write } from './group-changes.js';
 
 export interface RunSummary {
   readonly session: bigint;
@@ -27,6 +28,8 @@ class Run implements RunSummary {
   isRequested = false;
   /** Whether it is the usual work of an application, which must not go back. */
   isBookkeeping = false;
+  /** Whether its session has done such work outside of the tree since the last write. */
+  precedesBookkeeping = false;
   /** Whether `area` was deleted after the run had written to it. */
   isGone = false;
   #hasSeveralNodes = false;
@@ -71,11 +74,9 @@ class Run implements RunSummary {
   }
 }
 
-interface WriteFacts {
-  /** Whether the history lists the write. */
-  readonly isRequested: boolean;
-  readonly isBookkeeping: boolean;
-}
+/** An application does not change the ACLs of its own znodes, but a recursive change includes them. */
+const hasBookkeeping = (changes: readonly LoggedChange[]): boolean =>
+  changes.some(({ type, path }) => type !== 'acl' && isBookkeeping(path));
 
 export class LatestRuns {
   /** The runs that may continue, by session. The one with the oldest last write is the first. */
@@ -87,16 +88,22 @@ export class LatestRuns {
     return keepLatest([...this.#finished, ...this.#open.values()]).map(toSummary);
   }
 
-  /** `changes` are those that an undo in the tree would revert. */
-  add(write: Write, changes: readonly LoggedChange[], { isRequested, isBookkeeping }: WriteFacts): void {
+  /** `changes` are all those of the transaction, and `written` those that an undo in the tree would revert. */
+  add(write: Write, changes: readonly LoggedChange[], written: readonly LoggedChange[], isRequested: boolean): void {
     this.#finishPausedRuns(write);
-    const run = this.#open.get(write.session) ?? new Run(write, changes[0]?.path ?? '/');
-    for (const change of changes) run.add(change);
+    const run = this.#open.get(write.session) ?? new Run(write, written[0]?.path ?? '/');
+    for (const change of written) run.add(change);
     run.last = write;
     run.isRequested ||= isRequested;
-    run.isBookkeeping ||= isBookkeeping;
+    run.isBookkeeping ||= run.precedesBookkeeping || createsEphemeral(changes) || hasBookkeeping(changes);
     this.#open.delete(write.session);
     this.#open.set(write.session, run);
+  }
+
+  /** Adds a transaction that has written nothing to undo in the tree. */
+  addOtherWrite(session: bigint, changes: readonly LoggedChange[]): void {
+    const run = this.#open.get(session);
+    if (run) run.precedesBookkeeping ||= hasBookkeeping(changes);
   }
 
   /** Nothing is left of a run in a tree that has been deleted since. */

@@ -1,4 +1,5 @@
 /** Follows a tree through the selected deletes, and keeps each deleted znode as it was at its own delete. */
+import { isDeleteRequest } from '../../../applications/index.js';
 import { readDeclaration, type DeclaredOwner } from '../../../servers/sessions/index.js';
 import { isWithin, PathSorter, type Scratch } from '../../../znodes/index.js';
 import { changesOf, type LoggedChange, type Transaction } from '../../../zookeeper/files/index.js';
@@ -21,6 +22,8 @@ export class DeletionReplay implements DataVisitor {
   start: DeletionStart | undefined;
   /** The number of ephemeral znodes that the deletion has removed. */
   ephemeralCount = 0;
+  /** The requests to delete that existed during the deletion, also outside of the tree. */
+  readonly deleteRequests = new Set<string>();
   readonly #ephemerals = new Set<string>();
   readonly #declared = new Map<bigint, DeclaredOwner>();
 
@@ -43,6 +46,7 @@ export class DeletionReplay implements DataVisitor {
     if (change.type === 'created' || change.type === 'deleted') this.#ephemerals.delete(change.path);
     // A znode that someone else deletes meanwhile may be needed as the parent of a restored one.
     if (change.type === 'deleted' && this.start) return;
+    this.#trackRequest(change);
     // The parents of the root keep the ACLs that protected the tree when its deletion started.
     if (this.start && !isWithin(this.root, change.path)) return;
     if (isRelated(this.root, change.path)) this.#add(toNodeChange(change));
@@ -64,6 +68,11 @@ export class DeletionReplay implements DataVisitor {
       else this.visit(change);
       this.#recordRecreation(session, change);
     }
+  }
+
+  #trackRequest({ type, path }: LoggedChange): void {
+    if (type === 'deleted') this.deleteRequests.delete(path);
+    else if (type === 'created' && isDeleteRequest(path)) this.deleteRequests.add(path);
   }
 
   #recordDelete({ zxid, timeMs }: Transaction, { path }: LoggedChange): void {

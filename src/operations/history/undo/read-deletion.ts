@@ -69,13 +69,13 @@ export async function readDeletion(
         ? await selectDeletes(trackedSource, root, zxid)
         : await selectDeletesInRange(trackedSource, root, { zxid, until }, faults);
     if (selected) await followLogs(trackedSource, state, selected, { onLoss, isEndKnown: until !== undefined });
-    const { nodes, start, ephemeralCount } = state.visitor;
+    const { nodes, start, ephemeralCount, deleteRequests } = state.visitor;
     const readNodes = await nodes.finish(signal);
     const deleted = await keepDeleted(readNodes(), root, { scratch, signal, onLoss });
     const others = (selected?.others ?? [])
       .filter(({ area }) => isWithin(root, area))
       .map((other) => ({ ...other, area: relativePath(root, other.area) }));
-    return { ...deleted, zxid: formatHex(state.zxid), start, ephemeralCount, others };
+    return { ...deleted, zxid: formatHex(state.zxid), start, ephemeralCount, deleteRequests, others };
   });
 }
 

@@ -1,0 +1,109 @@
+/** Finds out what an undo means for the applications whose znodes it writes. */
+import {
+  describeLosses,
+  matchVersionedZnode,
+  UndoEffects,
+  type Installation,
+  type InstallationEffects,
+  type Site,
+  type UndoWrite,
+} from '../../applications/index.js';
+import { hasReason } from '../../errors.js';
+import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { ApplicationCheck } from '../tree/application-check.js';
+import type { Risk } from '../tree/risk.js';
+import { absolutePath, isWithin, relativePath } from '../tree/tree-path.js';
+
+/** Takes paths that are relative to the chroot. It sends requests only if one of them looks like an application's. */
+export class ApplicationUndo {
+  readonly #check: ApplicationCheck;
+  readonly #effects: UndoEffects;
+  readonly #chroot: string;
+
+  /** `deleteRequests` has the full paths of the requests that existed during the accident. */
+  constructor(
+    private readonly session: ZooKeeperSession,
+    deleteRequests?: ReadonlySet<string>,
+  ) {
+    this.#check = new ApplicationCheck(session);
+    this.#effects = new UndoEffects(deleteRequests);
+    this.#chroot = session.chroot ?? '/';
+  }
+
+  add(write: UndoWrite): void {
+    this.#check.see(write.path);
+    this.#effects.add({ ...write, path: absolutePath(this.#chroot, write.path) });
+  }
+
+  /** Returns the installation that would read a meaning into the version of a znode. */
+  matchVersioned(path: string): Installation | undefined {
+    return matchVersionedZnode(absolutePath(this.#chroot, path));
+  }
+
+  /** Returns whether an installation exists, or will exist after the undo. */
+  confirm(installation: Installation): Promise<boolean> {
+    return this.#check.confirm(installation);
+  }
+
+  async findLosses(): Promise<Risk[]> {
+    const losses = (await this.#listEffects()).flatMap(describeLosses);
+    return losses.map((text) => ({ kind: 'application-loss', text }));
+  }
+
+  /**
+   * Returns the lines that say how to make the applications notice the undo. They depend on the current znodes.
+   * `risks` are those of the plan.
+   */
+  async listFollowUps(risks: readonly Risk[]): Promise<Suggestion[]> {
+    const endangered = risks.flatMap((risk) => (risk.kind === 'application-setback' ? risk.danger.application : []));
+    const lines: Suggestion[] = [];
+    for (const effects of await this.#listEffects()) {
+      const steps = await this.#listSteps(effects);
+      if (steps.length === 0) continue;
+      const { application } = effects;
+      // These steps would make the application act on metadata that is older than its disks.
+      if (endangered.includes(application))
+        steps.unshift(`These steps can make it delete data, so first read "Restore ZooKeeper" in ${application.page}.`);
+      lines.push(`To make ${application.name} notice the undo:`, ...steps.map((step) => advice`  ${step}`));
+    }
+    return lines;
+  }
+
+  async #listEffects(): Promise<InstallationEffects[]> {
+    const confirmed: InstallationEffects[] = [];
+    for (const effects of this.#effects.all) if (await this.confirm(effects)) confirmed.push(effects);
+    return confirmed;
+  }
+
+  async #listSteps({ application, root, followUps }: InstallationEffects): Promise<Suggestion[]> {
+    if (followUps.size === 0) return [];
+    if (!isWithin(this.#chroot, root || '/'))
+      return [`The steps need znodes outside of the chroot ${this.#chroot}. They are in docs/undo.md.`];
+    const site = this.#openSite(relativePath(this.#chroot, root || '/'));
+    const steps: Suggestion[] = [];
+    for (const followUp of application.undo.followUps) {
+      const names = followUps.get(followUp);
+      if (names) steps.push(...(await followUp.list([...names], site)));
+    }
+    return steps;
+  }
+
+  #openSite(root: string): Site {
+    const { session } = this;
+    return {
+      root: root === '/' ? '' : root,
+      read: async (path) => (await unlessUnavailable(session.get(absolutePath(root, path))))?.data ?? null,
+      list: async (path) => (await unlessUnavailable(session.children(absolutePath(root, path))))?.children ?? [],
+    };
+  }
+}
+
+async function unlessUnavailable<Result>(request: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (hasReason(error, 'no-node', 'no-auth')) return undefined;
+    throw error;
+  }
+}

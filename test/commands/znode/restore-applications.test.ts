@@ -1,0 +1,202 @@
+/** What an undo does and says for Kafka and Solr. On real ones: test/soak/kafka-undo.test.ts and solr-undo.test.ts. */
+import { describe, expect, it } from 'vitest';
+import { formatHex, parseAcl } from '../../../src/zookeeper/index.js';
+import {
+  below,
+  KAFKA_ZNODES,
+  partitionState,
+  SOLR_ZNODES,
+  topicSettings,
+  type Znodes,
+} from '../../support/application-znodes.js';
+import { admin, app, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
+
+const createTree = useLoggedTrees();
+const TOPIC = '/kafka/brokers/topics/orders';
+const STATE = `${TOPIC}/partitions/0/state`;
+const SETTINGS = '/kafka/config/topics/orders';
+const ELECTION = 'zkd znode rm /kafka/controller';
+
+function createTreeWith(znodes: Znodes): LoggedTree {
+  const tree = createTree();
+  for (const [path, data] of Object.entries(znodes)) tree.put(path, data);
+  tree.timeMs += 60_000;
+  return tree;
+}
+
+/** Creates a Kafka whose partition has this epoch. */
+function createKafka(epoch = 7, znodes: Znodes = { ...KAFKA_ZNODES, '/controller': '{"brokerid":1}' }): LoggedTree {
+  const tree = createTreeWith(below('/kafka', znodes));
+  tree.log(app.set(STATE, partitionState(4), epoch));
+  return tree;
+}
+
+const versionOf = (tree: LoggedTree, path = STATE) => tree.znodes.tree.stat(path)?.version;
+
+/** Writes the znodes in one session, and undoes that. */
+function writeAndUndo(tree: LoggedTree, znodes: Znodes, flags = '--yes') {
+  const first = formatHex(tree.zxid);
+  for (const [path, data] of Object.entries(znodes)) tree.put(path, data, admin);
+  return tree.restore(`/ --changed --before ${first} --until ${tree.lastZxid} ${flags}`);
+}
+
+describe("the undo of a deleted topic of Kafka's", () => {
+  it('raises the version of its state, names the cost, and ends with an election', async () => {
+    const tree = createKafka(2500);
+    const { exitCode, stderr } = await tree.undo(tree.remove(TOPIC), TOPIC);
+    expect([exitCode, versionOf(tree), tree.znodes.text(STATE)]).toEqual([0, 2500, partitionState(4)]);
+    expect(stderr).toMatch(/Will raise the version of 1 znode.* from 0 to 2500\. In total, that writes about 0\.3 MB/);
+    expect(stderr).not.toMatch(/resets the version|No undo brings/);
+    expect(stderr.trimEnd().split('\n').at(-1)).toContain(ELECTION);
+  });
+
+  it('changes no version in a dry run', async () => {
+    const tree = createKafka();
+    const { stdout } = await tree.restore(`/kafka --deleted --before ${tree.remove(TOPIC)} --dry-run --json`);
+    expect(JSON.parse(stdout)).toMatchObject({
+      resetVersions: 0,
+      versions: { raised: 1, nodes: [{ path: STATE, found: 0, expected: 7 }] },
+      followUps: expect.arrayContaining([expect.stringContaining(ELECTION)]) as string[],
+    });
+    expect(tree.has(TOPIC)).toBe(false);
+  });
+
+  it('exits with 9 above the limit, and suggests a command that finishes the job', async () => {
+    const tree = createKafka();
+    const zxid = tree.remove(TOPIC);
+    const { exitCode, stderr } = await tree.restore(`/kafka --deleted --before ${zxid} --yes --counter-limit 6`);
+    expect([exitCode, versionOf(tree)]).toEqual([9, 0]);
+    expect(await tree.follow(stderr)).toBe(1);
+    expect(versionOf(tree)).toBe(7);
+    expect((await tree.undo(zxid, '/kafka')).stdout).toContain('nothing to do');
+  });
+
+  it('exits with 9 if the state may not be written', async () => {
+    const tree = createKafka();
+    await tree.setAcl(STATE, parseAcl('world:anyone:r'), app);
+    const { exitCode, stderr } = await tree.undo(tree.remove(TOPIC), TOPIC);
+    expect([exitCode, versionOf(tree)]).toEqual([9, 0]);
+    expect(stderr).toContain('stays too low for the application');
+  });
+
+  it('leaves the state of a new topic with the same name alone', async () => {
+    const tree = createKafka();
+    const zxid = tree.remove(TOPIC);
+    tree.put(STATE, partitionState(0));
+    await tree.undo(zxid, TOPIC);
+    expect(versionOf(tree)).toBe(0);
+  });
+
+  it('is like any other undo if only the paths resemble those of Kafka', async () => {
+    const tree = createKafka(7, { '/brokers/topics/orders/partitions/0/state': '', '/controller': '{}' });
+    const { stderr } = await tree.undo(tree.remove(TOPIC), TOPIC);
+    expect(versionOf(tree)).toBe(0);
+    expect(stderr).toContain('resets the version of 1 znode');
+    expect(stderr).not.toContain('Kafka');
+  });
+
+  it('creates all its partitions in one transaction', async () => {
+    const tree = createKafka();
+    const states = Array.from({ length: 30 }, (_, index) => `${TOPIC}/partitions/${index}/state`);
+    for (const path of states) tree.put(path, partitionState(0));
+    await tree.undo(tree.remove(TOPIC), '/kafka');
+    expect(new Set([TOPIC, ...states].map((path) => tree.znodes.tree.stat(path)?.czxid)).size).toBe(1);
+  });
+
+  it('prints the steps even with --quiet, and with the paths of a chroot', async () => {
+    const tree = createKafka();
+    const zxid = tree.remove(TOPIC);
+    const { stderr } = await tree.restore(
+      `/brokers --deleted --before ${zxid} --yes --quiet --connect ${CONNECT}/kafka`,
+    );
+    expect(stderr).toContain(`zkd znode rm /controller --connect ${CONNECT}/kafka\n`);
+  });
+
+  it.each([
+    ['during a migration to KRaft', { '/controller': '{"brokerid":3000,"kraftControllerEpoch":2}' }],
+    ['while no broker runs', {}],
+  ])('suggests no election %s', async (_, controller) => {
+    const tree = createKafka(7, { ...KAFKA_ZNODES, ...controller });
+    expect((await tree.undo(tree.remove(TOPIC), TOPIC)).stderr).not.toContain('znode rm');
+  });
+
+  it('says first that the messages are gone if Kafka has deleted it on request', async () => {
+    const tree = createKafka();
+    tree.put('/kafka/admin/delete_topics/orders', '', admin);
+    const zxid = tree.remove(TOPIC, app);
+    tree.remove('/kafka/admin/delete_topics/orders', app);
+    const { stderr } = await tree.undo(zxid, TOPIC);
+    expect(stderr).toMatch(
+      /Warning: Kafka has deleted the messages of topic "orders" in \/kafka .*\nSession 0xa deleted/,
+    );
+    const range = `--before ${zxid} --until ${tree.lastZxid}`;
+    expect((await tree.restore(`/kafka --changed ${range} --dry-run`)).stderr).toContain(
+      'brings back a request to delete',
+    );
+  });
+});
+
+describe("the undo of a topic's settings", () => {
+  it.each([
+    ['1000', true],
+    ['-1', false],
+  ])(
+    'ends with a notification, and says whether messages are gone after the retention %s',
+    async (retention, isGone) => {
+      const { stderr } = await writeAndUndo(createKafka(), {
+        [SETTINGS]: topicSettings({ 'retention.ms': retention }),
+      });
+      expect(stderr).toContain(
+        `zkd znode create /kafka/config/changes/config_change_ '{"version":2,"entity_path":"topics/orders"}' --sequential`,
+      );
+      expect([stderr.includes('are gone'), stderr.includes(ELECTION)]).toEqual([isGone, false]);
+      expect(stderr.includes('These steps can make it delete data')).toBe(!isGone);
+    },
+  );
+});
+
+describe('an undo for Solr', () => {
+  const stateOf = (name: string, configName: string): string => {
+    const replicas = {
+      core_node2: { node_name: 'down_solr', base_url: 'http://down:8983/solr' },
+      core_node4: { node_name: 'up_solr', base_url: 'http://up:8983/solr' },
+    };
+    return JSON.stringify({ [name]: { configName, shards: { shard1: { replicas } } } });
+  };
+  const createSolr = () =>
+    createTreeWith({
+      ...SOLR_ZNODES,
+      '/live_nodes/up_solr': '',
+      '/configs/shop/schema.xml': 'good',
+      '/collections/shop/state.json': stateOf('shop', 'shop'),
+      '/collections/blog/state.json': stateOf('blog', 'blog'),
+      '/collections/packed/state.json': 'compressed',
+    });
+
+  it('ends with a reload of each collection that may use the configset, on a running node', async () => {
+    const { stderr } = await writeAndUndo(createSolr(), { '/configs/shop/schema.xml': 'bad' });
+    expect(stderr.match(/curl .*/g)?.sort()).toEqual([
+      "curl 'SOLR_URL/admin/collections?action=RELOAD&name=packed'",
+      "curl 'http://up:8983/solr/admin/collections?action=RELOAD&name=shop'",
+    ]);
+  });
+
+  it('says that the documents of a deleted collection are gone', async () => {
+    const tree = createSolr();
+    const { stderr } = await tree.undo(tree.remove('/collections/shop'), '/collections');
+    expect(stderr).toContain('has deleted the documents of collection "shop"');
+  });
+});
+
+describe('znode history suggests no run for the bookkeeping', () => {
+  it.each([
+    ["of Solr's overseer", '/', ['/collections/shop/state.json', '/collections/shop/terms/shard1']],
+    ["of Kafka's controller", '/kafka', [STATE, `${TOPIC}/partitions/1/state`]],
+    ['outside of the tree', '/kafka/config', [`${SETTINGS}-2`, `${TOPIC}-2`, `${SETTINGS}-3`, `${TOPIC}-3`]],
+  ])('%s', async (_, root, paths) => {
+    const tree = createTreeWith({ ...SOLR_ZNODES, ...below('/kafka', KAFKA_ZNODES) });
+    for (const path of paths) tree.put(path, 'new', app);
+    expect(await tree.readAdvice(root)).not.toContain('--until');
+  });
+});
