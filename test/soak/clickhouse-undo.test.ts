@@ -126,7 +126,9 @@ it('a deleteall is undone exactly, and the replicas continue', async () => {
   await deleteCompletely('deleted', await runTable('deleted'));
   const deletes = await listDeletesOfZkCli('/clickhouse/deleted');
   const undo = await expectExactPlan('/clickhouse/deleted', deletes);
-  expect(await runZkd(...undo)).toMatchObject({ exitCode: 0 });
+  const { exitCode, stderr } = await runZkd(...undo);
+  expect(exitCode, stderr).toBe(0);
+  expect(stderr).toContain('Run SYSTEM RESTART REPLICA on every replica of the table in /clickhouse/deleted.');
   await expectRestored(deletes);
   await expectReplication('deleted');
   // The replicas clean up restored znodes, which a second run must not bring back.

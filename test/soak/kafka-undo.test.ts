@@ -1,0 +1,167 @@
+/**
+ * Undoes accidents in the tree of a real Kafka, and runs the commands that the undo prints. On fakes:
+ * test/commands/znode/restore-applications.test.ts.
+ */
+// @module-tag kafka
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeAll, expect, it } from 'vitest';
+import { KAFKA_POLL, type KafkaClient } from '../support/clients/kafka-client.js';
+import { startKafka, type Kafka } from '../support/clients/kafka.js';
+import { IMAGE, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../support/scenario.js';
+import { useExampleRunner } from '../support/scenarios/help-examples.js';
+import { ACL_CHANGE, DATA_CHANGE, DELETION, listRestores, UndoOperator } from '../support/scenarios/undo-operator.js';
+
+const ensembles = useEnsembles();
+let cluster: Cluster;
+const operator = new UndoOperator(useExampleRunner(() => ({ ZKD_CLUSTER: cluster.name })));
+
+beforeAll(async () => {
+  const settings = ['--size', '1', '--image', IMAGE, '--client-port', 'auto', '--set', 'preAllocSize=1024'];
+  ({ cluster } = await up(ensembles.name(), ...settings, ...WITHOUT_SYNC));
+});
+
+/** Starts brokers with the topic `orders`, which has messages in partitions on all of them. */
+async function startWithTopic(root: string, size: number, partitions = 2): Promise<Kafka> {
+  const kafka = await startKafka(size, `${cluster.connect}${root}`);
+  const ids = kafka.brokers.map(({ id }) => id);
+  const assignment = Array.from({ length: partitions }, (_, index) => (index % 2 === 0 ? ids : ids.toReversed()));
+  await kafka.client.create('orders', assignment);
+  await kafka.client.waitUntilInSync();
+  await kafka.client.send();
+  return kafka;
+}
+
+async function restartOneByOne({ brokers }: Kafka): Promise<void> {
+  for (const broker of brokers) {
+    await broker.stop();
+    await broker.start();
+  }
+}
+
+/** Checks that Kafka accepts messages and topics, and has all messages of the ledger, also after a restart. */
+async function expectWorking(kafka: Kafka): Promise<void> {
+  const { client } = kafka;
+  await client.waitUntilInSync();
+  await client.create('later', [[1]]);
+  await client.waitUntilInSync();
+  await client.send();
+  for (const topic of client.ledger.keys()) expect(await client.findMissing(topic)).toEqual([]);
+  await kafka.expectLedgerAfterRestart();
+  await client.send();
+}
+
+/** Waits until Kafka has deleted all messages of a topic, which the ledger then no longer expects. */
+async function waitUntilExpired(client: KafkaClient, topic: string): Promise<void> {
+  await expect.poll(() => client.findMissing(topic), KAFKA_POLL).toEqual(client.ledger.get(topic));
+  client.ledger.set(topic, []);
+}
+
+it('a large topic that was deleted under running brokers works after the undo', async () => {
+  const kafka = await startWithTopic('/running', 2, 40);
+  // Each restart raises the epochs of the partitions.
+  for (const broker of kafka.brokers) {
+    await broker.stop();
+    await broker.start();
+    await kafka.client.waitUntilInSync();
+  }
+  expect(await operator.readHistory('/running')).not.toMatch(/--until|controller_epoch --changed/);
+  await operator.run('zkd znode rm /running/brokers/topics/orders --recursive --yes');
+  await kafka.client.send();
+
+  const output = await operator.undo('/running/brokers', DELETION);
+  expect(output).toContain('Will raise the version of 40 znodes');
+  expect(output).not.toContain('No undo brings them back');
+  expect(await operator.followUp(output)).toBe(1);
+  await expectWorking(kafka);
+});
+
+it('a deleted topic works after the undo if the brokers have restarted meanwhile', async () => {
+  const kafka = await startWithTopic('/restarted', 2);
+  await kafka.expectLedgerAfterRestart();
+  await operator.run('zkd znode rm /restarted/brokers/topics/orders --recursive --yes');
+  await kafka.stop();
+  await kafka.start();
+
+  const target = `--connect ${cluster.connect}/restarted`;
+  const plan = await operator.run(`zkd znode restore /brokers --deleted --dry-run ${target}`);
+  const output = await operator.run(`${listRestores(plan)[0]} --yes`);
+  expect(await operator.followUp(output)).toBe(1);
+  await expectWorking(kafka);
+});
+
+it('a topic that Kafka has deleted comes back empty, as the plan says, and accepts messages', async () => {
+  const kafka = await startWithTopic('/requested', 2);
+  const { client } = kafka;
+  const retention = await client.readSetting('orders', 'retention.ms');
+  await client.delete('orders');
+  await expect
+    .poll(() => operator.run('zkd znode ls /requested/admin/delete_topics'), KAFKA_POLL)
+    .not.toMatch('orders');
+
+  const plan = await operator.undo('/requested', DELETION, '--dry-run');
+  const withoutRequest = listRestores(plan);
+  expect(withoutRequest, plan).toHaveLength(2);
+  const outputs: string[] = [];
+  for (const line of withoutRequest) outputs.push(await operator.run(`${line.replace(' --dry-run', '')} --yes`));
+  expect(outputs.join()).toContain('Kafka has deleted the messages of topic "orders" in /requested from its disks');
+  for (const output of outputs) expect(await operator.followUp(output)).toBe(1);
+  client.ledger.set('orders', []);
+  await expectWorking(kafka);
+  expect(await client.readSetting('orders', 'retention.ms')).toBe(retention);
+});
+
+it('after the undo of a wrong retention, brokers keep new messages', async () => {
+  const kafka = await startWithTopic('/retention', 1);
+  const { client } = kafka;
+  await client.create('control', [[1]], 1000);
+  await client.configure('orders', 'retention.ms', 1000);
+  await waitUntilExpired(client, 'orders');
+
+  const output = await operator.undo('/retention/config/topics/orders', DATA_CHANGE);
+  expect(output).toMatch(/If Kafka has deleted messages of topic "orders" .* they are gone/);
+  expect(await operator.followUp(output)).toBe(1);
+  const readLog = () => readFile(join(kafka.broker(1).folder, 'server.log'), 'utf8');
+  const lastOverride = async () => (await readLog()).match(/override for entityPath: topics\/orders.*/g)?.at(-1);
+  await expect.poll(lastOverride, KAFKA_POLL).not.toMatch(/=1000\b|-> 1000\b/);
+  await client.send('orders');
+  // Once these messages are gone twice, the broker has checked the retention of all topics.
+  for (let round = 0; round < 2; round += 1) {
+    await client.send('control');
+    await waitUntilExpired(client, 'control');
+  }
+  client.ledger.delete('control');
+  await expectWorking(kafka);
+
+  for (const entity of ['brokers/1', 'clients/app', 'users/ann', 'users/ann/clients/app', 'ips/10.0.0.1']) {
+    const path = `/retention/config/${entity}`;
+    await operator.run(`zkd znode create ${path} '{"version":1,"config":{}}' --parents`);
+    await operator.run(`zkd znode set ${path} wrong`);
+    expect(await operator.followUp(await operator.undo(path, DATA_CHANGE))).toBe(1);
+    await expect.poll(readLog, KAFKA_POLL).toContain(`override for entityPath: ${entity} `);
+  }
+});
+
+it('Kafka works after the undo of a recursive change of ACLs', async () => {
+  const kafka = await startWithTopic('/locked', 2);
+  await operator.run('ZKD_AUTH=digest:ops:example zkd znode acl set /locked auth::cdrwa --recursive --yes');
+  await expect(kafka.client.create('rejected', [[1]])).rejects.toThrow();
+
+  const output = await operator.undo('/locked', ACL_CHANGE);
+  expect(output).toMatch(/^~ \/locked\/brokers\/ids\/1 +acl/im);
+  expect(await operator.followUp(output)).toBe(1);
+  expect(output).toContain('Restart the brokers one at a time');
+  await restartOneByOne(kafka);
+  await expectWorking(kafka);
+});
+
+it('Kafka works after the undo of a deletion that has included the registrations of the brokers', async () => {
+  const kafka = await startWithTopic('/all', 2);
+  await operator.run('zkd znode rm /all/brokers --recursive --yes');
+
+  const output = await operator.undo('/all/brokers', DELETION);
+  await operator.followUp(output);
+  expect(output).toContain('Restart the brokers one at a time');
+  await restartOneByOne(kafka);
+  await expectWorking(kafka);
+});
