@@ -14,8 +14,6 @@ export interface Application<Recipe extends string = string> {
   /** Matches an ephemeral znode that each running process has. */
   readonly liveProcess: RegExp;
   readonly vitalZnodes: readonly VitalZnode[];
-  /** Matches a znode with which a client asks the application to delete something. */
-  readonly deleteRequest?: RegExp;
   /** What happens if vital znodes are removed, and what to do instead or first. Both are sentences. */
   readonly removal: { readonly loss: string; readonly advice: string };
   /** What happens if they go back. `before` is a sentence, and `after` says by when to finish the page's steps. */
@@ -24,13 +22,15 @@ export interface Application<Recipe extends string = string> {
   readonly elections: readonly Election<Recipe>[];
 }
 
-/** A znode whose removal or earlier content endangers the application's data. */
+/** A znode whose removal, return or earlier content endangers the application's data. */
 export interface VitalZnode {
   readonly path: RegExp;
   /** Returns what depends on the znode, such as `topic "orders"`. `name` is the first group of the pattern. */
   readonly subject: (name: string, root: string) => string;
   /** Whether the subject no longer exists without this znode. */
   readonly isEssential?: boolean;
+  /** Whether the znode asks the application to delete the subject, so that only its return is dangerous. */
+  readonly isDeleteRequest?: boolean;
   /** Whether it is dangerous to replace the current data with other data. By default, only a removal is. */
   readonly isSetback?: (current: Buffer, next: Buffer) => boolean;
 }

@@ -2,17 +2,20 @@
 import type { Application } from './application.js';
 import { APPLICATIONS, keyOf, matchVitalZnode, recognize, type Installation, type VitalMatch } from './recognize.js';
 
-/** What a change does to one application. Both lists have subjects such as `topic "orders"`. */
+/** What a change does to one application. The lists have subjects such as `topic "orders"`. */
 export interface Danger {
   readonly application: Application;
   readonly removed: readonly string[];
   /** The subjects that remain, with older or less metadata. */
   readonly setBack: readonly string[];
+  /** The subjects that the application would delete, because a request for that comes back. */
+  readonly requested: readonly string[];
 }
 
 interface Findings extends Installation {
   readonly removed: Set<string>;
   readonly setBack: Set<string>;
+  readonly requested: Set<string>;
 }
 
 /** All paths include any chroot. */
@@ -33,7 +36,7 @@ export class DangerList {
   remove(path: string): void {
     this.see(path);
     const match = matchVitalZnode(path);
-    if (!match) return;
+    if (!match || match.isDeleteRequest) return;
     const { removed, setBack } = this.#findingsOf(match);
     if (match.isEssential) removed.add(match.subject);
     else setBack.add(match.subject);
@@ -45,7 +48,10 @@ export class DangerList {
     if (!match) return;
     const isKnown = current !== null && next !== null;
     const isSetback = !isKnown || (!current.equals(next) && match.isSetback?.(current, next));
-    if (isSetback) this.#findingsOf(match).setBack.add(match.subject);
+    if (!isSetback) return;
+    const { requested, setBack } = this.#findingsOf(match);
+    if (match.isDeleteRequest) requested.add(match.subject);
+    else setBack.add(match.subject);
   }
 
   /** The installations that would be endangered, but whose existence no znode has shown so far. */
@@ -60,13 +66,15 @@ export class DangerList {
       const own = confirmed.filter((findings) => findings.application === application);
       const removed = own.flatMap((findings) => [...findings.removed]);
       const setBack = own.flatMap((each) => [...each.setBack].filter((subject) => !each.removed.has(subject)));
-      return own.length > 0 ? [{ application, removed, setBack }] : [];
+      const requested = own.flatMap((findings) => [...findings.requested]);
+      return own.length > 0 ? [{ application, removed, setBack, requested }] : [];
     });
   }
 
   #findingsOf({ application, root }: VitalMatch): Findings {
     const key = keyOf({ application, root });
-    const findings = this.#findings.get(key) ?? { application, root, removed: new Set(), setBack: new Set() };
+    const lists = { removed: new Set<string>(), setBack: new Set<string>(), requested: new Set<string>() };
+    const findings = this.#findings.get(key) ?? { application, root, ...lists };
     this.#findings.set(key, findings);
     return findings;
   }

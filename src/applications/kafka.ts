@@ -126,8 +126,8 @@ export const KAFKA: Application<'kafka-controller'> = {
     },
     // Brokers acknowledge and discard messages that seem to repeat those of an earlier producer with the same id.
     { path: /\/latest_producer_id_block$/, subject: () => 'the producer ids', isSetback: unlessRising('block_end') },
+    { path: /\/admin\/delete_topics\/([^/]+)$/, subject: topic, isDeleteRequest: true },
   ],
-  deleteRequest: /\/admin\/delete_topics\/[^/]+$/,
   removal: {
     loss: 'Without it, a broker that restarts no longer serves the messages, or deletes them by its default retention',
     advice: 'To delete a topic, use kafka-topics.sh',

@@ -56,8 +56,7 @@ export function matchVitalZnode(path: string): VitalMatch | undefined {
   return undefined;
 }
 
-export const isDeleteRequest = (path: string): boolean =>
-  APPLICATIONS.some(({ deleteRequest }) => deleteRequest?.test(path));
+export const isDeleteRequest = (path: string): boolean => matchVitalZnode(path)?.isDeleteRequest === true;
 
 /** Returns the applications with these names, each of them once. */
 export function applicationsNamed(names: Iterable<string>): Application[] {

@@ -13,7 +13,9 @@ function joinWords(words: readonly string[], conjunction: 'and' | 'or'): string 
 
 export function listSubjects(subjects: readonly string[]): string {
   const rest = subjects.length - MAX_LISTED_SUBJECTS;
-  const listed = subjects.slice(0, MAX_LISTED_SUBJECTS);
+  // Users recognize the subjects that have a name, so those come first.
+  const hasName = (subject: string): number => Number(subject.includes('"'));
+  const listed = subjects.toSorted((a, b) => hasName(b) - hasName(a)).slice(0, MAX_LISTED_SUBJECTS);
   return joinWords(rest > 0 ? [...listed, `${rest} more`] : listed, 'and');
 }
 
@@ -27,17 +29,18 @@ export function describeRemoval({ application: { name, removal }, removed, setBa
 }
 
 /** Describes a change that replaces znodes with those of another time. */
-export function describeSetback({ application, removed, setBack }: Danger): Advice {
-  const metadata = `${application.name}'s metadata`;
-  const effects = [
-    ...(removed.length > 0 ? [`removes ${metadata} of ${listSubjects(removed)}`] : []),
-    ...(setBack.length > 0
-      ? [`may set back ${removed.length > 0 ? 'that' : metadata} of ${listSubjects(setBack)}`]
-      : []),
-  ];
-  return aboutApplications(
-    `This ${effects.join(', and ')}. ${application.setback.loss}. ${describeSteps(application)}`,
-  );
+export function describeSetback({ application, removed, setBack, requested }: Danger): Advice {
+  const { name, setback } = application;
+  const sentences: string[] = [];
+  if (requested.length > 0)
+    sentences.push(`This brings back a request that makes ${name} delete ${listSubjects(requested)} from its disks`);
+  if (removed.length > 0) sentences.push(`This removes ${name}'s metadata of ${listSubjects(removed)}`);
+  if (setBack.length > 0) {
+    const subject = sentences.length > 0 ? 'It' : 'This';
+    sentences.push(`${subject} may set back ${name}'s metadata of ${listSubjects(setBack)}`);
+  }
+  if (removed.length + setBack.length > 0) sentences.push(setback.loss);
+  return aboutApplications([...sentences, describeSteps(application)].join('. '));
 }
 
 /** Describes a restore or a recovery for which zkd cannot compare the new data with what the application last saw. */

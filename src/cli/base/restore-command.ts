@@ -39,7 +39,7 @@ export interface RestoreOutcome extends WriteTreeCommandResult {
   readonly followUps: readonly string[];
 }
 
-const isAboutLoss = ({ kind }: Risk): boolean => kind.startsWith('application-') || kind === 'delete-requests';
+const isAboutLoss = ({ kind }: Risk): boolean => kind.startsWith('application-');
 
 export abstract class RestoreCommand extends WriteTreeCommand {
   /** Exits with 9 if a sequence counter or a version stays too low. */

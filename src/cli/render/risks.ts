@@ -36,11 +36,6 @@ export function describeRisk(risk: Risk, flags: readonly string[] = []): Suggest
       return describeSetback(risk.danger);
     case 'application-loss':
       return risk.text;
-    case 'delete-requests':
-      return aboutApplications(
-        `This brings back a request to delete, which the application will carry out again: ${listPaths(risk.paths)}. ` +
-          'To leave it out, name a longer path',
-      );
     case 'exposure':
       return `This would make the secret data of "${risk.path}" readable by everyone: ${EXPOSURE_CAUSES[risk.cause]}`;
     case 'opens-secrets':

@@ -81,7 +81,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
   static override summary = 'Create an ensemble from a backup, or replace the data of an existing one.';
   static override description = `A new ensemble gets the name and settings that are stored in the backup. NAME and the flags of "cluster up", such as --size, override them. Instead of FILE, a --from-* flag reads the files of an ensemble or of any ZooKeeper server.
 
---replace first backs up the current data to the current folder. It ends all sessions, so clients lose their ephemeral znodes and locks. If it is interrupted, run it again. Under Kafka, Solr or ClickHouse, read the guide first.`;
+--replace first backs up the current data to this folder. It ends all sessions, so clients lose their ephemeral znodes and locks. If it is interrupted, run it again. Under Kafka, Solr or ClickHouse, read their guide.`;
   static override examples = [
     {
       description: 'Open a backup in a separate ensemble named dev',

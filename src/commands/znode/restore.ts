@@ -83,9 +83,9 @@ export default class ZnodeRestore extends RestoreCommand {
   ];
   static override changes = true;
   static override summary = 'Undo a delete or a change, or restore a tree of znodes to an earlier state.';
-  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Add --until to choose where either one ends. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
+  static override description = `With --deleted, creates the znodes of one deletion again, and changes nothing else. With --changed, reverts only one change of data or ACLs. Otherwise, reverts all later writes to the tree. Reads the members' snapshots and logs, shows what would change, and asks for confirmation.
 
-Ephemeral znodes are not restored. For Kafka, Solr and ClickHouse, it ends with the steps that make them notice. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
+Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr or ClickHouse. The restore is not atomic: if it is interrupted, run it again with the same zxid or absolute time.`;
   static override examples = [
     {
       description: 'Undo a delete of the last hour on Kubernetes',

@@ -1,5 +1,5 @@
 /** Plans how to return a tree to an earlier state, and applies exactly that plan. A large plan is stored on disk. */
-import { isDeleteRequest, type WriteKind } from '../../applications/index.js';
+import type { WriteKind } from '../../applications/index.js';
 import { hasCode } from '../../errors.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -101,14 +101,11 @@ export async function planWrites(
   const applications = new ApplicationCheck(session);
   const undo = new ApplicationUndo(session, past.deleteRequests);
   const versions = new VersionPlan(undo);
-  const requests: string[] = [];
   let nodes = 0;
   for await (const node of compare()) {
     plan.add(node);
     versions.add(node);
     noteUndo(undo, node, prune);
-    // An undelete has its own warning, with the commands that leave the request out.
-    if (mode === 'overwrite' && isRestoredRequest(session, node)) requests.push(node.path);
     // Deleted znodes come back as their application last saw them.
     if (mode === 'overwrite') noteChange(applications, node, prune);
     nodes += 1;
@@ -124,7 +121,6 @@ export async function planWrites(
   const readChanges = (): AsyncGenerator<Difference, void, undefined> => plan.readChanges();
   const findRisks = async (): Promise<Risk[]> => {
     const dangers = [...(await undo.findLosses()), ...(await applications.findRisks('application-setback'))];
-    if (requests.length > 0) dangers.push({ kind: 'delete-requests', paths: requests });
     if (plan.writeCount === 0) return dangers;
     const risks = [...dangers, ...(await findRestoreRisks(session, { root, past, parents, readChanges }))];
     const { count, highest } = versions.reset;
@@ -175,9 +171,6 @@ async function withVersions(
   onVersions?.(report);
   return writing;
 }
-
-const isRestoredRequest = ({ chroot }: ZooKeeperSession, { path, difference }: ComparedNode): boolean =>
-  difference?.kind === 'missing' && isDeleteRequest(absolutePath(chroot ?? '/', path));
 
 function noteUndo(undo: ApplicationUndo, { path, past, current, difference }: ComparedNode, prune: boolean): void {
   if (!difference || (difference.kind === 'extra' && !prune)) return;

@@ -18,8 +18,6 @@ export type Risk =
   | { readonly kind: 'application-removal' | 'application-setback'; readonly danger: Danger }
   /** The accident has cost an application data that the undo does not bring back. */
   | { readonly kind: 'application-loss'; readonly text: Advice }
-  /** These znodes would tell an application to delete something again. */
-  | { readonly kind: 'delete-requests'; readonly paths: readonly string[] }
   | { readonly kind: 'exposure'; readonly path: string; readonly cause: ExposureCause }
   /** The user has specified an ACL that ends the protection of secret data. */
   | { readonly kind: 'opens-secrets' }

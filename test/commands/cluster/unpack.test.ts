@@ -290,6 +290,16 @@ describe('unpacking the data of Kafka', () => {
     expect(stderr).toContain('may set back Kafka\'s metadata of topic "orders"');
   });
 
+  it('names a topic whose request for deletion comes back', async () => {
+    const request = client.create('/admin/delete_topics/orders');
+    const backup = await copies({ backup: withKafka(request) });
+    const replaced = await copies(
+      { a: withKafka(request, client.delete('/admin/delete_topics/orders')) },
+      '--replaces',
+    );
+    expect((await unpack(...backup, ...replaced, '--dry-run')).stderr).toContain('makes Kafka delete topic "orders"');
+  });
+
   it('does not warn if the servers have only other writes', async () => {
     expect(await unpackOver({ a: withKafka(client.create('/other')) })).not.toContain('Kafka');
   });

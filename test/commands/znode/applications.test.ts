@@ -193,6 +193,16 @@ describe('a restore', () => {
     expect((await tree.restore(`/brokers --before ${before} --dry-run`)).stderr).toContain(ORDERS);
   });
 
+  it('or an import warns about a request to delete a topic that comes back, but its removal does not', async () => {
+    const tree = treeWith({ ...KAFKA_ZNODES, '/admin/delete_topics/orders': '' });
+    const { stdout: input } = await run(tree.world, 'export /admin');
+    expectWarning((await run(tree.world, 'rm /admin -r --dry-run')).stderr, undefined);
+    const before = tree.remove('/admin/delete_topics/orders');
+    const warning = 'brings back a request that makes Kafka delete topic "orders"';
+    expectWarning((await tree.restore(`/admin --before ${before} --dry-run`)).stderr, warning);
+    expectWarning((await run(tree.world, 'import - --dry-run', { input })).stderr, warning);
+  });
+
   it('of a deletion sets nothing back', async () => {
     const tree = treeWith(KAFKA_ZNODES);
     const { stderr } = await tree.undo(tree.remove('/brokers/topics/orders'), '/brokers');

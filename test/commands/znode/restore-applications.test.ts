@@ -132,7 +132,7 @@ describe("the undo of a deleted topic of Kafka's", () => {
     );
     const range = `--before ${zxid} --until ${tree.lastZxid}`;
     expect((await tree.restore(`/kafka --changed ${range} --dry-run`)).stderr).toContain(
-      'brings back a request to delete',
+      'brings back a request that makes Kafka delete topic "orders"',
     );
   });
 });
