@@ -34,6 +34,9 @@ INTERNAL_SETTINGS = {
     "unclean.leader.election.enable": "false",
 }
 RELEASE_FILE = Path("release-topics.sh")
+RELEASE_HEADER = ["# Correct the values in this file, because its commands replace those that a topic has.", "set -e"]
+# Kafka rejects these values, so a line cannot be run before someone has replaced them.
+UNKNOWN_SETTINGS = {"retention.ms": "MILLISECONDS", "cleanup.policy": "POLICY"}
 TREES = ("config", "admin", "latest_producer_id_block", "brokers", "cluster", "controller_epoch", "migration")
 OPEN_ACL = [{"scheme": "world", "id": "anyone", "permissions": ["read", "write", "create", "delete", "admin"]}]
 NO_STAT = {"czxid": "0x0", "mzxid": "0x0", "version": 0, "aversion": 0, "mtime": "", "ephemeralOwner": None}
@@ -299,15 +302,16 @@ def reconcile_producer_ids(znodes, listings):
 
 
 def format_release(topic, settings):
-    """Returns the command that ends the hold of a topic, and gives it these settings again."""
-    added = ",".join(f"{key}={settings[key]}" for key in HOLD if key in settings)
-    deleted = ",".join(key for key in HOLD if key not in settings)
+    """Returns the command that ends the hold of a topic, and gives it these settings, which may be unknown."""
+    values = UNKNOWN_SETTINGS if settings is None else {key: settings[key] for key in HOLD if key in settings}
+    added = ",".join(f"{key}={value}" for key, value in values.items())
+    deleted = ",".join(key for key in HOLD if key not in values)
     command = f'kafka-configs.sh "$@" --alter --entity-type topics --entity-name {shlex.quote(topic)}'
     if added:
         command += f" --add-config {shlex.quote(added)}"
     if deleted:
         command += f" --delete-config {deleted}"
-    return command
+    return f"# {command}" if settings is None else command
 
 
 def hold_topics(znodes, topics):
@@ -322,18 +326,17 @@ def hold_topics(znodes, topics):
                 znodes.set(path, {"version": 1, "config": INTERNAL_SETTINGS})
                 changes.append(f"{topic}: compacted")
         elif znodes.set(path, {"version": 1, "config": {**(settings or {}), **HOLD}}):
-            is_unknown = settings is None
-            note = " # Its settings are unknown, including cleanup.policy." if is_unknown else ""
-            releases[topic] = ("# " if is_unknown else "") + format_release(topic, settings or {}) + note
-            changes.append(f"{topic}: deletion suspended" + (", settings unknown" if is_unknown else ""))
+            releases[topic] = format_release(topic, settings)
+            changes.append(f"{topic}: deletion suspended" + (", settings unknown" if settings is None else ""))
     return changes, releases
 
 
-def save_releases(releases):
-    """Keeps the lines of other topics, whose settings an interrupted run may have replaced already."""
-    lines = RELEASE_FILE.read_text().splitlines() if RELEASE_FILE.exists() else ["set -e"]
-    kept = [line for line in lines if not set(re.findall(r"--entity-name (\S+)", line)) & set(releases)]
-    RELEASE_FILE.write_text("\n".join(kept + list(releases.values())) + "\n")
+def save_releases(releases, topics):
+    """Keeps the lines of the topics that were held already, because only they have the earlier settings."""
+    lines = RELEASE_FILE.read_text().splitlines() if RELEASE_FILE.exists() else []
+    held = set(topics) - set(releases)
+    kept = [line for line in lines if held & set(re.findall(r"--entity-name (\S+)", line))]
+    RELEASE_FILE.write_text("\n".join(RELEASE_HEADER + kept + list(releases.values())) + "\n")
 
 
 def parse_options(arguments):
@@ -369,7 +372,7 @@ def main():
     elif options.dry_run:
         print("This was a dry run. Nothing was changed.")
     else:
-        save_releases(releases)
+        save_releases(releases, topics)
         znodes.save()
         print(f"The znodes match the folders. Start the brokers, and then review {RELEASE_FILE}.")
 

@@ -115,6 +115,7 @@ describe('reconcile.py', () => {
     await set('/brokers/topics/orders', { version: 3, topic_id: 'first-id', partitions: { 0: [1], 1: [1] } });
     const outdated = ['/admin/delete_topics/orders', '/admin/reassign_partitions', STATE.replace('0', '1')];
     for (const path of outdated) await set(path, {});
+    await writeFile(join(folder, 'release-topics.sh'), 'kafka-configs.sh --entity-name removed\n');
     await set('/config/topics/orders', { version: 1, config: { 'retention.ms': '5000' } });
     const leftovers = { 'orders-1.0a1b-delete': { epochs: [9] }, 'orders-0.0a1b-future': { epochs: [9] } };
     await listBrokers(leftovers, { 'orders-0': { topicId: 'second-id', epochs: [0] } });
@@ -122,7 +123,11 @@ describe('reconcile.py', () => {
     const topic = { topic_id: 'second-id', partitions: { 0: [2] }, adding_replicas: {}, removing_replicas: {} };
     expect(await get('/brokers/topics/orders')).toEqual({ version: 3, ...topic });
     for (const path of outdated) expect(await get(path), path).toBeUndefined();
-    expect(await readFile(join(folder, 'release-topics.sh'), 'utf8')).toMatch(/^# .* orders /m);
+    const releases = await readFile(join(folder, 'release-topics.sh'), 'utf8');
+    expect(releases).toMatch(
+      /^# .* orders --add-config retention.ms=MILLISECONDS,.* --delete-config retention.bytes,/m,
+    );
+    expect(releases).not.toContain('removed');
   });
 
   itInSoak('gives new znodes the ACL of their parent', async () => {

@@ -85,8 +85,10 @@ export class KafkaPage {
     const correct = (line: string): string => {
       const retentionMs = retentions.get(/--entity-name (\S+)/.exec(line)?.[1] ?? '');
       if (retentionMs === undefined) return line;
-      const enabled = line.replace(/^# /, '').replace(/ --add-config retention\.ms=\d+|retention\.ms,/, '');
-      return enabled.replace(' --delete-config', ` --add-config retention.ms=${retentionMs} --delete-config`);
+      if (line.startsWith('# '))
+        return line.slice(2).replace('MILLISECONDS', String(retentionMs)).replace('POLICY', 'delete');
+      const withoutRetention = line.replace(/ --add-config retention\.ms=\d+|retention\.ms,/, '');
+      return withoutRetention.replace(' --delete-config', ` --add-config retention.ms=${retentionMs} --delete-config`);
     };
     await writeFile(file, (await readFile(file, 'utf8')).split('\n').map(correct).join('\n'));
   }

@@ -116,17 +116,20 @@ export class KafkaPast {
     await this.#kafka.client.addPartition('orders', brokers);
   }
 
-  /** Stops a preferred leader. Half of the time, a reassignment to that broker follows. */
+  /** Stops a preferred leader. Half of the time, a reassignment follows that has to wait for that broker. */
   async #leaveBrokerBehind(): Promise<void> {
     const { client } = this.#kafka;
-    const [id = 1] = this.#random.pick(await client.describe('orders')).replicas;
+    const partitions = await client.describe('orders');
+    const partition = this.#random.pick([...partitions.keys()]);
+    const [id = 1] = partitions[partition]?.replicas ?? [];
     this.#record(`stop broker ${id}`);
     await client.waitUntilInSync();
     await this.#kafka.broker(id).stop();
     if (this.#random.chance(0.5)) {
-      const brokers = [id, this.#random.pick(BROKERS.filter((other) => other !== id))];
-      this.#record(`start to move audit-0 to ${brokers.join()}`);
-      await client.startMove('audit', 0, brokers);
+      // Kafka accepts a stopped broker only if it is a replica already.
+      const brokers = [id, ...BROKERS.filter((other) => !partitions[partition]?.replicas.includes(other))];
+      this.#record(`start to move orders-${partition} to ${brokers.join()}`);
+      await client.startMove('orders', partition, brokers);
     }
     await client.send();
   }
