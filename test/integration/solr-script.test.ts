@@ -67,9 +67,10 @@ describe("the script that rebuilds Solr's collections", () => {
     await writeCore('shard1_1', 2);
     expect(await rebuild('')).toMatchObject(failureWith('cannot derive shop'));
     expect(await rebuild(stateWith({ shard1: {} }))).toMatchObject(failureWith('range of shard1_0'));
-    const written = await rebuild(
-      stateWith({ shard1_0: { range: '80000000-ffffffff' }, shard1_1: { range: '0-7fffffff' } }),
-    );
+    const halves = { shard1_0: { range: '80000000-ffffffff' }, shard1_1: { range: '0-7fffffff' } };
+    const withParent = (state: string) => stateWith({ shard1: { range: '80000000-7fffffff', state }, ...halves });
+    expect(await rebuild(withParent('active'))).toMatchObject(failureWith('overlap'));
+    const written = await rebuild(withParent('inactive'));
     expect(written.exitCode).toBe(0);
     expect(written.stderr).toContain('shop_2 on solr1:8983_solr: added');
   });

@@ -129,3 +129,32 @@ it('the steps for Solr rebuild the collections in an empty ZooKeeper, and restor
   await cloud.restart();
   await ledger.expectComplete();
 });
+
+it('the steps for Solr keep each document once after a shard was split', async () => {
+  const site = await SolrSite.create(ensembles, { chroot: '/solr' });
+  const { cloud, ledger } = site;
+  await cloud.start();
+  await cloud.createCollection('shop', { configset: 'shop', shards: 1, replicas: 1 });
+  await ledger.add('shop', 40);
+  await site.backUp();
+  await cloud.admin('SPLITSHARD', { collection: 'shop', shard: 'shard1' });
+  await cloud.waitUntilActive();
+  await ledger.add('shop', 40);
+  await site.stopAndCopy();
+  await site.follow(RESTORE, /--replace/);
+
+  const path = '/solr/collections/shop/state.json';
+  const { data } = await site.run<{ data: string }>('znode', 'get', path);
+  const { shop } = JSON.parse(data) as { shop: { shards: Record<string, object> } };
+  const shards = {
+    shard1: { ...shop.shards['shard1'], state: 'inactive' },
+    shard1_0: { range: '80000000-ffffffff', state: 'active' },
+    shard1_1: { range: '0-7fffffff', state: 'active' },
+  };
+  await site.run('znode', 'set', path, JSON.stringify({ shop: { ...shop, shards } }));
+  await site.follow(REBUILD);
+  await cloud.start();
+  await ledger.expectComplete();
+  const all = await cloud.runningNode.request('shop/select?q=*:*&rows=0');
+  expect(all).toMatchObject({ response: { numFound: ledger.size } });
+});

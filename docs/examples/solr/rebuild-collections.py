@@ -115,6 +115,20 @@ def create_state(name, cores):
     return {"configName": configsets[0], "router": {"name": "compositeId"}, "shards": shards}
 
 
+def check_ranges(name, shards):
+    """Solr would return a document twice if two active shards had its hash, and delete only one of the copies."""
+    ranges = []
+    for shard_name, shard in shards.items():
+        if shard.get("range") and shard.get("state", "active") == "active":
+            # The hashes are signed numbers.
+            first, last = (int(bound, 16) ^ 0x80000000 for bound in shard["range"].split("-"))
+            ranges.append((first, last, shard_name))
+    ranges.sort()
+    for (_, last, one), (first, _, other) in zip(ranges, ranges[1:]):
+        if first <= last:
+            fail(f'the ranges of {one} and {other} of {name} overlap: give the shard that was split "state":"inactive"')
+
+
 def check_state(name, state, cores, node_names):
     for shard in state["shards"].values():
         for replica in shard.setdefault("replicas", {}).values():
@@ -123,7 +137,8 @@ def check_state(name, state, cores, node_names):
                 fail(f"{name} had a replica on {node}: pass that node, with an empty folder if it is gone")
     for core in cores:
         if core["shard"] not in state["shards"]:
-            fail(f"the range of {core['shard']} of {name} is unknown: add that shard to its state.json by hand")
+            fail(f"the range of {core['shard']} of {name} is unknown: describe the split in its state.json by hand")
+    check_ranges(name, state["shards"])
     if len({core["coreNodeName"] for core in cores}) < len(cores):
         fail(f"two cores of {name} have the same coreNodeName: move the outdated one off its node")
 
