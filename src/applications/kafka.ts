@@ -58,7 +58,21 @@ function listChangeNotes(entities: readonly string[], { root }: Site): Suggestio
   return ['Brokers apply restored settings only after a notification:', ...commands];
 }
 
-async function listElection(_: readonly string[], site: Site): Promise<Suggestion[]> {
+/** Returns the topics that exist without their settings, which may have been deleted separately. */
+async function findUnconfigured(topics: readonly string[], site: Site): Promise<string[]> {
+  const [existing, configured] = await Promise.all([site.list('/brokers/topics'), site.list('/config/topics')]);
+  return topics.filter((name) => existing.includes(name) && !configured.includes(name));
+}
+
+async function listElection(topics: readonly string[], site: Site): Promise<Suggestion[]> {
+  const unconfigured = await findUnconfigured(topics, site);
+  if (unconfigured.length > 0)
+    return [
+      'Do not start an election or a broker yet. These topics have no settings, so Kafka would delete their messages ' +
+        'by its default retention. Restore the settings:',
+      ...unconfigured.map((name) => advice`  ${cmd`zkd znode restore ${site.root}/config/topics/${name} --deleted`}`),
+      'Run the steps that this prints. Then repeat this undo, which prints the remaining steps.',
+    ];
   const controller = await site.read('/controller');
   // The removal would roll the migration back.
   if (isKraftController(controller)) return ['Kafka is migrating to KRaft, whose controller has its own metadata.'];
@@ -71,7 +85,7 @@ async function listElection(_: readonly string[], site: Site): Promise<Suggestio
 
 const UNDO: UndoRules = {
   bookkeeping:
-    /\/(?:brokers\/(?:ids|topics)|admin\/delete_topics|isr_change_notification)(?:\/.+)?$|\/controller_epoch$/,
+    /\/(?:brokers\/(?:ids|topics)|admin\/delete_topics|isr_change_notification)(?:\/.+)?$|\/(?:controller_epoch|latest_producer_id_block)$/,
   // The version is the partition epoch. Running brokers ignore a state with a lower one than they know.
   versionedZnode: /\/brokers\/topics\/[^/]+\/partitions\/\d+\/state$/,
   // The controller would create the states of the remaining partitions, with the leader epoch 0.
@@ -97,11 +111,20 @@ const UNDO: UndoRules = {
       after: ['created', 'data', 'removed'],
       list: listChangeNotes,
     },
-    { path: /\/brokers\/topics\/.+$/, after: ['created', 'data', 'removed', 'acl', 'version'], list: listElection },
+    {
+      path: /\/brokers\/topics\/([^/]+)(?:\/.+)?$/,
+      after: ['created', 'data', 'removed', 'acl', 'version'],
+      list: listElection,
+    },
     {
       path: /\/(?:brokers\/(?:ids|topics)|config\/changes|controller_epoch)$/,
       after: ['created', 'acl'],
       list: () => ['Restart the brokers one at a time, because they may have lost their registration and watches.'],
+    },
+    {
+      path: /\/kafka-acl(?:-extended)?\/.+$/,
+      after: ['created', 'data', 'removed'],
+      list: () => ["Brokers read Kafka's restored ACLs only when they start, so restart them one at a time."],
     },
   ],
 };

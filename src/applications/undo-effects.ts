@@ -46,10 +46,16 @@ export class UndoEffects {
 
   add(write: UndoWrite): void {
     if (!ANY_EFFECT.test(write.path)) return;
-    for (const application of APPLICATIONS) {
+    for (const application of APPLICATIONS)
       for (const loss of application.undo.losses) this.#addLoss(application, loss, write);
+    this.addFollowUps(write);
+  }
+
+  /** Adds only the steps, for a write that an earlier run of the undo has made. */
+  addFollowUps(write: Pick<UndoWrite, 'path' | 'kinds'>): void {
+    if (!ANY_EFFECT.test(write.path)) return;
+    for (const application of APPLICATIONS)
       for (const followUp of application.undo.followUps) this.#addFollowUp(application, followUp, write);
-    }
   }
 
   #addLoss(application: Installation['application'], loss: UndoLoss, write: UndoWrite): void {
@@ -61,7 +67,11 @@ export class UndoEffects {
     addTo(this.#effectsOf({ application, root }).losses, loss, loss.subject(name, root));
   }
 
-  #addFollowUp(application: Installation['application'], followUp: FollowUp, { path, kinds }: UndoWrite): void {
+  #addFollowUp(
+    application: Installation['application'],
+    followUp: FollowUp,
+    { path, kinds }: Pick<UndoWrite, 'path' | 'kinds'>,
+  ): void {
     const match = matchPath(followUp.path, path);
     if (!match || !kinds.some((kind) => followUp.after.includes(kind))) return;
     addTo(this.#effectsOf({ application, root: match.root }).followUps, followUp, match.name);

@@ -2,7 +2,7 @@
 import type { Suggestion } from '../runtime/text/suggestion.js';
 
 export interface UndoRules {
-  /** Matches the znodes that the application keeps up to date by itself. `history` suggests no run that has one. */
+  /** Matches the znodes that the application keeps up to date by itself. `history` suggests no undo of such a write. */
   readonly bookkeeping: RegExp;
   /** Matches a znode whose version has a meaning, so that it has to come back with that version. */
   readonly versionedZnode?: RegExp;
@@ -53,6 +53,6 @@ export interface Site {
   readonly root: string;
   /** Returns null if the znode is missing or unreadable. */
   read(path: string): Promise<Buffer | null>;
-  /** Returns no children if the znode is missing or unreadable. */
+  /** Returns no children if the znode is missing or unreadable. Includes the vital ones that the undo creates. */
   list(path: string): Promise<readonly string[]>;
 }

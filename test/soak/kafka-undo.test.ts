@@ -90,6 +90,20 @@ it('a deleted topic works after the undo if the brokers have restarted meanwhile
   await expectWorking(kafka);
 });
 
+it('a topic whose settings were deleted separately keeps its messages', async () => {
+  const kafka = await startWithTopic('/separate', 1);
+  await operator.run('zkd znode rm /separate/config/topics/orders');
+  await operator.run('zkd znode rm /separate/brokers/topics/orders --recursive --yes');
+
+  const [undoTopic] = listRestores(await operator.run('zkd znode restore /separate/brokers --deleted --dry-run'));
+  const first = await operator.run(`${undoTopic} --yes`);
+  expect(first).not.toContain('znode rm');
+  const [undoSettings] = listRestores(await operator.run(`${listRestores(first).at(-1)} --dry-run`));
+  expect(await operator.followUp(await operator.run(`${undoSettings} --yes`))).toBe(1);
+  expect(await operator.followUp(await operator.run(`${undoTopic} --yes`))).toBe(1);
+  await expectWorking(kafka);
+});
+
 it('a topic that Kafka has deleted comes back empty, as the plan says, and accepts messages', async () => {
   const kafka = await startWithTopic('/requested', 2);
   const { client } = kafka;

@@ -138,7 +138,9 @@ it('the steps for Solr keep each document once after a shard was split', async (
   await ledger.add('shop', 40);
   await site.backUp();
   await cloud.admin('SPLITSHARD', { collection: 'shop', shard: 'shard1' });
-  await cloud.waitUntilActive();
+  await expect.poll(async () => JSON.stringify(await cloud.admin('CLUSTERSTATUS')), SOLR_POLL).toContain('"inactive"');
+  // A node that has not noticed the end of the split rejects documents.
+  await cloud.restart();
   await ledger.add('shop', 40);
   await site.stopAndCopy();
   await site.follow(RESTORE, /--replace/);

@@ -61,6 +61,7 @@ export function warnAboutSkipped(
   if (skipped.count === 0) return undefined;
   const describe = ({ path, reason, isNew, isEphemeral, changedAt }: SkippedNode): Suggestion => {
     if (reason === 'unreadable') return `  ${path} cannot be read with your credentials`;
+    if (reason === 'has-children') return `  ${path} stays with its data, because it has children that are kept`;
     if (isNew) return advice`  ${path} was ${reason} later. To remove it: ${cmd`zkd znode rm ${path}`}`;
     if (isEphemeral) return `  ${path} is ephemeral, and its ACL was changed later`;
     const revert = cmd`zkd znode restore ${path} --no-recursive --before ${changedAt} ${fileFlags}`;

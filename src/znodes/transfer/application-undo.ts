@@ -2,15 +2,17 @@
 import {
   describeLosses,
   matchVersionedZnode,
+  matchVitalZnode,
   UndoEffects,
   type Installation,
   type InstallationEffects,
   type Site,
   type UndoWrite,
+  type WriteKind,
 } from '../../applications/index.js';
 import { hasReason } from '../../errors.js';
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ApplicationCheck } from '../tree/application-check.js';
 import type { Risk } from '../tree/risk.js';
 import { absolutePath, isWithin, relativePath } from '../tree/tree-path.js';
@@ -20,6 +22,8 @@ export class ApplicationUndo {
   readonly #check: ApplicationCheck;
   readonly #effects: UndoEffects;
   readonly #chroot: string;
+  /** The vital znodes that the undo creates. In a dry run, the servers do not have them. */
+  readonly #created: string[] = [];
 
   /** `deleteRequests` has the full paths of the requests that existed during the accident. */
   constructor(
@@ -33,7 +37,14 @@ export class ApplicationUndo {
 
   add(write: UndoWrite): void {
     this.#check.see(write.path);
-    this.#effects.add({ ...write, path: absolutePath(this.#chroot, write.path) });
+    const path = absolutePath(this.#chroot, write.path);
+    this.#effects.add({ ...write, path });
+    if (write.kinds.includes('created') && matchVitalZnode(path)) this.#created.push(write.path);
+  }
+
+  /** Notes a znode that needs no more work. An interrupted run may have restored it without printing the steps. */
+  addRestored(path: string, kinds: readonly WriteKind[]): void {
+    this.#effects.addFollowUps({ path: absolutePath(this.#chroot, path), kinds });
   }
 
   /** Returns the installation that would read a meaning into the version of a znode. */
@@ -94,8 +105,14 @@ export class ApplicationUndo {
     return {
       root: root === '/' ? '' : root,
       read: async (path) => (await unlessUnavailable(session.get(absolutePath(root, path))))?.data ?? null,
-      list: async (path) => (await unlessUnavailable(session.children(absolutePath(root, path))))?.children ?? [],
+      list: (path) => this.#listChildren(absolutePath(root, path)),
     };
+  }
+
+  async #listChildren(parent: string): Promise<string[]> {
+    const current = (await unlessUnavailable(this.session.children(parent)))?.children ?? [];
+    const planned = this.#created.filter((path) => parentPath(path) === parent).map(nodeName);
+    return [...new Set([...current, ...planned])];
   }
 }
 

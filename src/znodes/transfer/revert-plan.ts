@@ -81,9 +81,12 @@ export function planRevert(
   return planWrites(session, root, { compare, past, mode: 'overwrite' }, options);
 }
 
+/** Receives a znode of the accident that is already as the undo would leave it, and what the undo would have done. */
+export type OnRestored = (path: string, kinds: readonly WriteKind[]) => void;
+
 interface Comparison {
   /** Yields the znodes in tree order. Those with a difference are written. */
-  readonly compare: () => AsyncGenerator<ComparedNode, void, undefined>;
+  readonly compare: (onRestored?: OnRestored) => AsyncGenerator<ComparedNode, void, undefined>;
   readonly past: PastTree;
   readonly mode: 'create' | 'overwrite';
 }
@@ -102,7 +105,7 @@ export async function planWrites(
   const undo = new ApplicationUndo(session, past.deleteRequests);
   const versions = new VersionPlan(undo);
   let nodes = 0;
-  for await (const node of compare()) {
+  for await (const node of compare((path, kinds) => undo.addRestored(path, kinds))) {
     plan.add(node);
     versions.add(node);
     noteUndo(undo, node, prune);

@@ -7,7 +7,7 @@ import { findClosedParents, type ClosedParent } from './closed-parents.js';
 import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from './compare-past.js';
 import { readCurrentNode } from './read-current.js';
 import type { TreeRecord } from './record-format.js';
-import { planWrites, sparingOthers, type PlanOptions, type RevertPlan } from './revert-plan.js';
+import { planWrites, sparingOthers, type OnRestored, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
@@ -54,7 +54,8 @@ export async function planUndelete(
   options: Omit<PlanOptions, 'prune'>,
 ): Promise<UndeletePlan> {
   const later: LaterChanges = { recreated: [], recreatedCount: 0, consumedCount: 0, ancestorCount: 0 };
-  const compare = () => selectWrites(readCurrentNodes(session, root, past, options.signal), later);
+  const compare = (onRestored?: OnRestored) =>
+    selectWrites(readCurrentNodes(session, root, past, options.signal), later, onRestored);
   const comparison = { compare, past, mode: 'create' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: false });
   const closedParents = await findClosedParents(session, await listExistingParents(plan));
@@ -84,6 +85,7 @@ interface NodePair {
 async function* selectWrites(
   pairs: AsyncIterable<NodePair>,
   later: LaterChanges,
+  onRestored: OnRestored | undefined,
 ): AsyncGenerator<ComparedNode, void, undefined> {
   /** The consumed znodes of the current branch. They come back only if a descendant needs them. */
   let consumed: NodePair[] = [];
@@ -91,7 +93,7 @@ async function* selectWrites(
     const { path, past, current } = pair;
     consumed = consumed.filter((other) => isWithin(other.path, path));
     if (current) {
-      yield* keepExisting(pair, current, later);
+      yield* keepExisting(pair, current, later, onRestored);
     } else if (past.wasRestored) {
       consumed.push(pair);
       later.consumedCount += 1;
@@ -109,6 +111,7 @@ function* keepExisting(
   pair: NodePair,
   current: TreeRecord,
   later: LaterChanges,
+  onRestored: OnRestored | undefined,
 ): Generator<ComparedNode, void, undefined> {
   const { path, past } = pair;
   const { deletedAt } = past;
@@ -116,6 +119,8 @@ function* keepExisting(
   if (deletedAt !== undefined && (fields.length > 0 || !current.data)) {
     later.recreatedCount += 1;
     if (later.recreated.length < MAX_RECREATED) later.recreated.push({ path, fields, deletedAt });
+  } else if (deletedAt !== undefined) {
+    onRestored?.(path, ['created']);
   }
   // An interrupted restore has created this znode, and has yet to finish it.
   if (current.acl && isTemporaryAcl(current.acl))

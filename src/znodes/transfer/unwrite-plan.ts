@@ -1,4 +1,5 @@
 /** Plans how to revert the writes of one change, without touching what another change has written since. */
+import type { WriteKind } from '../../applications/index.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { formatHex, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath, comparePaths } from '../tree/tree-path.js';
@@ -7,7 +8,7 @@ import { asPersistent, type ComparedNode, type PastRecord, type PastTree } from 
 import { pairByPath } from './pair-by-path.js';
 import { readCurrentNode } from './read-current.js';
 import type { TreeRecord } from './record-format.js';
-import { planWrites, sparingOthers, type PlanOptions, type RevertPlan } from './revert-plan.js';
+import { planWrites, sparingOthers, type OnRestored, type PlanOptions, type RevertPlan } from './revert-plan.js';
 import { differingFields, type Field } from './same-node.js';
 import { isTemporaryAcl } from './temporary-acl.js';
 
@@ -24,7 +25,7 @@ export interface WrittenNode {
 /** A znode that is neither as it was before the change, nor as the change has left it. */
 export interface SkippedNode {
   readonly path: string;
-  readonly reason: 'changed' | 'deleted' | 'unreadable';
+  readonly reason: 'changed' | 'deleted' | 'unreadable' | 'has-children';
   /** Whether the change has created the znode. */
   readonly isNew: boolean;
   readonly isEphemeral: boolean;
@@ -49,6 +50,8 @@ interface Change {
   readonly written: ReadonlyMap<string, WrittenNode>;
   /** The relative paths of the znodes that another session has written between two writes of the change. */
   readonly shared: ReadonlySet<string>;
+  /** Whether a created znode counts as skipped if it keeps its data because of newer children. */
+  readonly reportsParents: boolean;
 }
 
 interface NodeStates {
@@ -75,9 +78,10 @@ export async function planUnwrite(
     session,
     readStates((past) => past === undefined),
   );
-  async function* compare(): AsyncGenerator<ComparedNode, void, undefined> {
+  async function* compare(onRestored?: OnRestored): AsyncGenerator<ComparedNode, void, undefined> {
     for await (const states of readStates()) {
-      const outcome = states.past ? revertNode(states, states.past) : removeNode(states, removable);
+      const outcome = states.past ? revertNode(states, states.past) : removeNode(states, removable, change);
+      if (outcome === undefined) onRestored?.(states.path, listUndoWrites(states));
       if (typeof outcome === 'object') yield outcome;
       if (typeof outcome !== 'string') continue;
       skipped.count += 1;
@@ -87,6 +91,12 @@ export async function planUnwrite(
   const comparison = { compare, past: change.past, mode: 'overwrite' } as const;
   const plan = await planWrites(session, root, comparison, { ...options, prune: true });
   return { ...sparingOthers(plan), skipped };
+}
+
+function listUndoWrites({ past, written }: NodeStates): WriteKind[] {
+  if (!past) return written.isDeleted ? [] : ['removed'];
+  if (written.isDeleted) return ['created'];
+  return (['data', 'acl'] as const).filter((field) => written[field] !== undefined);
 }
 
 const describeSkipped = ({ path, past, written }: NodeStates, reason: SkippedNode['reason']): SkippedNode => ({
@@ -136,13 +146,14 @@ function revertEphemeral({ path, written, current }: NodeStates, past: PastRecor
 const wasChangedByOthers = ({ written, isShared }: NodeStates, current: TreeRecord): boolean =>
   isShared || fieldsOverwrittenIn(current, written).length > 0;
 
-function removeNode(states: NodeStates, removable: ReadonlySet<string>): Outcome {
+function removeNode(states: NodeStates, removable: ReadonlySet<string>, { reportsParents }: Change): Outcome {
   const { path, written, current } = states;
   if (!current || written.isDeleted) return undefined;
   if (removable.has(path)) return { path, past: undefined, current, difference: { path, kind: 'extra', fields: [] } };
   if (!current.data) return 'unreadable';
+  if (wasChangedByOthers(states, current)) return 'changed';
   // Otherwise, it is needed as the parent of newer znodes.
-  return wasChangedByOthers(states, current) ? 'changed' : undefined;
+  return reportsParents && current.kind !== 'ephemeral' && current.data.length > 0 ? 'has-children' : undefined;
 }
 
 function fieldsOverwrittenIn(current: TreeRecord, { data, acl }: WrittenNode): readonly Field[] {

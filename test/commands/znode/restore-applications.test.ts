@@ -9,7 +9,7 @@ import {
   topicSettings,
   type Znodes,
 } from '../../support/application-znodes.js';
-import { admin, app, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
+import { admin, app, other, useLoggedTrees, type LoggedTree } from '../../support/worlds/logged-tree.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
 
 const createTree = useLoggedTrees();
@@ -121,6 +121,25 @@ describe("the undo of a deleted topic of Kafka's", () => {
     expect((await tree.undo(tree.remove(TOPIC), TOPIC)).stderr).not.toContain('znode rm');
   });
 
+  it('withholds the election until the settings are back too, and prints it when it is repeated', async () => {
+    const tree = createKafka();
+    const settings = tree.remove(SETTINGS, other);
+    const topic = tree.remove(TOPIC);
+    const { stderr } = await tree.undo(topic, TOPIC);
+    expect(stderr).toContain(`zkd znode restore ${SETTINGS} --deleted`);
+    expect(stderr).not.toContain(ELECTION);
+    await tree.undo(settings, SETTINGS);
+    expect((await tree.undo(topic, TOPIC)).stderr).toContain(ELECTION);
+  });
+
+  it('counts the settings that a dry run would restore', async () => {
+    const tree = createKafka();
+    const range = `--before ${tree.remove(SETTINGS)}`;
+    tree.remove(TOPIC);
+    const { stderr } = await tree.restore(`/kafka --deleted ${range} --until ${tree.lastZxid} --dry-run`);
+    expect(stderr).toContain(ELECTION);
+  });
+
   it('says first that the messages are gone if Kafka has deleted it on request', async () => {
     const tree = createKafka();
     tree.put('/kafka/admin/delete_topics/orders', '', admin);
@@ -156,6 +175,16 @@ describe("the undo of a topic's settings", () => {
   );
 });
 
+it('a repeated undo of settings also prints the notifications for what the interrupted one has restored', async () => {
+  const tree = createKafka(7, { ...KAFKA_ZNODES, '/config/topics/audit': 'good' });
+  const first = formatHex(tree.zxid);
+  for (const path of ['/kafka/config/topics/audit', SETTINGS]) tree.put(path, 'wrong', admin);
+  const range = `--before ${first} --until ${tree.lastZxid}`;
+  tree.put('/kafka/config/topics/audit', 'good', other);
+  const { stderr } = await tree.restore(`/kafka --changed ${range} --yes`);
+  expect(stderr.match(/topics\/\w+(?="})/g)).toEqual(['topics/audit', 'topics/orders']);
+});
+
 describe('an undo for Solr', () => {
   const stateOf = (name: string, configName: string): string => {
     const replicas = {
@@ -189,14 +218,15 @@ describe('an undo for Solr', () => {
   });
 });
 
-describe('znode history suggests no run for the bookkeeping', () => {
+describe('znode history suggests no undo of the bookkeeping', () => {
   it.each([
     ["of Solr's overseer", '/', ['/collections/shop/state.json', '/collections/shop/terms/shard1']],
     ["of Kafka's controller", '/kafka', [STATE, `${TOPIC}/partitions/1/state`]],
+    ['of producer ids', '/kafka', ['/kafka/latest_producer_id_block']],
     ['outside of the tree', '/kafka/config', [`${SETTINGS}-2`, `${TOPIC}-2`, `${SETTINGS}-3`, `${TOPIC}-3`]],
   ])('%s', async (_, root, paths) => {
     const tree = createTreeWith({ ...SOLR_ZNODES, ...below('/kafka', KAFKA_ZNODES) });
     for (const path of paths) tree.put(path, 'new', app);
-    expect(await tree.readAdvice(root)).not.toContain('--until');
+    expect(await tree.readAdvice(root)).not.toContain('--changed');
   });
 });

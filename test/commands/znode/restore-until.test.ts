@@ -81,6 +81,15 @@ describe('znode restore --until', () => {
     expect(['/app/topics/a/0', '/app/topics/b', '/app/requests/all'].map(tree.has)).toEqual([true, false, false]);
   });
 
+  it('exits with 9 if a created znode keeps its data because of a newer child', async () => {
+    const tree = createConfiguration();
+    const range = upload(tree, ['/app/conf/a', '/app/conf/dir']);
+    tree.put('/app/conf/dir/mine', '', other);
+    const { exitCode, stderr } = await tree.restore(`/app --changed ${range} --yes`);
+    expect([exitCode, tree.has('/app/conf/dir/mine')]).toEqual([9, true]);
+    expect(stderr).toContain('/app/conf/dir stays with its data');
+  });
+
   it('removes a root that the run has created', async () => {
     const tree = createConfiguration();
     const range = upload(tree, ['/app/new/a', '/app/new/b']);
@@ -104,6 +113,13 @@ describe('znode history', () => {
     expect(await tree.restore(`${command} --yes`)).toMatchObject({ exitCode: 0 });
     expect(tree.pathsIn('/app/conf').map((path) => tree.znodes.text(path))).toEqual(['', ...FILES]);
     expect(tree.znodes.text('/app/other')).toBe('later');
+  });
+
+  it('suggests a run whose session holds a lock', async () => {
+    const tree = createConfiguration();
+    tree.log(admin.create('/app/conf/lock-0000000000', '', true));
+    const range = upload(tree, FILES);
+    expect(listCommands(await tree.readAdvice())[0]).toBe(`/app/conf --changed ${range}`);
   });
 
   it('starts a run after a pause', async () => {
@@ -136,10 +152,10 @@ describe('znode history', () => {
       },
     ],
     [
-      'a session that takes a lock',
+      'a session that becomes a leader',
       (tree) => {
         upload(tree, FILES, app);
-        tree.log(app.create('/app/lock', '', true));
+        tree.log(app.create('/app/leader', '', true));
       },
     ],
   ])('suggests no run for %s', async (_, write) => {

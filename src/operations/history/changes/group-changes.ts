@@ -1,4 +1,5 @@
 /** Groups the transactions of a session into the changes that a user makes with one command. Pure. */
+import { isBookkeeping } from '../../../applications/index.js';
 import { epochOf, formatAclEntry } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import type { LoggedChange, Transaction, TransactionHeader } from '../../../zookeeper/files/index.js';
@@ -27,6 +28,10 @@ export function toWrite({ zxid, timeMs, session, type, bytes }: Transaction, [ch
  */
 export const createsEphemeral = (changes: readonly LoggedChange[]): boolean =>
   changes.some((change) => change.type === 'created' && change.owner !== null);
+
+/** An application does not change the ACLs of its own znodes, but a recursive change includes them. */
+export const hasBookkeeping = (changes: readonly LoggedChange[]): boolean =>
+  changes.some(({ type, path }) => type !== 'acl' && isBookkeeping(path));
 
 /** Returns whether a change may still continue at the time of a transaction. */
 export function isInTime(previous: Write, { zxid, timeMs }: TransactionHeader): boolean {

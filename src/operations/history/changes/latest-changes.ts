@@ -1,10 +1,10 @@
 /** Finds the latest changes of data and of ACLs, and the latest runs, for `history` to suggest their undo. Pure. */
-import { commonAncestor, isTemporaryAcl, isWithin } from '../../../znodes/index.js';
+import { commonAncestor, hasSequenceNumber, isTemporaryAcl, isWithin } from '../../../znodes/index.js';
 import { parentPath } from '../../../zookeeper/index.js';
 import { OP, toAcl } from '../../../zookeeper/jute/index.js';
 import type { LoggedChange, Transaction } from '../../../zookeeper/files/index.js';
 import type { TransactionStamp } from '../../data/index.js';
-import { continuesChange, createsEphemeral, toWrite, type Write } from './group-changes.js';
+import { continuesChange, createsEphemeral, hasBookkeeping, toWrite, type Write } from './group-changes.js';
 import { LatestRuns, type RunSummary } from './latest-runs.js';
 
 /** zkd keeps the revisions of configuration roots here, which must never go back. */
@@ -59,12 +59,12 @@ export class LatestChanges {
     isRequested: boolean,
   ): void {
     if (transaction.type === OP.close) return this.#close(transaction.session);
-    const written = relevant.filter((change) => !this.#isOwnBookkeeping(change));
+    const written = relevant.filter((change) => !this.#isOwnBookkeeping(change) && !joinsQueue(change));
     if (written.length === 0) return this.#runs.addOtherWrite(transaction.session, changes);
     for (const change of written) if (change.type === 'deleted') this.#forgetChangesOf(change.path);
     const write = toWrite(transaction, written);
     this.#runs.add(write, changes, written, isRequested);
-    if (createsEphemeral(changes)) return void this.#open.delete(write.session);
+    if (createsEphemeral(changes) || hasBookkeeping(changes)) return void this.#open.delete(write.session);
     const open = this.#continueOrStart(write, written);
     const { summary } = open;
     for (const change of written) summary.area = commonAncestor(summary.area, areaOf(change));
@@ -107,6 +107,9 @@ export class LatestChanges {
     return open;
   }
 }
+
+/** A user's program may take a lock before it writes, which is no part of the change. */
+const joinsQueue = (change: LoggedChange): boolean => createsEphemeral([change]) && hasSequenceNumber(change.path);
 
 const areaOf = ({ type, path }: LoggedChange): string => (type === 'created' ? (parentPath(path) ?? '/') : path);
 

@@ -2,11 +2,10 @@
  * Finds the latest run in a tree, for `history` to suggest its undo. A run is what one session writes without a pause,
  * as in an upload of files. Pure.
  */
-import { isBookkeeping } from '../../../applications/index.js';
 import { commonAncestor, hasSequenceNumber } from '../../../znodes/index.js';
 import type { LoggedChange } from '../../../zookeeper/files/index.js';
 import type { TransactionStamp } from '../../data/index.js';
-import { createsEphemeral, isInTime, type Write } from './group-changes.js';
+import { createsEphemeral, hasBookkeeping, isInTime, type Write } from './group-changes.js';
 
 export interface RunSummary {
   readonly session: bigint;
@@ -73,10 +72,6 @@ class Run implements RunSummary {
     this.#firstOverwritten ??= path;
   }
 }
-
-/** An application does not change the ACLs of its own znodes, but a recursive change includes them. */
-const hasBookkeeping = (changes: readonly LoggedChange[]): boolean =>
-  changes.some(({ type, path }) => type !== 'acl' && isBookkeeping(path));
 
 export class LatestRuns {
   /** The runs that may continue, by session. The one with the oldest last write is the first. */

@@ -50,7 +50,7 @@ export async function planChangeUndo(request: ChangeUndoRequest, context: TreeRe
   const { first, nodes } = writes;
   if (!first || nodes.size === 0) throw noChangeError(request);
   const { onProgress, done } = context.trackComparison();
-  const change = { past, written: nodes, shared: others.paths };
+  const change = { past, written: nodes, shared: others.paths, reportsParents: until !== undefined };
   const plan = await planUnwrite(session, path, change, { scratch, signal, onProgress });
   done();
   return { ...plan, zxid: past.zxid, past, start: first, writtenCount: nodes.size };
