@@ -5,7 +5,7 @@
 // @module-tag solr
 // @module-tag script
 import { readFile } from 'node:fs/promises';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SOLR_POLL, type SolrNode } from '../support/clients/solr-node.js';
 import { useEnsembles } from '../support/scenario.js';
 import { LATER_ALIAS, LATER_CONFIGSET, LATER_SECURITY, playPast } from '../support/scenarios/solr/random-past.js';
@@ -30,6 +30,19 @@ async function startLaggingFirst({ cloud }: SolrSite, lagging: SolrNode): Promis
   await cloud.start();
 }
 
+/**
+ * Waits until the nodes have elected all leaders, or Solr has rejected the only replica that its terms allow. It does
+ * that if the other replica has just copied the index, so that its short transaction log looks more recent.
+ */
+async function isElectionStuck({ cloud }: SolrSite, lagging: SolrNode): Promise<boolean> {
+  const current = cloud.nodes.find((node) => node !== lagging) ?? expect.unreachable();
+  return vi.waitFor(async () => {
+    if ((await readFile(current.logFile, 'utf8')).includes('Our versions are too old')) return true;
+    expect((await cloud.listReplicas()).filter(({ isActive }) => !isActive)).toEqual([]);
+    return false;
+  }, SOLR_POLL);
+}
+
 async function expectLaterSettings({ cloud, chroot, name }: SolrSite): Promise<void> {
   expect(await cloud.admin('LISTALIASES')).toMatchObject({ aliases: { [LATER_ALIAS]: 'orders' } });
   const { stdout } = await zkd(['znode', 'get', `${chroot}/security.json`, '--cluster', name]);
@@ -46,6 +59,11 @@ describe('the steps for Solr keep every acknowledged document, with and without 
       await site.follow(RESTORE, /--replace/);
       await site.follow(COPY_PREVIOUS);
       await startLaggingFirst(site, lagging);
+      if (await isElectionStuck(site, lagging)) {
+        await site.cloud.stop();
+        await site.follow(REBUILD);
+        await startLaggingFirst(site, lagging);
+      }
       await site.ledger.copy().expectComplete();
       await expectLaterSettings(site);
 
