@@ -116,10 +116,11 @@ it('a topic that Kafka has deleted comes back empty, as the plan says, and accep
   const plan = await operator.undo('/requested', DELETION, '--dry-run');
   const withoutRequest = listRestores(plan);
   expect(withoutRequest, plan).toHaveLength(2);
-  const outputs: string[] = [];
-  for (const line of withoutRequest) outputs.push(await operator.run(`${line.replace(' --dry-run', '')} --yes`));
-  expect(outputs.join()).toContain('Kafka has deleted the messages of topic "orders" in /requested from its disks');
-  for (const output of outputs) expect(await operator.followUp(output)).toBe(1);
+  const [undoTopic, undoSettings] = withoutRequest.map((line) => `${line.replace(' --dry-run', '')} --yes`);
+  const output = await operator.run(undoTopic ?? '');
+  expect(output).toContain('Kafka has deleted the messages of topic "orders" in /requested from its disks');
+  expect(output).toContain('Then repeat this undo');
+  for (const line of [undoSettings, undoTopic]) expect(await operator.followUp(await operator.run(line ?? ''))).toBe(1);
   client.ledger.set('orders', []);
   await expectWorking(kafka);
   expect(await client.readSetting('orders', 'retention.ms')).toBe(retention);
