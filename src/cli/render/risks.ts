@@ -1,6 +1,6 @@
 /** Describes the risks of a plan, for the terminal and the web UI. */
 import { describeRemoval, describeSetback } from '../../applications/index.js';
-import { aboutApplications, advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+import { advice, joinSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { reservedAclCommands, type CheckedPlan, type ExposureCause, type Risk } from '../../znodes/index.js';
 import type { AclEntry } from '../../zookeeper/index.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
