@@ -105,6 +105,7 @@ function findSelectedRemote(
   if (name === undefined || isExplicit('connect') || isExplicit('kube')) return undefined;
   // An argument and a flag that differ are rejected later.
   if (isExplicit('cluster') && cluster !== name) return undefined;
+  // A damaged remotes file must fail here even for the name of an ensemble, because a remote could have that name.
   const remote = findRemote(name, env);
   const isFromVariable = argument === undefined && !isExplicit('cluster');
   if (remote && isFromVariable) rejectConnectVariable(remote, side, env);

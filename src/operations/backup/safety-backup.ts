@@ -26,7 +26,7 @@ const safetyBackupPath = (folder: string, name: string): string =>
 export interface SafetyBackup {
   readonly file: string;
   readonly zxid: string;
-  /** Writes the file again after writes have stopped. */
+  /** Writes the file again after writes have stopped, so that it has every acknowledged write. */
   readonly finalCopy: FinalCopy;
 }
 

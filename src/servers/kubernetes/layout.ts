@@ -67,6 +67,10 @@ export function chooseContainer({ containers }: PodSpec, choice: LayoutChoice, o
   throw new ZkdError('usage', `Cannot determine which container of ${owner} runs ZooKeeper`, { suggestions });
 }
 
+/**
+ * Returns the port that the user has chosen, or else the one that the container declares, or else a guess. Checking a
+ * guess against the servers' configuration costs one `kubectl exec` for each pod.
+ */
 export function chooseClientPort(container: Container, choice: LayoutChoice, owner: string): ClientPort {
   if (choice.port !== undefined) return { port: resolvePort(container, choice.port, choice, owner) };
   const plainPort = findPlainPort(container);

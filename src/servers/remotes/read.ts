@@ -8,7 +8,7 @@ import { userFile } from '../../runtime/user-file.js';
 import { parseRemotes, remoteIn, type StoredRemotes } from './format.js';
 import type { Remote } from './remote.js';
 
-/** The paths of the files, which never depend on the working directory. */
+/** The paths of the files, which never depend on the working directory, because a remote can run a command. */
 export interface RemoteFiles {
   readonly file: string;
   /** Has the remotes with `--kube` or `--exec-via`. Release 0.3.0 would misread them, or reject the whole file. */
