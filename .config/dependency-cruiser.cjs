@@ -11,7 +11,7 @@ const { join } = require('node:path');
  */
 const LAYERS = {
   src: [
-    'commands|hooks',
+    'commands|helpers|hooks',
     'ui',
     'cli',
     'operations',
@@ -89,8 +89,8 @@ const importOnlyIndexes = MODULES.map((folder) => ({
   name: 'import-only-indexes',
   comment: 'code outside a module imports it through an index.ts',
   severity: 'error',
-  // An index would bring Node's modules into the browser, and slow the start of the entry points in src.
-  from: { path: '^src/[^/]+/', pathNot: [`^${folder}/`, '^src/ui/page/'] },
+  // An index would bring Node's modules into the browser, and slow the start of the entry points.
+  from: { path: '^src/[^/]+/', pathNot: [`^${folder}/`, '^src/ui/page/', '^src/helpers/'] },
   to: { path: `^${folder}/`, pathNot: '/index\\.ts$' },
 }));
 

@@ -14,7 +14,8 @@ const sourcesIn = (folder) =>
     .map((file) => `${folder}/${file.slice(0, -3).replaceAll(sep, '/')}`);
 
 const loadedByName = [
-  ...['main', 'watchdog', 'template-worker', 'kerberos-helper', 'cli/help'],
+  ...['main', 'cli/help'],
+  ...['helpers/watchdog', 'helpers/template-worker', 'helpers/kerberos-helper'],
   ...[...sourcesIn('commands'), ...sourcesIn('hooks')],
   // These modules find the programs that they start relative to their own folder.
   ...['runtime/watchdog/watchdog-client', 'services/configuration/templates/template-limits'],

@@ -45,7 +45,7 @@ jobs:
       - name: Load koffi
         run: |
           cd "$RUNNER_TEMP"/zkd/lib/zkd/zkd-*/libexec
-          failure=$(./node zkd/dist/kerberos-helper.js </dev/null)
+          failure=$(./node zkd/dist/helpers/kerberos-helper.js </dev/null)
           echo "$failure"
           test -z "$failure"
 

@@ -14,7 +14,7 @@ import { ProcessTree } from '../../src/runtime/process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from '../../src/runtime/watchdog/watchdog-messages.js';
 import { LIKE_MACOS } from '../support/machines/like-macos.js';
 
-const PROGRAM = fileURLToPath(new URL('../../dist/watchdog.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../dist/helpers/watchdog.js', import.meta.url));
 const LONG = { validMs: 60_000, graceMs: 300 };
 /** Enough time for a shell on a busy machine to exit by itself. */
 const GRACE_MS = 4000;

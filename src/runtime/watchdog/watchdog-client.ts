@@ -1,4 +1,4 @@
-/** Starts the watchdog process of src/watchdog.ts and exchanges messages with it. */
+/** Starts the watchdog process of src/helpers/watchdog.ts and exchanges messages with it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
@@ -11,7 +11,7 @@ import { INDEPENDENT_MARK, type TreeFindings } from '../process/process-tree.js'
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
 import { ignoreError } from '../ignore-error.js';
 
-const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../helpers/watchdog.js', import.meta.url));
 
 type FindingsListener = (findings: TreeFindings) => void;
 

@@ -6,7 +6,7 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 import type { KerberosLogin } from '../port.js';
 import type { HelperReply, HelperRequest } from './messages.js';
 
-const PROGRAM = fileURLToPath(new URL('../../kerberos-helper.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../helpers/kerberos-helper.js', import.meta.url));
 
 const NO_REPLY: HelperReply = { failure: { kind: 'gssapi', text: 'The process that calls GSSAPI ended unexpectedly' } };
 

@@ -27,7 +27,7 @@ export type WorkerResponse =
   | { readonly result: unknown }
   | { readonly failure: Pick<ZkdError, 'code' | 'message' | 'details' | 'suggestions'> };
 
-const WORKER_PATH = fileURLToPath(new URL('../../../template-worker.js', import.meta.url));
+const WORKER_PATH = fileURLToPath(new URL('../../../helpers/template-worker.js', import.meta.url));
 /** The time limit in the main thread, which cannot handle signals while a template runs. */
 const MAIN_THREAD_TIMEOUT_MS = 500;
 const WORKER_TIMEOUT_MS = 10_000;

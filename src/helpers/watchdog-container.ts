@@ -1,9 +1,9 @@
 /** Lets the watchdog stop or kill a container. */
-import { openEngine } from './engine/index.js';
-import { loadContainerWork } from './services/recipes/index.js';
-import type { ProcessTree } from './runtime/process/process-tree.js';
-import type { WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
-import { ignoreError } from './runtime/ignore-error.js';
+import { openEngine } from '../engine/index.js';
+import { loadContainerWork } from '../services/recipes/index.js';
+import type { ProcessTree } from '../runtime/process/process-tree.js';
+import type { WatchedTarget } from '../runtime/watchdog/watchdog-messages.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** A repeated kill is only a precaution, so it can wait for a busy engine to show whether the run is over. */
 const REPEAT_CHECK_TIMEOUT_MS = 5000;

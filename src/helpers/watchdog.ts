@@ -5,17 +5,17 @@
  * reads one message per line from stdin, and writes one report per line to stdout.
  */
 import { createInterface } from 'node:readline';
-import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from './runtime/watchdog/deadline.js';
-import { TERMINATING_SIGNALS } from './runtime/process/listen-to-signals.js';
-import { elapsedMs, currentTimestamp, type Timestamp } from './runtime/timestamp.js';
-import { ProcessTree } from './runtime/process/process-tree.js';
-import { ignoreError } from './runtime/ignore-error.js';
+import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from '../runtime/watchdog/deadline.js';
+import { TERMINATING_SIGNALS } from '../runtime/process/listen-to-signals.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../runtime/timestamp.js';
+import { ProcessTree } from '../runtime/process/process-tree.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 import type {
   WatchdogMessage,
   WatchdogReport,
   WatchedEnsemble,
   WatchedTarget,
-} from './runtime/watchdog/watchdog-messages.js';
+} from '../runtime/watchdog/watchdog-messages.js';
 
 /**
  * Maximum time between checks. Timers do not advance while the machine is suspended, only the wall clock does, so the

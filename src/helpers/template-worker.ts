@@ -3,9 +3,9 @@
  * result.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { WorkerResponse } from './services/configuration/templates/template-limits.js';
-import { prepareTask, type TemplateTask } from './services/configuration/templates/template-task.js';
-import { ZkdError } from './errors.js';
+import type { WorkerResponse } from '../services/configuration/templates/template-limits.js';
+import { prepareTask, type TemplateTask } from '../services/configuration/templates/template-task.js';
+import { ZkdError } from '../errors.js';
 
 async function runTask(task: TemplateTask): Promise<WorkerResponse> {
   try {

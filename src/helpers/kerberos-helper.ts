@@ -3,10 +3,10 @@
  * separate process because a call blocks for as long as a KDC is silent, and only a kill can end it.
  */
 import { createInterface } from 'node:readline';
-import { messageOf } from './errors.js';
-import { GssapiError, loadGssapi } from './zookeeper/kerberos/gssapi.js';
-import { Mechanism } from './zookeeper/kerberos/mechanism.js';
-import type { HelperReply, HelperRequest } from './zookeeper/kerberos/messages.js';
+import { messageOf } from '../errors.js';
+import { GssapiError, loadGssapi } from '../zookeeper/kerberos/gssapi.js';
+import { Mechanism } from '../zookeeper/kerberos/mechanism.js';
+import type { HelperReply, HelperRequest } from '../zookeeper/kerberos/messages.js';
 
 function reply(message: HelperReply): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
