@@ -1,0 +1,181 @@
+/**
+ * The part of every command that faces the terminal. It reads the command line, creates the output, prints the JSON
+ * document, and reports anything thrown as one failure with an exit code.
+ *
+ * It works around three problems of oclif. First, oclif takes the exit code from an error's `exitCode` with `--json`,
+ * but from `oclif.exit` without it. Second, a parse error under `--json` prints the whole parser state. Third, oclif
+ * parses and reorders everything after `--`.
+ */
+import { Command } from '@oclif/core/command';
+import { ExitError } from '@oclif/core/errors';
+import { ZkdError } from '../../errors.js';
+import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
+import { maskDocument } from '../../runtime/text/credentials.js';
+import { formatJson } from '../../runtime/text/encode-text.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { ChildReport } from '../child-report.js';
+import { contextOf, type CommandContext } from '../command-context.js';
+import { formatStack, type Failure } from '../failure.js';
+import { ownExitBase } from '../flags/common/child.js';
+import { hasJsonFlag } from '../flags/common/output.js';
+import { restoreAccountVariables } from '../input/account-variables.js';
+import { normalizeBooleanVariables } from '../input/boolean-variables.js';
+import { readInvocation, type FlagDefinitions, type Invocation } from '../input/invocation.js';
+import { removeCarriageReturns } from '../input/topic-variables.js';
+import { Output } from '../output/output.js';
+import { asLine } from '../terminal/style.js';
+import { Signals } from './signals.js';
+
+export abstract class ReportingCommand extends Command {
+  /** Whether the command runs another command, which follows `--`. Otherwise `--` is a usage error. */
+  static takesChild = false;
+
+  protected context: CommandContext = contextOf(this.config);
+  protected invocation!: Invocation;
+  protected output!: Output;
+  protected signals!: Signals;
+  protected readonly childReport = new ChildReport();
+  /**
+   * Whether the command writes its JSON documents itself, one per line. Then the return value of `run()` is not
+   * printed, and a failure is also one line.
+   */
+  protected isStream = false;
+  /**
+   * Whether a signal is the normal way to stop the command. If so, an interrupted command prints no error, but still
+   * exits with the signal's exit code.
+   */
+  protected runsUntilInterrupted = false;
+  protected hasFailed = false;
+
+  protected abstract get definedFlags(): FlagDefinitions;
+
+  protected abstract get isDryRun(): boolean;
+
+  /** Converts an error to a failure, with the suggestions that fit this command. */
+  protected abstract toFailure(error: Error): Promise<Failure<Suggestion>>;
+
+  /** Runs the command as a line of `znode shell`. Like any command, it leaves its exit code in `process.exitCode`. */
+  async runInShell(context: CommandContext): Promise<void> {
+    this.context = context;
+    await this._run();
+  }
+
+  override async init(): Promise<void> {
+    restoreAccountVariables();
+    const { env, shell } = this.context;
+    if (!shell) removeCarriageReturns(env);
+    this.invocation = await this.#readCommandLine();
+    const { command, child } = this.invocation;
+    this.signals = new Signals(shell?.interruption);
+    this.output = new Output({
+      context: this.context,
+      invocation: this.invocation,
+      isJson: () => this.jsonEnabled(),
+      getSignal: () => this.signals.current,
+      getUserInput: () => this.#userInput,
+    });
+    this.output.suggestions.isForShell = shell !== undefined;
+    await this.output.loadStyles();
+    normalizeBooleanVariables(this.invocation.flags, env);
+    if (child && !(this.ctor as typeof ReportingCommand).takesChild) {
+      throw new ZkdError('usage', `"--" cannot be used here: "zkd ${command}" does not run another command`, {
+        suggestions: [cmd`zkd ${command.split(' ')} --help`],
+      });
+    }
+    // oclif only checks whether the process's own command is deprecated, which takes as long as a read in the shell.
+    if (!shell) await super.init();
+  }
+
+  /** Reduces `argv` to the words before `--`, and replaces the aliases among them. */
+  async #readCommandLine(): Promise<Invocation> {
+    const { env, shell } = this.context;
+    const separatorIndex = this.argv.indexOf('--');
+    const child = separatorIndex === -1 ? undefined : this.argv.slice(separatorIndex + 1);
+    if (child) this.argv = this.argv.slice(0, separatorIndex);
+    const line = { command: (this.id ?? '').replaceAll(':', ' '), flags: this.definedFlags, env, child };
+    const invocation = await readInvocation(this.argv, line);
+    // The shell has its own translation, which follows zkCli.sh.
+    if (shell || !invocation.hasUnknownWords(Object.keys(this.ctor.args).length)) return invocation;
+    const { resolveFlagAliases } = await import('../hints/flag-aliases.js');
+    const resolved = resolveFlagAliases(this.argv, invocation);
+    this.argv = resolved.argv;
+    return readInvocation(this.argv, { ...line, child: resolved.child });
+  }
+
+  /** Whether to print JSON. `--json` counts only before `--`, and is ignored once a child process is using stdout. */
+  override jsonEnabled(): boolean {
+    return !this.childReport.isStarted && hasJsonFlag(this.argv);
+  }
+
+  override logJson(document: object | undefined): void {
+    if (document === undefined) return;
+    const isOneLine = this.isStream || this.context.shell !== undefined;
+    this.context.stdout.write(`${formatJson(document, isOneLine ? undefined : 2)}\n`);
+  }
+
+  override toSuccessJson(result: unknown): unknown {
+    return this.isStream || this.output.hasWrittenResult ? undefined : result;
+  }
+
+  /**
+   * Whether the command exits with the exit code of a child process. If so, users need a way to tell that code from
+   * zkd's own exit codes.
+   */
+  protected get exitsAsChild(): boolean {
+    return this.invocation.accepts('own-exit-base');
+  }
+
+  /** Sets a non-zero exit code for a command that still has a result, such as `negative` for the answer "no". */
+  protected setExitCode(code: ExitCodeName): void {
+    process.exitCode = exitNumber(code);
+  }
+
+  /**
+   * Returns a signal that aborts at the first SIGINT, SIGTERM or SIGHUP. If a second of these arrives, the process
+   * exits at once.
+   */
+  protected interruption(): AbortSignal {
+    return this.signals.listen().signal;
+  }
+
+  override async catch(error: Error): Promise<void> {
+    if (error instanceof ExitError) throw error;
+    // Without this, oclif prints a warning for developers on stderr if NODE_ENV is set to anything but `production`.
+    this.parsed = true;
+    this.hasFailed = true;
+    this.output.closeProgress();
+    const unrendered = await this.toFailure(error);
+    const exitCodeBase = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
+    const exitCode = exitCodeBase + unrendered.exitCode;
+    if (this.isDryRun) this.output.suggestions.keepDryRunOf(this.invocation.command);
+    const suggestions = this.output.suggestions.render(unrendered.suggestions);
+    const line = this.context.shell?.line.number;
+    const details = { ...unrendered.details, ...(line !== undefined && { line }) };
+    const failure: Failure = maskDocument({ ...unrendered, exitCode, suggestions, details }, this.#userInput);
+    const isNormalEnd = this.isNormalEnd(error);
+    if (this.jsonEnabled()) this.logJson({ error: failure });
+    else if (!isNormalEnd) this.output.printFailure(failure, error);
+    if (this.context.env['ZKD_DEBUG']) this.context.stderr.write(`${formatStack(failure, error)}\n`);
+    process.exitCode = exitCode;
+    if (this.exitsAsChild) await this.reportFailure(failure, isNormalEnd);
+  }
+
+  /** The words that the user has entered. An error must not repeat the credentials among them. */
+  get #userInput(): string[] {
+    const { command, child = [], variables } = this.invocation;
+    const assignments = variables.map(({ name, value }) => `${name}=${value}`);
+    return [...assignments, this.context.shell?.line.text ?? '', command, ...this.argv, ...child];
+  }
+
+  /** Whether the user has asked for this outcome. It then keeps its exit code, but is not printed as an error. */
+  protected isNormalEnd(error: Error): boolean {
+    return this.runsUntilInterrupted && error === this.signals.current?.reason;
+  }
+
+  /** Writes the `--result` file and the last line, whose prefix tells scripts that the exit code is zkd's own. */
+  protected async reportFailure(failure: Failure, isNormalEnd: boolean): Promise<void> {
+    await this.childReport.writeFailure(failure);
+    const text = isNormalEnd ? failure.message : `exit code ${failure.exitCode} is zkd's own, not the command's`;
+    this.context.stderr.write(`zkd: ${asLine(text)}\n`);
+  }
+}
