@@ -18,7 +18,7 @@ export class VirtualLink {
   maxInFlight = 0;
   /** The number of requests that were waiting in the server when the latest one arrived. */
   queuedInServer = 0;
-  /** The reads of data whose size the caller did not know. */
+  /** The reads of data or of children whose size the caller did not know. */
   readonly blindReads: string[] = [];
   readonly session: ZooKeeperSession;
   readonly #roundTripMs: number;
@@ -34,7 +34,7 @@ export class VirtualLink {
         const member = session[name];
         if (typeof member !== 'function') return member;
         return async (...args: unknown[]) => {
-          if (name === 'get' && (args[1] as ReadOptions | undefined)?.expectedBytes === undefined)
+          if ((name === 'get' || name === 'children') && (args[1] as ReadOptions | undefined)?.expectedBytes === undefined)
             this.blindReads.push(args[0] as string);
           if (REQUESTS.includes(name)) await this.#travel();
           return (member as (...values: unknown[]) => unknown).apply(session, args);

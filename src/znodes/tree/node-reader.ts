@@ -5,7 +5,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { MIB } from '../../runtime/bytes.js';
 import { limitHeapGrowth } from '../../runtime/process/heap-growth.js';
-import type { AclEntry, Stat, ZooKeeperSession } from '../../zookeeper/index.js';
+import type { AclEntry, ReadOptions, Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 
 export interface WalkedNode {
   readonly path: string;
@@ -40,6 +40,11 @@ const SMALL_NODE_BYTES = 4096;
 /** The assumed size of a child's name. Most names are much shorter, and those of Dubbo are longer. */
 const NAME_BYTES = 256;
 const MANY_CHILDREN = 65_536;
+
+/** Returns the options for listing a node's children, whose number may be unknown. */
+export const listingOptions = (count: number | undefined): ReadOptions => ({
+  expectedBytes: count && count * NAME_BYTES,
+});
 
 export class NodeReader {
   readonly #session: ZooKeeperSession;
@@ -92,7 +97,7 @@ export class NodeReader {
     // The names arrive in one response, and stay in memory until the last child has been read.
     if (count !== undefined && count > MANY_CHILDREN) await limitHeapGrowth();
     try {
-      const { children } = await this.#session.children(node.path, { expectedBytes: count && count * NAME_BYTES });
+      const { children } = await this.#session.children(node.path, listingOptions(count));
       return children;
     } catch (error) {
       this.#recordFailure(node, error);

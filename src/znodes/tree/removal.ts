@@ -7,7 +7,8 @@ import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, accessDeniedError, type Failures } from './failures.js';
 import { MAX_BATCH_NODES, isSessionOver } from './batch-limits.js';
-import type { GuardDecision, RemovalGuard } from './removal-guard.js';
+import { listingOptions } from './node-reader.js';
+import { readStat, type GuardDecision, type RemovalGuard } from './removal-guard.js';
 import { StalePlanError } from './revision.js';
 import { Pace } from './pace.js';
 
@@ -164,7 +165,7 @@ class Removal {
   async #removeOne(candidate: Candidate): Promise<void> {
     const [node] = await this.#approve([candidate]);
     if (!node) return;
-    if (node.level.expectsGrandchildren) await this.#list(node.path, node.level);
+    if (node.level.expectsGrandchildren) await this.#descend(node.path, node.level);
     else await this.#removeLeaf(node);
   }
 
@@ -191,14 +192,22 @@ class Removal {
     const outcome = await this.#delete(node);
     if (outcome === 'not-empty') {
       parent.expectsGrandchildren = true;
-      await this.#list(path, parent);
+      await this.#descend(path, parent);
     } else {
       this.#finishChild(parent, outcome === 'denied');
     }
   }
 
-  async #list(path: string, parent: Level): Promise<void> {
-    const listed = await this.#childrenOf(path);
+  /** On a long link, reads the stat first, because a session allows too few listings of unknown size to fill it. */
+  async #descend(path: string, parent: Level): Promise<void> {
+    if (!this.#pace.isLinkLong) return this.#list(path, parent, undefined);
+    const stat = await readStat(this.#session, path);
+    const count = stat === 'denied' ? undefined : stat?.numChildren;
+    this.#start(() => this.#list(path, parent, count));
+  }
+
+  async #list(path: string, parent: Level, count: number | undefined): Promise<void> {
+    const listed = await this.#childrenOf(path, count);
     const names = listed === 'denied' ? [] : listed;
     if (names.length === 0) parent.expectsGrandchildren = false;
     this.#openLevel(path, parent, names);
@@ -257,9 +266,9 @@ class Removal {
     }
   }
 
-  async #childrenOf(path: string): Promise<readonly string[] | 'denied'> {
+  async #childrenOf(path: string, count?: number): Promise<readonly string[] | 'denied'> {
     try {
-      return (await this.#session.children(path)).children;
+      return (await this.#session.children(path, listingOptions(count))).children;
     } catch (error) {
       if (hasReason(error, 'no-node')) return [];
       if (hasReason(error, 'no-auth')) return 'denied';

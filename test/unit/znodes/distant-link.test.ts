@@ -49,6 +49,26 @@ describe('over a distant link', () => {
     expect(link.maxInFlight).toBeGreaterThan(300);
   });
 
+  test('a removal learns the number of children before it lists them', async () => {
+    const { server, link } = await serve(times(6000, (index) => `/t/topic${index % 3000}/n${index}`));
+    expect(await link.run(removeTree(link.session, '/t'))).toEqual({ removed: 9001 });
+    expect(server.text('/t')).toBeUndefined();
+    expect(link.blindReads.length).toBeLessThan(250);
+  });
+
+  test('a removal passes over znodes that are gone, and reports those that it may not list', async () => {
+    const { server, link } = await serve(times(3000, (index) => `/t/topic${index}/state`));
+    server.putAll(['/t/x-gone/child', '/t/y-secret/child', '/t/z-leaf']);
+    await (await openFakeSession(server)).setAcl('/t/y-secret', HIDDEN);
+    server.onRequest = ({ path }) => {
+      if (path === '/t/x-gone') server.remove(path);
+    };
+    await expect(link.run(removeTree(link.session, '/t'))).rejects.toMatchObject({
+      code: 'partial',
+      details: { removed: 6001, failed: [{ path: '/t/y-secret' }] },
+    });
+  });
+
   test('a walk sends fewer requests when the server slows down', async () => {
     const { link } = await serve(times(8000, (index) => `/t/n${index}`));
     const queues: number[] = [];
