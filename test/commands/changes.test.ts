@@ -190,7 +190,7 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
 
 /**
  * Four-letter words do not count as mutations here (see cluster/query.test.ts). The UI needs a socket, so
- * test/e2e/ui.test.ts covers it. The `remote` commands have no ensemble as their target (see remote/add-ls-rm.test.ts).
+ * test/e2e/ui.test.ts covers it. The `remote` commands have no ensemble as their target (see remote/).
  * Neither has `cluster unpack` (see cluster/unpack.test.ts).
  */
 const TESTED_ELSEWHERE = ['cluster:query', 'cluster:unpack', 'remote:add', 'remote:rm', 'ui'];

@@ -1,6 +1,6 @@
 /**
  * Tests completion by sending keys to the line editors of real shells, with the built zkd and a real engine. Each
- * completion costs a process, so the candidates themselves are tested in test/commands/completion.test.ts and
+ * completion costs a process, so the candidates themselves are tested in test/commands/completion/ and
  * test/unit/cli/completion.
  */
 // @module-tag script

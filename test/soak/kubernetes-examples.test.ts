@@ -1,4 +1,4 @@
-/** The examples that the help derives for `--kube` reach a real Kubernetes. test/commands/help.test.ts lists them. */
+/** The examples that the help derives for `--kube` reach a real Kubernetes. test/commands/help/ lists them. */
 // @module-tag kubernetes
 import { writeFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';

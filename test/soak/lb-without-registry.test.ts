@@ -1,6 +1,6 @@
 /**
  * Tests a balancer whose registry is unavailable for longer than the session timeout. The short form is in
- * test/commands/lb/ls-rm-sync.test.ts.
+ * test/commands/lb/sync.test.ts.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';

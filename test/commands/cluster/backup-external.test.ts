@@ -225,16 +225,3 @@ describe('--keep', () => {
     expect(await servers.listBackups()).toEqual(expect.arrayContaining([own, managed]));
   });
 });
-
-describe('cluster restore', () => {
-  it.each([
-    [['zk.tar.gz', 'prod', '--replace'], 'zkd znode restore PATH --backup zk.tar.gz --cluster prod'],
-    [['copy', '--from-cluster', 'prod'], 'zkd cluster backup prod.tar.gz --cluster prod'],
-  ])('says what to do instead of %j', async (args, suggestion) => {
-    await servers.run('remote:add', ['prod', '--connect', servers.connect]);
-    const { exitCode, stderr } = await servers.run('cluster:restore', args);
-    expect(exitCode).toBe(2);
-    expect(stderr).toContain(`${suggestion}\n`);
-    expect(stderr).not.toContain('remote rm');
-  });
-});

@@ -1,18 +1,9 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { id, useUnregisteredContainer, WEB, world } from '../../support/fixtures/unregistered-container.js';
 import type { RunOptions } from '../../support/run-command.js';
-import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { signalsFromNow } from '../../support/signals.js';
-import { CONNECT } from '../../support/worlds/znode-world.js';
 
-let world: RegistryWorld;
-let id: string;
-beforeEach(async () => {
-  world = await createRegistryWorld();
-  id = await world.engine.createContainer({ name: 'app-1', image: 'web:1', network: 'app' });
-  await world.engine.startContainer(id);
-});
-
-const WEB = ['app-1', '--service', 'web', '--port', '80'];
+useUnregisteredContainer();
 
 /** Returns options that call `act` once the command has printed the record's path. */
 function onceShown(act: () => unknown): Pick<RunOptions, 'onOutput'> {
@@ -139,43 +130,5 @@ describe('containers register', () => {
     const { stderr } = await world.run('register', [...WEB, '--payload', 'spring', '--persistent']);
     expect(stderr).toContain('Curator clients without Spring Cloud cannot read the records of "web"');
     expect((await world.json('ls', [])).document).toMatchObject({ containers: [{ format: 'spring' }] });
-  });
-});
-
-describe('containers deregister', () => {
-  it('removes all records of a container, or a single one', async () => {
-    for (const service of ['web', 'api'])
-      await world.run('register', ['app-1', '--service', service, '--port', '80', '--id', 'x', '--persistent']);
-    expect((await world.run('deregister', ['x'])).stderr).toContain('web/x');
-    expect((await world.json('deregister', ['web/x'])).document).toEqual({ removed: ['/docker/web/x'], dryRun: false });
-    expect((await world.run('deregister', [''])).exitCode).toBe(2);
-    expect((await world.run('deregister', [id.slice(0, 12)])).stdout).toBe(`/docker/api/x: removed (on ${CONNECT})\n`);
-    expect(await world.run('deregister', ['app-1'])).toMatchObject({
-      exitCode: 3,
-      stderr: expect.stringContaining('Nothing is registered for "app-1"') as string,
-    });
-  });
-
-  it('reports missing permission instead of claiming that nothing is registered', async () => {
-    const acl = [{ scheme: 'digest', id: 'bob:x', permissions: ['create' as const] }];
-    world.znodes.put('/docker/closed', { acl });
-    expect(await world.run('deregister', ['app-1'])).toMatchObject({
-      exitCode: 11,
-      stderr: expect.stringContaining('no permission to read "/docker/closed"') as string,
-    });
-  });
-
-  it('succeeds if an agent removes the record at the same time', async () => {
-    await world.run('register', [...WEB, '--id', 'x', '--persistent']);
-    world.znodes.onRequest = ({ method, path }) => {
-      if (method === 'delete') world.znodes.remove(path);
-    };
-    expect((await world.run('deregister', ['app-1'])).exitCode).toBe(0);
-  });
-
-  it('finds the records by name after the container was removed', async () => {
-    await world.run('register', [...WEB, '--id', 'x', '--persistent']);
-    await world.engine.removeContainer(id, { force: true });
-    expect((await world.run('deregister', ['app-1'])).exitCode).toBe(0);
   });
 });

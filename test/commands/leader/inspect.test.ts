@@ -1,27 +1,17 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { createLockWorld, enqueue, withoutAges, type LockWorld } from '../../support/worlds/lock-world.js';
-import { stepByStep } from '../../support/run-command.js';
-import { signalsFromNow } from '../../support/signals.js';
+import {
+  DECLARED,
+  first,
+  KAFKA,
+  PATH,
+  second,
+  useElectionClients,
+  world,
+} from '../../support/fixtures/election-clients.js';
+import { enqueue, withoutAges } from '../../support/worlds/lock-world.js';
 
-useFakeHostPorts();
-
-const PATH = '/leaders/cron';
-const DECLARED = '{"zkd":{"host":"ci","pid":7,"container":null,"job":null}}';
-
-let world: LockWorld;
-let first: ZooKeeperSession;
-let second: ZooKeeperSession;
-beforeEach(async () => {
-  world = await createLockWorld();
-  first = await world.client('worker-1');
-  second = await world.client('worker-2');
-  for (const path of [PATH, '/leaders/none']) world.znodes.put(path);
-});
-
-/** The data of a controller node as Kafka writes it. */
-const KAFKA = '{"version":1,"brokerid":3,"timestamp":"1700000000000"}';
+useElectionClients();
 
 describe('leader inspect --output', () => {
   it.each([
@@ -143,103 +133,6 @@ describe('leader inspect', () => {
     expect(await world.run('leader:inspect', ['/leaders'])).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining('"/leaders" is not a known kind of election') as string,
-    });
-  });
-});
-
-describe('leader ls', () => {
-  it('lists elections in every output format', async () => {
-    await first.create('/controller', Buffer.from(KAFKA), { mode: 'ephemeral' });
-    await enqueue(second, PATH, 'latch-', 'id-2');
-    const out = async (...argv: string[]) => withoutAges((await world.run('leader:ls', argv)).stdout);
-    expect(await out()).toBe(`PATH           RECIPE            LEADER               AGE  CANDIDATES  NOTE
-/controller    kafka-controller  worker-1 "broker 3"  AGE  0
-/leaders/cron  curator-latch     worker-2 "id-2"      AGE  0
-`);
-    expect(await out('-o', 'wide')).toContain(`${first.id}  broker 3\n`);
-    expect(await out('/leaders', '-o', 'name')).toBe(`${PATH}\n`);
-    expect(await out('-o', 'yaml')).toMatch(/^elections:\n/);
-    expect((await world.json('leader:ls', ['/leaders'])).document).toMatchObject({
-      elections: [{ path: PATH, leader: { owner: { container: { name: 'worker-2' } } }, candidates: [] }],
-    });
-  });
-});
-
-describe('leader watch', () => {
-  it('reports each change of the leader', async () => {
-    const signal = signalsFromNow();
-    await enqueue(first, PATH, 'latch-');
-    await enqueue(second, PATH, 'latch-');
-    const steps = stepByStep(
-      () => world.znodes.expire(first),
-      () => undefined,
-      () => signal('SIGTERM'),
-    );
-    const { stdout, exitCode } = await world.run('leader:watch', [PATH], steps);
-    expect(exitCode).toBe(143);
-    expect(stdout.replaceAll(/^\S+Z /gm, '')).toBe(
-      `led by         worker-1  leader, ${first.id}\nnot led by     worker-1  leader, ${first.id}\nled by         worker-2  leader, ${second.id}\n`,
-    );
-  });
-});
-
-describe('leader resign', () => {
-  it('asks a zkd leader to resign, and waits until another candidate leads', async () => {
-    const leading = await enqueue(first, PATH, 'latch-', DECLARED);
-    await enqueue(second, PATH, 'latch-', DECLARED);
-    world.znodes.onRequest = ({ method, path }) => {
-      if (method === 'watchNode' && path === leading) setImmediate(() => world.znodes.remove(leading));
-    };
-    const { exitCode, document } = await world.json('leader:resign', [PATH], { env: { ZKD_WAIT: 'yes' } });
-    expect([exitCode, document]).toMatchObject([
-      0,
-      { path: PATH, resigned: { session: first.id }, leader: { session: second.id } },
-    ]);
-    expect((await world.json('leader:resign', [PATH, '--wait', '20ms'])).document).toMatchObject({
-      error: { code: 'timeout', exitCode: 7 },
-    });
-    expect(world.znodes.text(String((await second.children(PATH)).children.map((name) => `${PATH}/${name}`)))).toBe(
-      '__REVOKE__',
-    );
-    // A leader that has already been asked can be asked again.
-    expect((await world.run('leader:resign', [PATH], { env: { ZKD_WAIT: '20ms' } })).exitCode).toBe(7);
-  });
-
-  it('only names the leader in a dry run', async () => {
-    const leading = await enqueue(first, PATH, 'latch-', DECLARED);
-    const { exitCode, document } = await world.json('leader:resign', [PATH], { env: { ZKD_DRY_RUN: 'true' } });
-    expect([exitCode, document]).toMatchObject([0, { resigned: { session: first.id }, dryRun: true }]);
-    expect(world.znodes.text(leading)).toBe(DECLARED);
-  });
-
-  it('succeeds if the path disappears with its last candidate', async () => {
-    const leading = await enqueue(first, PATH, 'latch-', DECLARED);
-    world.znodes.onRequest = ({ method, path }) => {
-      if (method === 'watchNode' && path === leading) setImmediate(() => world.znodes.remove(PATH));
-    };
-    expect(await world.json('leader:resign', [PATH])).toMatchObject({ exitCode: 0, document: { leader: null } });
-  });
-
-  it('fails if the leader is another program, or if there is no leader', async () => {
-    const node = await enqueue(first, PATH, 'latch-', 'id-1');
-    const { exitCode, document } = await world.json('leader:resign', [PATH]);
-    expect([exitCode, document]).toMatchObject([
-      12,
-      {
-        error: {
-          message: `The leader of "${PATH}" cannot be asked to resign: worker-1 "id-1" was not started with "zkd leader run"`,
-          details: { path: PATH, node, session: first.id },
-        },
-      },
-    ]);
-    expect(world.znodes.text(node)).toBe('id-1');
-    world.znodes.put('/locks/deploy');
-    const lock = await enqueue(first, '/locks/deploy', 'lock-', DECLARED);
-    expect((await world.run('leader:resign', ['/locks/deploy'])).exitCode).toBe(12);
-    expect(world.znodes.text(lock)).toBe(DECLARED);
-    expect(await world.run('leader:resign', ['/leaders/none'])).toMatchObject({
-      exitCode: 3,
-      stderr: 'Error: "/leaders/none" has no leader\nTry:   zkd leader inspect /leaders/none\n',
     });
   });
 });

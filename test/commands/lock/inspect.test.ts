@@ -1,34 +1,12 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
-import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { createLockWorld, enqueue, withoutAges, type LockWorld } from '../../support/worlds/lock-world.js';
+import { clients, ownerIn, useLockClients, world } from '../../support/fixtures/lock-clients.js';
+import { enqueue, withoutAges } from '../../support/worlds/lock-world.js';
 
-useFakeHostPorts();
+useLockClients();
 
-let world: LockWorld;
-let [first, second]: ZooKeeperSession[] = [];
-beforeEach(async () => {
-  world = await createLockWorld();
-  first = await world.client('worker-1', { 'com.docker.compose.service': 'web' });
-  second = await world.client('worker-2');
-  for (const path of ['/locks/free', '/locks/job', '/leaders/cron', '/plain/child']) world.znodes.put(path);
-});
-
-const clients = () => [first, second] as [ZooKeeperSession, ZooKeeperSession];
 const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/) as string;
 const age = expect.any(Number) as number;
-
-/** Returns the expected owner of a container's session. */
-const ownerIn = (name: string, service: string | null = null) => ({
-  address: expect.stringMatching(/^(\d+\.){3}\d+:\d+$/) as string,
-  member: 2,
-  container: { id: world.engine.container(name).id, name, image: 'worker:1', service, state: 'running' },
-  pod: null,
-  certainty: 'exact',
-  cause: null,
-  declared: null,
-});
 
 describe('lock inspect', () => {
   it('reports a missing znode as a free lock only with --missing-ok', async () => {
@@ -246,119 +224,5 @@ describe('lock inspect', () => {
     expect(await owner()).toMatchObject({
       owner: { cause: expect.stringContaining('did not list its connections') as string },
     });
-  });
-});
-
-describe('lock ls', () => {
-  beforeEach(async () => {
-    const [one, other] = clients();
-    await enqueue(one, '/locks/job');
-    await enqueue(other, '/locks/job');
-    await enqueue(other, '/leaders/cron', 'latch-');
-  });
-
-  it('lists the held locks in every output format', async () => {
-    const out = async (...argv: string[]) => withoutAges((await world.run('lock:ls', argv)).stdout);
-    expect(await out()).toBe(
-      'PATH        RECIPE         STATE  HOLDER          AGE  WAITING  NOTE\n/locks/job  curator-mutex  held   worker-1 [web]  AGE  1\n',
-    );
-    expect(await out('-o', 'wide')).toContain(`1        ${clients()[0].id}  1\n`);
-    expect(await out('-o', 'name')).toBe('/locks/job\n');
-    expect(await out('-o', 'yaml')).toMatch(/^locks:\n {2}- path: \/locks\/job\n {4}recipe: curator-mutex\n/);
-    const { document } = await world.json('lock:ls', []);
-    expect(document).toMatchObject({
-      locks: [{ path: '/locks/job', holders: [{ owner: ownerIn('worker-1', 'web') }] }],
-    });
-    expect(Object.keys(JSON.parse(await out('-o', 'json')) as object)).toEqual(['locks']);
-    expect((await world.run('lock:ls', [], { env: { ZKD_OUTPUT: 'name' } })).stdout).toBe('/locks/job\n');
-  });
-
-  it('searches only below the given path, which must exist', async () => {
-    expect((await world.json('lock:ls', ['/plain'])).document).toEqual({ locks: [] });
-    expect((await world.run('lock:ls', ['/none'])).exitCode).toBe(3);
-  });
-
-  it('exits with 9 if some znodes cannot be read, and shows the rest', async () => {
-    world.znodes.put('/locks/closed', { acl: [{ scheme: 'digest', id: 'bob:x', permissions: ['read'] }] });
-    expect(await world.run('lock:ls', ['-o', 'name'])).toMatchObject({
-      exitCode: 9,
-      stdout: '/locks/job\n',
-      stderr: 'Warning: No permission to read "/locks/closed": locks in it are not shown\n',
-    });
-    expect(await world.run('lock:ls', ['-o', 'name', '--quiet'])).toMatchObject({ exitCode: 9, stderr: '' });
-  });
-});
-
-describe('lock graph', () => {
-  beforeEach(async () => {
-    const [one, other] = clients();
-    world.znodes.put('/locks/b');
-    await enqueue(one, '/locks/job');
-    await enqueue(other, '/locks/b');
-    await enqueue(other, '/locks/job');
-  });
-
-  it('prints which session waits for which', async () => {
-    const [one, other] = clients();
-    expect(await world.run('lock:graph', [])).toMatchObject({
-      exitCode: 0,
-      stdout: `worker-2 ${other.id} waits for worker-1 [web] ${one.id} at /locks/job\n`,
-    });
-    expect((await world.json('lock:graph', ['/locks'])).document).toEqual({
-      edges: [{ waiter: other.id, holder: one.id, lock: '/locks/job' }],
-      deadlocks: [],
-      owners: { [one.id]: ownerIn('worker-1', 'web'), [other.id]: ownerIn('worker-2') },
-    });
-    expect(await world.run('lock:graph', ['/plain'])).toMatchObject({
-      exitCode: 0,
-      stdout: '',
-      stderr: 'No session is waiting for a lock\n',
-    });
-  });
-
-  it('shows a wait within one session with the names of both threads, and no deadlock', async () => {
-    const [one] = clients();
-    await enqueue(one, '/locks/free', 'lock-', 'thread1');
-    await enqueue(one, '/locks/free', 'lock-', 'thread2');
-    expect((await world.run('lock:graph', ['/locks/free'])).stdout).toBe(
-      `worker-1 [web] "thread2" ${one.id} waits for worker-1 [web] "thread1" ${one.id} at /locks/free (same session)\n`,
-    );
-    expect((await world.json('lock:graph', ['/locks/free'])).document).toMatchObject({
-      edges: [{ waiter: one.id, holder: one.id, waiterNames: ['thread2'], holderNames: ['thread1'] }],
-      deadlocks: [],
-    });
-    expect((await world.run('lock:graph', ['/locks/free', '--dot'])).stdout).toContain(
-      String.raw`[label="worker-1 [web] \"thread1\" \"thread2\" ${one.id}"]`,
-    );
-  });
-
-  it('shows a wait for a znode that belongs to no session', async () => {
-    const [, other] = clients();
-    world.znodes.put('/locks/free/lock-0000000000');
-    await enqueue(other, '/locks/free');
-    expect((await world.run('lock:graph', ['/locks/free'])).stdout).toBe(
-      `worker-2 ${other.id} waits for /locks/free/lock-0000000000, which belongs to no session\n`,
-    );
-  });
-
-  it('finds a deadlock, and draws it in red', async () => {
-    const [one, other] = clients();
-    await enqueue(one, '/locks/b');
-    const { document } = await world.json('lock:graph', []);
-    expect([document['edges'], document['deadlocks']]).toEqual([
-      expect.objectContaining({ length: 2 }),
-      [[one.id, other.id]],
-    ]);
-    expect((await world.run('lock:graph', [])).stdout).toContain(
-      `\ndeadlock: worker-1 [web] ${one.id}, worker-2 ${other.id}\n`,
-    );
-    expect((await world.run('lock:graph', ['--dot'])).stdout).toBe(`digraph locks {
-  "${one.id}" [label="worker-1 [web] ${one.id}", color=red];
-  "${other.id}" [label="worker-2 ${other.id}", color=red];
-  "${one.id}" -> "${other.id}" [label="/locks/b", color=red];
-  "${other.id}" -> "${one.id}" [label="/locks/job", color=red];
-}
-`);
-    expect((await world.run('lock:graph', [], { env: { ZKD_DOT: '1' } })).stdout).toMatch(/^digraph/);
   });
 });

@@ -1,6 +1,6 @@
 /**
  * Commands reject the resources of another zkd version (an unknown `zkd.schema`), and change nothing.
- * test/commands/cluster/other-version.test.ts checks every command on fakes.
+ * test/commands/cluster/shared/other-version.test.ts checks every command on fakes.
  */
 import { expect, it } from 'vitest';
 import { docker, expectFailure, IMAGE, useEnsembles } from '../../support/scenario.js';

@@ -196,7 +196,7 @@ describe('status --watch', () => {
     expect(text).not.toContain('Error');
   });
 
-  // The short form is in test/commands/cluster/watch.test.ts.
+  // The short form is in test/commands/cluster/status-watch.test.ts.
   itInSoak('continues through an engine outage, and reports its start and end once', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-watch.'));
     ensembles.defer(() => rm(folder, { recursive: true, force: true }));
@@ -224,7 +224,7 @@ describe('status --watch', () => {
     await second.close();
   });
 
-  // The short form is in test/commands/cluster/watch.test.ts.
+  // The short form is in test/commands/cluster/status-watch.test.ts.
   itInSoak('exits with 3 when the ensemble is removed, which wait detects too', async () => {
     const brief = ensembles.name();
     await up(brief, '--size', '1', '--client-port', 'auto', '--image', IMAGE, '--heap', '64m', '--no-wait');

@@ -150,7 +150,7 @@ describe('a balancer', () => {
     expect(left).toEqual([name]);
   });
 
-  // The short form is in test/commands/lb/up.test.ts and ls-rm-sync.test.ts.
+  // The short form is in test/commands/lb/up.test.ts and rm.test.ts.
   itInSoak('is started again if it was stopped, and is removed only with --force while it is running', async () => {
     await docker('stop', '--time', '1', name);
     expect(await list(name)).toMatchObject({

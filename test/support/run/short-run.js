@@ -23,8 +23,8 @@ export const SCENARIOS = {
 /** The fast tests that need a program outside of {@link SHORT_RUN_GROUPS}. */
 const WITH_OTHER_PROGRAMS = [
   'commands/ci-examples',
-  'commands/completion',
-  'commands/config/own-parsers',
+  'commands/completion/completion',
+  'commands/config/apply-own-parsers',
   'commands/suggestions',
   'unit/operations/runbook/runbook',
   'unit/servers/kubernetes/kuberc',
@@ -35,10 +35,10 @@ const WITH_OTHER_PROGRAMS = [
 /** The fast tests that each take over 7 s of CPU time on a 2 GHz Xeon, except for the model of Zab. */
 const SLOW = [
   'commands/changes',
-  'commands/cluster/drill',
-  'commands/config/bad-values',
+  'commands/cluster/shared/random-drill',
+  'commands/config/sync-bad-values',
   'commands/containers/rollout-repair',
-  'commands/containers/service-drill',
+  'commands/containers/shared/service-drill',
   'commands/released-runbook',
   'commands/target-precedence',
   'commands/variable-errors',

@@ -1,0 +1,45 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
+import { runCommand, runJson } from '../../support/run-command.js';
+
+useFakeHostPorts();
+
+let world: World;
+beforeEach(async () => {
+  world = createWorld();
+  await world.up();
+});
+
+describe('cluster rm', () => {
+  it('exits with 12 for running members, and removes nothing', async () => {
+    const { document, exitCode } = await runJson('cluster:rm', ['zk'], world);
+    expect(exitCode).toBe(12);
+    expect(document).toMatchObject({
+      error: { code: 'refused', details: { running: [1, 2, 3], override: '--force' } },
+    });
+    expect(await world.engine.listContainers({})).toHaveLength(3);
+  });
+
+  it('removes the members that a repeated flag or a variable selects', async () => {
+    const { stdout, exitCode } = await runCommand('cluster:rm', ['--member', '1', '--member', '3', '--force'], world);
+    expect({ stdout, exitCode }).toEqual({ stdout: 'zk: removed zkd-zk-1, zkd-zk-3\n', exitCode: 0 });
+    const { document } = await runJson('cluster:rm', ['zk', '--force', '--volumes'], world, {
+      env: { ZKD_MEMBER: '2' },
+    });
+    expect(document).toMatchObject({
+      cluster: 'zk',
+      changed: true,
+      members: [{ id: 2, container: 'zkd-zk-2', action: 'removed', error: null }],
+      volumes: ['zkd-zk-2-conf', 'zkd-zk-2-data', 'zkd-zk-2-datalog'],
+    });
+  });
+
+  it('exits with 3 for a missing member or ensemble, and with 2 for an invalid member id', async () => {
+    expect((await runCommand('cluster:rm', ['--member', '4', '--force'], world)).exitCode).toBe(3);
+    expect((await runCommand('cluster:rm', ['other'], world)).exitCode).toBe(3);
+    for (const wrong of ['0', '-1', 'one', '1.5'])
+      expect((await runCommand('cluster:rm', ['--member', wrong], world)).exitCode).toBe(2);
+    expect(await world.engine.listContainers({})).toHaveLength(3);
+  });
+});

@@ -1,0 +1,98 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
+import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
+
+let world: RegistryWorld;
+beforeEach(async () => {
+  world = await createRegistryWorld();
+});
+
+describe('containers ls', () => {
+  it('shows each record with the state of its container', async () => {
+    await world.serve('web', 'web-1');
+    const ended = await world.serve('web', 'web-2');
+    await world.engine.stopContainer(ended, { timeoutMs: 0 });
+    await world.serve('api', 'api-1');
+    world.engine.setHealth('api-1', 'unhealthy');
+    world.znodes.put('/docker/junk/x', { data: 'hello' });
+    const { stdout, exitCode } = await world.run('ls', []);
+    expect(exitCode).toBe(0);
+    const cells = stdout.split('\n').map((line) =>
+      line
+        .replaceAll(/172[.\d]+/g, 'IP')
+        .replace(/ \ds /, ' Ns ')
+        .split(/ {2,}/),
+    );
+    expect(cells).toEqual([
+      ['SERVICE', 'ID', 'ADDRESS', 'CONTAINER', 'IMAGE', 'STATE', 'HEALTH', 'AGE', 'NOTE'],
+      ['api', 'api-1', 'IP:80', 'api-1', 'web:1', 'running', 'unhealthy', '1m', 'unhealthy'],
+      ['junk', 'x', '-', '-', '-', '-', '-', 'Ns', 'record is not JSON'],
+      ['web', 'web-1', 'IP:80', 'web-1', 'web:1', 'running', '-', '1m'],
+      ['web', 'web-2', 'IP:80', 'web-2', 'web:1', 'exited', '-', '1m', 'stale'],
+      [''],
+    ]);
+    expect((await world.run('ls', ['web', '-o', 'name'])).stdout).toBe('web/web-1\nweb/web-2\n');
+  });
+
+  it('prints the documented fields', async () => {
+    const id = await world.serve('web', 'web-1', { tags: ['blue'], metadata: { zone: 'a' } });
+    const { document } = await world.json('ls', []);
+    expect(document).toEqual({
+      containers: [
+        {
+          service: 'web',
+          id: 'web-1',
+          name: 'web-1',
+          address: expect.stringMatching(/^\d+\.\d+\.\d+\.\d+$/) as string,
+          port: 80,
+          path: '/docker/web/web-1',
+          format: 'curator',
+          drained: false,
+          session: null,
+          registeredAt: expect.stringMatching(/Z$/) as string,
+          tags: ['blue'],
+          metadata: { zone: 'a' },
+          weight: 1,
+          usable: true,
+          container: { id, name: 'web-1', image: 'web:1', state: 'running', health: null, host: 'fake-host' },
+          stale: false,
+          problem: null,
+        },
+      ],
+    });
+    expect((await world.json('ls', ['none'])).document).toEqual({ containers: [] });
+  });
+
+  it('works without an engine, and warns about that', async () => {
+    await world.serve('web', 'web-1');
+    world.engine.failNext('listContainers', new ZkdError('engine-unavailable', 'No engine answers'));
+    const { stdout, stderr, exitCode } = await world.run('ls', []);
+    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('web-1') as string]);
+    expect(stderr).toContain('state of the containers is unknown: No engine answers');
+  });
+
+  it('rejects flags that select two engines', async () => {
+    const { exitCode, stderr } = await world.run('ls', ['--docker-host', 'tcp://a:1', '--context', 'b']);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringContaining('--docker-host cannot be used with --context') as string,
+    ]);
+  });
+
+  it('exits with 9 if a service may not be read, and shows the others', async () => {
+    await world.serve('web', 'web-1');
+    const acl = [{ scheme: 'digest', id: 'bob:x', permissions: ['read' as const] }];
+    world.znodes.put('/docker/closed', { acl });
+    const { stdout, stderr, exitCode } = await world.run('ls', ['-o', 'name']);
+    expect([exitCode, stdout]).toEqual([9, 'web/web-1\n']);
+    expect(stderr).toContain('"/docker/closed" is not shown');
+  });
+
+  it('warns about mixed payloads in one service', async () => {
+    await world.serve('web', 'web-1');
+    await world.serve('web', 'web-2', { payload: 'spring' });
+    expect((await world.run('ls', [])).stderr).toContain(
+      'Service "web" has records with and without the Spring payload',
+    );
+  });
+});
