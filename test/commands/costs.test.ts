@@ -1,4 +1,9 @@
-/** Counts the work of the commands that have a goal in the bench, so that a review shows what a new check costs. */
+/**
+ * Counts the work of the commands that have a goal in the bench, so that a review shows what a new check costs.
+ *
+ * The fake servers are ready at once, so the counts do not depend on the machine. Most calls of the `Engine` interface
+ * are one request to Docker, but a process takes three.
+ */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it, vi } from 'vitest';

@@ -1,6 +1,8 @@
 /**
  * Follows the manual's steps for two replicas of Debian's ClickHouse, after ZooKeeper was restored or lost its data.
  * A ledger has the acknowledged inserts. That release has no SYSTEM RESTORE REPLICA.
+ *
+ * The SQL blocks are identified by their order.
  */
 // @module-tag root
 import { mkdtemp, rm } from 'node:fs/promises';

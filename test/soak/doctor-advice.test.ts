@@ -1,4 +1,9 @@
-/** Causes incidents on real servers that zkd does not manage, and executes the steps of the doctor's conclusion. */
+/**
+ * Causes incidents on real servers that zkd does not manage, and executes the steps of the doctor's conclusion.
+ *
+ * All members must then serve and have every acknowledged write, also after their containers are recreated. A manual
+ * step needs a stand-in in support/scenarios/advice/operator.ts, or else the test fails.
+ */
 // @module-tag root
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';

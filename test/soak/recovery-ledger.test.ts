@@ -1,6 +1,10 @@
 /**
  * Real servers get a random past and an accident, and an operator follows zkd's advice. ZKD_SEED sets the first of the
  * twenty seeds. test-results/ gets the steps of each round, and the files and runbooks of a failed one.
+ *
+ * Without a loss, there must be no alarm. After a loss, zkd must report it if the files show it, and offer every state
+ * that a snapshot and the logs of one server can replay. `-t 'round 7:'` selects one round. The seed fixes the events,
+ * but not their timing.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

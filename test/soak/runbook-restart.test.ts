@@ -1,6 +1,8 @@
 /**
  * On a real Kubernetes, a runbook is cancelled or killed after each step while one pod, or the template, has a fault.
  * The ensemble must not end up worse than it started, unless the script has said so before the stop.
+ *
+ * `-t OrderedReady` or `-t Parallel` selects one pod policy.
  */
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {

@@ -1,4 +1,8 @@
-/** Runs the shell blocks of docs/strimzi.md on a real Kubernetes, with a stand-in for the operator. */
+/**
+ * Runs the shell blocks of docs/strimzi.md on a real Kubernetes, with a stand-in for the operator.
+ *
+ * The blocks are identified by their order, and run in bash and in zsh.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,8 @@
-/** Finds the shell code in the strings of a TypeScript file, so that ShellCheck can read it. */
+/**
+ * Finds the shell code in the strings of a TypeScript file, so that ShellCheck can read it.
+ *
+ * If you add a function that takes shell code, list it in `RUNNERS`.
+ */
 import ts from 'typescript';
 
 type Dialect = 'sh' | 'bash';

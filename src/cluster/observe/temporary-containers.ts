@@ -1,6 +1,9 @@
 /**
  * Creates and removes the containers that a command needs only while it runs. Each names its zkd process in a label. If
  * that process is killed, the container exits by itself, and a later command removes it.
+ *
+ * As the image, pass `record.image` or the result of `imageOf` instead of an id, so that a removed image gets a
+ * substitute.
  */
 import { randomBytes } from 'node:crypto';
 import type { ContainerSpec, ContainerSummary, Engine } from '../../engine/index.js';

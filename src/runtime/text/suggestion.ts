@@ -1,6 +1,8 @@
 /**
  * Represents suggestions as data. A suggested command keeps its arguments as a list, so that flags can be added to it
  * safely. It is quoted for a shell only when it is rendered. Pure.
+ *
+ * Several commands can reach the same module. To suggest another flag there, write "Run the same command with --flag".
  */
 import { asShellWord } from './encode-text.js';
 

@@ -29,7 +29,8 @@ export interface ServerView {
   readonly digest?: Digest;
   /**
    * Whether the member has received a full snapshot since all members last had the same data. Set only if the members'
-   * data differs now.
+   * data differs now. Such a member does not count towards a majority, because it has the leader's data, even if that
+   * data is wrong.
    */
   readonly isFreshCopy?: boolean;
   /** The address that the round trip used, as `host:port`. */

@@ -1,4 +1,9 @@
-/** Runs the recipes of docs/ci.md as written, on a runner whose name server is silent: twice at once, and killed. */
+/**
+ * Runs the recipes of docs/ci.md as written, on a runner whose name server is silent: twice at once, and killed.
+ *
+ * Each recipe is found by a text in its code block. Instead of measuring a failover, the test checks that no query has
+ * reached the name server.
+ */
 // @module-tag root
 // @module-tag portable-node
 import { randomBytes } from 'node:crypto';

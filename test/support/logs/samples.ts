@@ -1,4 +1,8 @@
-/** Logs that real servers wrote. `test/soak/log-samples.test.ts` records them with `provoke.sh`. */
+/**
+ * Logs that real servers wrote. `test/soak/log-samples.test.ts` records them with `provoke.sh`.
+ *
+ * Each sample is named after the finding that it must produce.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { classify } from '../../../src/servers/server-log/catalog/classify.js';

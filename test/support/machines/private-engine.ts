@@ -3,6 +3,8 @@
  * own network, PID and mount namespaces, so its ports do not conflict with others, and everything that it starts ends
  * with it. The namespaces last as long as the test process: their init process reads from a pipe of that process, and
  * exits when the pipe is closed.
+ *
+ * Its data is on a copy of a prepared 1 GB ext4 file. It needs root, `util-linux` and `e2fsprogs`.
  */
 import { once } from 'node:events';
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';

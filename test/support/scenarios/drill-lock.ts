@@ -1,4 +1,9 @@
-/** Keeps a lock taken on real servers, and checks that it has one holder, and that its fencing tokens grow. */
+/**
+ * Keeps a lock taken on real servers, and checks that it has one holder, and that its fencing tokens grow.
+ *
+ * A recovery must end the holder's session, and the next token must be higher than every acknowledged zxid. Two holders
+ * are accepted only after zkd has warned about them.
+ */
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';

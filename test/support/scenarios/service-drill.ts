@@ -3,6 +3,9 @@
  * command fails, the round follows zkd's suggestions until it succeeds. After every exit code 0, the balancer must
  * serve exactly the intended replicas with the intended settings and files. Only an injected crash or an outage that
  * zkd has announced may fail a request.
+ *
+ * A rejected value must not be tried again. After a restore or a recreation, the drill repeats the drains, as the
+ * manual advises. On fakes, a backup and a restore only copy the znodes.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

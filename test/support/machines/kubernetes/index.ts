@@ -1,4 +1,9 @@
-/** A real Kubernetes for the tests of `--kube`. */
+/**
+ * A real Kubernetes for the tests of `--kube`.
+ *
+ * It needs root, because it borrows the machine's containerd. Start it once for a file, and give each test its own
+ * namespace.
+ */
 export { createServiceAccount, startClientPod } from './clients.js';
 export { forwardPort } from './forward-port.js';
 export { loadImage } from './images.js';
