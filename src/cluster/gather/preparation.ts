@@ -27,6 +27,7 @@ export async function planPreparation(
     if (fromMember !== undefined || request.rebuild?.length) throw noSuchEnsemble(observed.name);
     return { partition, removals: [] };
   }
+  // Without `mayCreate`, a dry run misses the emptied volumes of a member that has no container.
   const options = { isThorough: acceptDataLoss, mayCreate: !dryRun || acceptDataLoss, mayBeIdle };
   const data = await checkMemberData(observed, context, options);
   const isRequested = acceptDataLoss && (data.needsRecovery || isRecoveryDue || fromMember !== undefined);

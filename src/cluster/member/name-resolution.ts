@@ -3,12 +3,18 @@
  *
  * The engine does not know the name of a stopped member, and would forward it to the machine's name server. ZooKeeper
  * repeats that lookup during an election while it holds a lock, so a silent name server would delay the new leader.
+ *
+ * The delay remains if the machine has search domains and the image does not use the GNU C library, if the name of a
+ * swarm host has a dot, or if `canSetDnsOptions` returns false.
  */
 import { containerName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { publicFile, type ConfFile } from './files.js';
 
-/** If `ndots` is set explicitly, Docker forwards no name without a dot. The value is Docker's default. */
+/**
+ * If `ndots` is set explicitly, Docker forwards no name without a dot. The value is Docker's default. These options
+ * replace those in the machine's resolv.conf.
+ */
 export const MEMBER_DNS_OPTIONS: readonly string[] = ['ndots:0'];
 
 /** The file for the C library's variable `HOSTALIASES`, see hostname(7). */

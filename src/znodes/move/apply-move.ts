@@ -48,7 +48,10 @@ async function moveAtomically(
   }
 }
 
-/** Checks what a transaction cannot: that no ACL has changed, and that no znode was deleted and created again. */
+/**
+ * Checks what a transaction cannot: that no ACL has changed, and that no znode was deleted and created again.
+ * Such a change between this check and the transaction goes unnoticed.
+ */
 async function checkRevisions(session: ZooKeeperSession, { revisions }: MovePlan): Promise<void> {
   await session.sync('/');
   await forEachConcurrently([...revisions], CONCURRENCY, async ([path, revision]) => {

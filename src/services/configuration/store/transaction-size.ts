@@ -39,7 +39,10 @@ export function countFitting(steps: readonly TransactionStep[], chroot: string |
   return steps.length;
 }
 
-/** Returns the steps and as many of the checks as fit. */
+/**
+ * Returns the steps and as many of the checks as fit, which is about a thousand. If another program changes a key
+ * without a check just before the commit, zkd does not notice.
+ */
 export async function withChecks(
   session: ZooKeeperSession,
   steps: readonly TransactionStep[],

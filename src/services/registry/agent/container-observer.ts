@@ -16,7 +16,7 @@ const SIGKILL_NUMBER = 9;
 
 interface ObservedContainer {
   details: ContainerDetails;
-  /** When the container received its stop signal; null if it did not. */
+  /** When the container received its stop signal; null if it did not, or did so before the agent started. */
   stoppingSinceMs: number | null;
 }
 

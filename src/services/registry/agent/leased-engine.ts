@@ -1,6 +1,7 @@
 /**
  * Lets a process change containers only while it holds its lease. ZooKeeper rejects the writes of an expired session,
  * but an engine knows nothing about sessions. So the lease is checked before each change.
+ * A process that is suspended between the check and its request can still make that one change.
  */
 import { guardChanges, type Engine } from '../../../engine/index.js';
 import { hasCode, hasReason, isInterruption, mayBeDone, messageOf, ZkdError } from '../../../errors.js';
