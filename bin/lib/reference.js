@@ -45,8 +45,9 @@ function formatCommand({ name, summary, usage, paragraphs, args, examples, ownFl
   ];
 }
 
-function formatBlock(block) {
-  const heading = block.title === undefined ? '' : `## ${sentenceCase(block.title)}`;
+function formatBlock(block, pageTitle) {
+  const hasOwnTitle = block.title !== undefined && sentenceCase(block.title) !== pageTitle;
+  const heading = hasOwnTitle ? `## ${sentenceCase(block.title)}` : '';
   if (block.lines) return [heading, codeBlock(block.lines)];
   if (block.text) return [heading, wrap(prose(block.text))];
   const rows = block.rows.map(([label, text]) => [code(label), prose(text)]);
@@ -96,7 +97,8 @@ export function referencePages(manifest, packageJson) {
   }
   for (const topic of HELP_TOPICS) {
     const title = sentenceCase(topic.name.replace('-', ' '));
-    pages[pathOfHelpTopic(topic)] = document(title, topic.page(catalogue).flatMap(formatBlock));
+    const blocks = topic.page(catalogue).flatMap((block) => formatBlock(block, title));
+    pages[pathOfHelpTopic(topic)] = document(title, blocks);
   }
   return pages;
 }

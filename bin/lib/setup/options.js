@@ -33,7 +33,8 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd and a Kerberos KDC (neither
                 is started), zsh, ShellCheck, actionlint, the programs of a
-                Kubernetes node, Solr, Kafka, and the supported releases of Node
+                Kubernetes node, Solr, Kafka, the supported releases of Node,
+                and Chromium (only on Debian)
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints

@@ -67,7 +67,10 @@ function environmentPage({ sharedFlags }: Catalogue): Page {
         ['ZKD_AUTH', 'Credentials, one scheme:credential per line, or "kerberos". A remote ignores them.'],
         ['ZKD_TLS_PASSPHRASE', 'Passphrase of an encrypted key or store.'],
         ['ZKD_DRY_RUN', 'If true, commands that remove or overwrite something only show what they would do.'],
-        ['ZKD_DEBUG', 'If set, zkd prints stack traces and the errors that it ignores.'],
+        [
+          'ZKD_DEBUG',
+          'If set, zkd prints stack traces and the errors that it ignores. With "engine", "zookeeper" or "engine,zookeeper", it also prints each request to them.',
+        ],
         ['ZKD_CLIENT', 'If "zookeeper", zkd uses the npm package of that name instead of its own client.'],
       ],
     },
