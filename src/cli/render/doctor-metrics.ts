@@ -1,7 +1,10 @@
 /** Formats the doctor's findings in the text format of Prometheus, for a textfile collector. */
 import { STATUSES, type CheckResult, type ServerFacts } from '../../operations/doctor/index.js';
 
-/** The metrics of `mntr` that dashboards and alerts use, with their descriptions. They keep ZooKeeper's names. */
+/**
+ * The metrics of `mntr` that dashboards and alerts use, with their descriptions. They keep ZooKeeper's names, although
+ * `promtool` warns about gauges that end in `_count`.
+ */
 const SERVER_METRICS: Readonly<Record<string, string>> = {
   avg_latency: 'Average latency of requests since the server started, in milliseconds.',
   min_latency: 'Lowest latency of a request since the server started, in milliseconds.',

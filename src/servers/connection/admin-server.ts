@@ -1,6 +1,8 @@
 /**
  * Queries the AdminServer of one server at a URL. The URL may reach a different member than the client port does, or a
  * different member with each connection. So zkd keeps one connection open, and verifies which server responds on it.
+ *
+ * A mismatch cannot be detected while the client port is at its connection limit.
  */
 import http from 'node:http';
 import https from 'node:https';

@@ -1,6 +1,9 @@
 /**
  * Compares the running members with the ensemble's progress record, and keeps that record up to date. The progress
  * record is a file in each container that stores the zxid and the data files that each member had at the last check.
+ *
+ * Write errors, and the zxid with which a server has started, come from the container's log. The check can miss them if
+ * that log was rotated, or if the engine had no space to write it.
  */
 import type { Engine } from '../../../engine/index.js';
 import { epochOf, formatHex, isTransaction } from '../../../zookeeper/index.js';

@@ -1,4 +1,9 @@
-/** Finds the servers that follow the leader of an ensemble that zkd manages without being members. */
+/**
+ * Finds the servers that follow the leader of an ensemble that zkd manages without being members.
+ *
+ * The leader reports only how many followers and observers it has, so a member that is down can hide a non-member with
+ * the same role.
+ */
 import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { desiredMember } from '../../model/members.js';
