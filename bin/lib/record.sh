@@ -1,9 +1,14 @@
 #!/usr/bin/env bash
 # npm run record: records docs/demo.svg, the terminal session in the README, from a real run. It needs a container
-# engine, the ports 2181 to 2183, and termtosvg (apt-get install termtosvg).
+# engine, the ports 2181 to 2183, and termtosvg (apt-get install termtosvg). Without an image registry, set
+# ZKD_CLUSTER_IMAGE.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
+# The recording shows what a new user sees, and other variables of this machine would add notes to the output.
+for variable in "${!ZKD_@}"; do
+  [ "$variable" = ZKD_CLUSTER_IMAGE ] || unset "$variable"
+done
 export ZKD_CLUSTER=demo
 
 zkd() {
@@ -27,13 +32,20 @@ show() {
 
 # Runs inside the recorded terminal. Creates the file $1 if every command has succeeded.
 play() {
+  local point
   show 0 'zkd cluster up'
   clear
   show 0 'zkd znode create /app/color blue --parents'
   show 0 'zkd cluster fault kill leader'
   show 0 'zkd znode get /app/color'
-  show 10 'zkd cluster status'
-  show 0 'zkd cluster heal'
+  show 0 'zkd doctor | sed -n 1,3p'
+  show 0 'zkd cluster up demo'
+  clear
+  show 0 'zkd znode rm /app --recursive --yes'
+  show 0 'zkd znode restore /app --deleted --dry-run'
+  point=$(zkd znode restore /app --deleted --dry-run 2>&1 | grep -o -e '--before 0x[0-9a-f]*' | tail -n 1)
+  show 0 "zkd znode restore /app --deleted $point --yes"
+  show 0 'zkd znode get /app/color'
   touch "$1"
 }
 
