@@ -146,7 +146,7 @@ export function suggestLargerBuffer({ bytes }: Captures): LogFix {
 export const formatDetail = (evidence: string | undefined): string => (evidence ? ` (${evidence})` : '');
 
 export const REPLACE_DATA =
-  'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise restore a backup';
+  'If a quorum of other members is serving, move the version-2 folders of this server aside and start it, so that it syncs from the leader. Otherwise keep all files, and rescue the best copy or restore a backup';
 
 /** Returns the templates for the ways in which Java reports an error of the operating system. */
 export const systemErrors = (reason: string): string[] => [
