@@ -34,7 +34,10 @@ export class VirtualLink {
         const member = session[name];
         if (typeof member !== 'function') return member;
         return async (...args: unknown[]) => {
-          if ((name === 'get' || name === 'children') && (args[1] as ReadOptions | undefined)?.expectedBytes === undefined)
+          if (
+            (name === 'get' || name === 'children') &&
+            (args[1] as ReadOptions | undefined)?.expectedBytes === undefined
+          )
             this.blindReads.push(args[0] as string);
           if (REQUESTS.includes(name)) await this.#travel();
           return (member as (...values: unknown[]) => unknown).apply(session, args);

@@ -1,6 +1,7 @@
 /**
  * Checks each znode just before it is deleted. A delete request can be conditional only on the data version. So the
- * ephemeral owner, the ACL version and the `czxid` are checked with a separate read before the delete.
+ * ephemeral owner, the ACL version and the `czxid` are checked with a separate read before the delete. A znode that
+ * is deleted and recreated between the two requests, with the same version, goes undetected.
  */
 import { hasReason } from '../../errors.js';
 import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
