@@ -1,10 +1,18 @@
 /** Finds the transactions from which epochs have continued, as far as the files of one server show them. Pure. */
-import { counterOf, epochOf } from '../four-letter-words.js';
-import { maxZxid, snapshotZxidsOf, type Inventory, type Stamp } from './inventory.js';
+import { counterOf, epochOf, isTransaction } from '../four-letter-words.js';
+import { maxZxid, snapshotZxidsOf, type Inventory, type SnapshotEntry, type Stamp } from './inventory.js';
 import { timeAt, type LoggedRange } from './logged-range.js';
 
 /** Returns whether a zxid is the first one of a single server or of an ensemble. */
 export const isFirstTransaction = (zxid: bigint): boolean => counterOf(zxid) === 1n && epochOf(zxid) <= 1;
+
+/** Returns whether a history has no data yet at a zxid. It may have begun with epochs without any transaction. */
+export function isEmptyAt(zxid: bigint, snapshots: readonly SnapshotEntry[]): boolean {
+  if (zxid === 0n) return true;
+  return (
+    !isTransaction(zxid) && snapshots.some((each) => each.zxid === zxid && each.isIntact && each.lastChange === 0n)
+  );
+}
 
 /** Returns the oldest transaction in the logs of a server. */
 export function findOldestTransaction({ origin, logs }: Inventory): Stamp | undefined {

@@ -57,6 +57,10 @@ export function collectEvidence(
     ...ranges.map(({ last }) => last),
     ...snapshots.flatMap(({ zxid, lastChange }) => [zxid, lastChange]),
   ];
+  // After an epoch without transactions, only a snapshot shows the last write that the leader had.
+  const startZxids = [...starts.values()];
+  const startSnapshots = snapshots.filter(({ zxid }) => !isTransaction(zxid) && startZxids.includes(zxid));
+  const inherited = [...startZxids, ...startSnapshots.map(({ lastChange }) => lastChange)];
   const limits = sources.flatMap(({ syncLimitMs }) => syncLimitMs ?? []);
   return {
     ...known,
@@ -65,7 +69,7 @@ export function collectEvidence(
     starts,
     reached: reached.filter(isTransaction),
     // An epoch can start only after a quorum has all transactions of its leader.
-    confirmed: [...starts.values(), ...servers.flatMap(listConfirmed)].filter(isTransaction),
+    confirmed: [...inherited, ...servers.flatMap(listConfirmed)].filter(isTransaction),
     verifiedEpoch,
     syncLimitMs: limits.length > 0 ? Math.max(...limits) : DEFAULT_SYNC_LIMIT_MS,
     pausesOf: (range) => sources.find(({ inventory }) => allRangesOf(inventory).includes(range))?.findPauses?.() ?? [],

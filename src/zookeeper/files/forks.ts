@@ -5,6 +5,7 @@
  */
 import { compare } from '../../runtime/compare.js';
 import { epochOf } from '../four-letter-words.js';
+import { isEmptyAt } from './epoch-starts.js';
 import type { Evidence } from './evidence.js';
 import { findVisibleWrite, hasTransactions, sliceOf, timeAt, trimToWrites, type Slice } from './logged-range.js';
 import { isNewBeginning } from './restore-log.js';
@@ -78,7 +79,7 @@ function isLoss(start: Start, earlier: readonly Fork[], evidence: Evidence): boo
   if (snapshots.some(({ lastChange }) => isInTail(start, earlier, lastChange) && !isLogged(lastChange))) return true;
   const writes = tail.flatMap((slice) => trimToWrites(slice) ?? []);
   if (writes.length === 0) return false;
-  const isFromEmptyTree = start.from === 0n;
+  const isFromEmptyTree = isEmptyAt(start.from, snapshots);
   const isRestored = isNewBeginning(epochOf(start.from), start.epoch);
   const wasCommitted = confirmed.some(
     (zxid) => isInTail(start, earlier, zxid) && writes.some(({ first }) => first <= zxid),

@@ -93,7 +93,9 @@ function replay(
     // Without the first condition, hundreds of logs and snapshots would take a minute.
     const hasReceivedSnapshot = range.first > zxid + 1n && hasSnapshotBetween(inventory, zxid, range.first);
     const isGap = !histories.lineageOf(next).continues(zxid, range.first, !mayFollowOthers && !hasReceivedSnapshot);
-    if (isGap && (hasReceivedSnapshot || !isServed)) break;
+    // A server that has a snapshot does not serve what its logs would give without one.
+    const mayBeServed = isServed && (snapshot !== undefined || inventory.snapshots.every(({ isIntact }) => !isIntact));
+    if (isGap && (hasReceivedSnapshot || !mayBeServed)) break;
     if (isGap) gapAt ??= zxid;
     zxid = maxZxid([zxid, range.last]);
     timeline = next;

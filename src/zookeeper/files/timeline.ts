@@ -6,7 +6,7 @@
  */
 import { compare } from '../../runtime/compare.js';
 import { epochOf, isTransaction } from '../four-letter-words.js';
-import { findEpochStarts, isFirstTransaction } from './epoch-starts.js';
+import { findEpochStarts, isEmptyAt, isFirstTransaction } from './epoch-starts.js';
 import { allRangesOf, maxZxid, type Inventory, type SnapshotEntry, type Stamp } from './inventory.js';
 import { secondOf, timeAt, type LoggedRange } from './logged-range.js';
 
@@ -16,6 +16,8 @@ export interface Timeline {
   readonly ranges: readonly LoggedRange[];
   /** The first transactions of older logs, which may be left from a history that a server has given up. */
   readonly origins: readonly Stamp[];
+  /** Whether a server has applied the first of the transactions to an empty tree. */
+  readonly startsEmpty: boolean;
 }
 
 /** How far the clocks of two leaders may differ. */
@@ -24,7 +26,7 @@ const MAX_CLOCK_SKEW_MS = 5 * 60_000;
 const MAX_CLOCK_STEP_MS = 10_000;
 
 /** It is related to every other timeline. */
-const UNKNOWN_TIMELINE: Timeline = { ranges: [], origins: [] };
+const UNKNOWN_TIMELINE: Timeline = { ranges: [], origins: [], startsEmpty: false };
 
 export class Timelines {
   readonly #byFile = new Map<LoggedRange | SnapshotEntry, Timeline>();
@@ -87,8 +89,12 @@ function splitIntoParts(inventory: Inventory): Timeline[] {
     if (part && leadsTo(inventory, part.at(-1)?.last, predecessor)) part.push(range);
     else parts.push([range]);
   }
-  const { origin } = inventory;
-  return parts.map((ranges, index) => ({ ranges, origins: origin && index === 0 ? [origin] : [] }));
+  const { origin, snapshots } = inventory;
+  return parts.map((ranges, index) => {
+    const from = ranges[0] && starts.get(ranges[0]);
+    const startsEmpty = from !== undefined && isEmptyAt(from, snapshots);
+    return { ranges, origins: origin && index === 0 ? [origin] : [], startsEmpty };
+  });
 }
 
 /** The leader of an epoch without transactions has two snapshots of the same tree, from before and after it. */
@@ -110,7 +116,8 @@ function mergeParts(parts: readonly Timeline[]): Timeline[] {
     }
     const ranges = joined.flatMap((each) => each.ranges).sort((a, b) => compare(a.first, b.first));
     const origins = joined.flatMap((each) => each.origins);
-    timelines = [...timelines.filter((other) => !joined.includes(other)), { ranges, origins }];
+    const startsEmpty = joined.some((each) => each.startsEmpty);
+    timelines = [...timelines.filter((other) => !joined.includes(other)), { ranges, origins, startsEmpty }];
   }
   return timelines;
 }
@@ -154,16 +161,16 @@ function hasStartedOver(timeline: Timeline, other: Timeline): boolean {
   const start = startOfTimeline(timeline);
   if (!start) return false;
   const [earliest = start] = [start, ...timeline.origins].sort((a, b) => a.timeMs - b.timeMs);
-  return wasReachedBefore(start, other) || wasReachedBefore(earliest, other);
+  return wasReachedBefore(start, other, timeline.startsEmpty) || wasReachedBefore(earliest, other);
 }
 
 /** Returns whether another history had already reached the zxid of a transaction before that was written. */
-function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline): boolean {
+function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline, startsEmpty = false): boolean {
   const next = other.ranges.find(({ last }) => last >= zxid);
   if (!next) return false;
   if (next.first <= zxid) return secondOf(timeAt(next, zxid)) < secondOf(timeMs);
   // Logs that no longer reach back to the creation of their ensemble are further from it than clocks differ.
-  if (isFirstTransaction(zxid)) return timeAt(next, next.first) < timeMs;
+  if (startsEmpty || isFirstTransaction(zxid)) return timeAt(next, next.first) < timeMs;
   const toleranceMs = epochOf(next.first) === epochOf(zxid) ? MAX_CLOCK_STEP_MS : MAX_CLOCK_SKEW_MS;
   return timeAt(next, next.first) + toleranceMs < timeMs;
 }

@@ -29,6 +29,12 @@ import { historyOf, type Server, type Txn } from '../../support/zab/server.js';
 const FIRST_SEED = Number(process.env['ZKD_SEED']) || 1;
 const HISTORIES = isSoak ? 20_000 : 750;
 
+/** Histories that only the soak run would reach: with epochs without transactions, or with a standalone past. */
+const RARE_SEEDS: Partial<Record<Accident, number[]>> = {
+  'an emptied majority': [1633, 2010, 4971, 7127, 14_353],
+  'a majority with older data': [6019, 11_394],
+};
+
 type ModelSource = Source & { readonly server: Server };
 
 function toSource(server: Server): ModelSource {
@@ -113,6 +119,19 @@ function showsLoss({ servers, leader }: Ensemble): boolean {
   });
 }
 
+/**
+ * Only the times in the logs distinguish histories with the same zxids. A server that has received a snapshot and
+ * logged nothing since shows none. docs/repair.md lists this limit.
+ */
+function hasUndatedHistory({ servers, leader }: Ensemble): boolean {
+  const [first] = historyOf(leader?.tree);
+  return servers.some((server) => {
+    const tree = server.snapshots.at(-1)?.tree;
+    if (!first?.followsAccident || !tree || tree.followsAccident) return false;
+    return first.zxid <= tree.zxid && loggedBy(server).every(({ zxid }) => zxid < tree.zxid);
+  });
+}
+
 /** Without the log, such a snapshot looks like the only remains of acknowledged writes, so the user has to choose. */
 const hasProposalOnlyInSnapshot = (server: Server): boolean =>
   server.snapshots.some(({ tree }) =>
@@ -121,7 +140,8 @@ const hasProposalOnlyInSnapshot = (server: Server): boolean =>
 
 function checkHistories(accident: Accident, check: (conclusion: Conclusion) => void): void {
   const failures: string[] = [];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + HISTORIES; seed += 1) {
+  const seeds = Array.from({ length: HISTORIES }, (_, index) => FIRST_SEED + index);
+  for (const seed of [...seeds, ...(RARE_SEEDS[accident] ?? [])]) {
     const ensemble = simulate(seed, accident);
     try {
       check(new Conclusion(ensemble));
@@ -183,6 +203,7 @@ describe.each<Accident>(['an emptied majority', 'a majority with older data'])(
       checkHistories(accident, (conclusion) => {
         const { ensemble, histories, stock } = conclusion;
         if (showsLoss(ensemble)) expect(isAlarmed(stock), 'an alarm').toBe(true);
+        if (hasUndatedHistory(ensemble)) return;
         expectEveryStateIn(conclusion.offered, ensemble);
         if (histories.length === 1) expectEveryOmissionCounted(conclusion);
       }));
