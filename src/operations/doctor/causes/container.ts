@@ -18,9 +18,14 @@ const OFFICIAL_IMAGE_USER = 'zookeeper';
 const BUILT_IN_NETWORKS = ['bridge', 'host', 'none'];
 
 /** Suggests how to make a server pick up a repair. Kubernetes restarts a crashed server by itself. */
-export function suggestStart({ runtime, name }: ServerFacts): Suggestion[] {
+export function suggestStart({ runtime, name, disks = [] }: ServerFacts): Suggestion[] {
   if (runtime?.pod) return [];
   if (!runtime?.container) return [`Restart the server ${name}`];
+  const inMemory = disks.filter(({ device }) => device === 'tmpfs').map(({ folder }) => folder);
+  if (inMemory.length > 0)
+    return [
+      `Do not restart ${runtime.name}, which would erase ${inMemory.join(' and ')} from its memory. Copy the files to a volume with "docker exec" and tar, and recreate the container with that volume`,
+    ];
   const isStopped = runtime.state === 'stopped' && !runtime.container.isRestarting;
   return [cmd`docker ${isStopped ? 'start' : 'restart'} ${runtime.name}`];
 }

@@ -189,6 +189,11 @@ describe('the conclusion', () => {
       /zoo3: its myid is 2, like that of zoo2.*\nNext: Write 3 .*\nNext: docker restart zoo3$/,
     ],
     [
+      'a fault of a server whose data a restart would erase',
+      [{}, {}, { ...looking([], undefined, { serverId: 2 }), disks: [{ ...DISK, device: 'tmpfs' }] }],
+      /\nNext: Do not restart zoo3, which would erase \/data from its memory. [^\n]*$/,
+    ],
+    [
       'an own address on loopback',
       [
         {
