@@ -57,12 +57,15 @@ const CHECKS: Readonly<Partial<Record<string, EntryCheck>>> = {
     logs: readClients('client-paused', 'no-response'),
     advice: 'raise its session timeout',
   },
-  'Packet len … is out of range': { logs: readClients('large-response', 'other-protocol'), advice: 'doctor --deep' },
+  'Packet len … is out of range': {
+    logs: readClients('large-response', 'other-protocol'),
+    advice: 'znode find / --min-size 1m',
+  },
   'KeeperErrorCode = NoAuth': { logs: readClients('no-auth'), advice: "Compare the client's credentials with the ACL" },
 };
 
 const NO_ENGINE = new Error('The engine must not be opened');
-const READ_ONLY_COMMAND = /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode acl get) | --dry-run$/;
+const READ_ONLY_COMMAND = /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode (?:acl get|find)) | --dry-run$/;
 const COMMAND_BY_REMEDY: Readonly<Partial<Record<string, string>>> = {
   rebuild: 'zkd cluster up zk --rebuild ',
   heap: 'zkd cluster up zk --heap ',

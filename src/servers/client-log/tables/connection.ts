@@ -116,7 +116,7 @@ export const CONNECTION_CAUSES: readonly TableRow[] = [
     errors: ['Unreasonable length = '],
     explanation:
       "a response is larger than the client's jute.maxbuffer, because a znode has too much data or too many children",
-    fix: 'Start the client with -Djute.maxbuffer=BYTES above that length, and find the znode with "zkd doctor --deep"',
+    fix: 'Start the client with -Djute.maxbuffer=BYTES above that length, and find the znode with "zkd znode find / --min-size 1m", or with --min-children 10000 instead',
   },
   {
     family: 'xid-order',
