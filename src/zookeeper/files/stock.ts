@@ -86,8 +86,11 @@ export class Stock<S extends Source = Source> implements Histories {
 
   #createLineage(timeline: Timeline): Lineage {
     const { timelines } = this;
-    const isRelated = (file: LoggedRange | SnapshotEntry): boolean =>
-      !timelines.areUnrelated(timeline, timelines.of(file));
+    const isRelated = (file: LoggedRange | SnapshotEntry): boolean => {
+      const commonEnd = timelines.findCommonEnd(timeline, timelines.of(file));
+      // Only the logs of the other history may show the failovers of the common past.
+      return commonEnd === undefined || ('last' in file && file.last <= commonEnd);
+    };
     // The recorded zxids mean other transactions in a history that has used them again.
     const hasStartedOver = this.#known.committed.length > 0 && timelines.hasStartedOver(timeline);
     const known = hasStartedOver ? { committed: [], hasStartedOver } : this.#known;

@@ -29,10 +29,11 @@ import { historyOf, type Server, type Txn } from '../../support/zab/server.js';
 const FIRST_SEED = Number(process.env['ZKD_SEED']) || 1;
 const HISTORIES = isSoak ? 20_000 : 750;
 
-/** Histories that only the soak run would reach: with epochs without transactions, or with a standalone past. */
+/** Histories that only the soak run would reach, such as those with an epoch without transactions. */
 const RARE_SEEDS: Partial<Record<Accident, number[]>> = {
   'an emptied majority': [1633, 2010, 4971, 7127, 14_353],
   'a majority with older data': [6019, 11_394],
+  'a reused epoch': [16_772],
 };
 
 type ModelSource = Source & { readonly server: Server };
