@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Command } from '@oclif/core/command';
 import { Plugin } from '@oclif/core/config';
 import { handle } from '@oclif/core/handle';
-import type { PJSON } from '@oclif/core/interfaces';
+import type { Options, PJSON } from '@oclif/core/interfaces';
 import { run } from '@oclif/core/run';
 import { handleOutputErrors } from './terminal/output-errors.js';
 
@@ -30,8 +30,9 @@ export async function startCommand(root: string, args: readonly string[]): Promi
   await running.catch(handle);
 }
 
-/** Handles aliases, help and unknown commands. Ordinary commands never load the table of aliases. */
+/** Handles aliases, help, the version and unknown commands. Ordinary commands never load the table of aliases. */
 async function startWithAliases(root: string, args: readonly string[]): Promise<unknown> {
+  if (args.length === 1 && args[0] === '--version') return run([...args], await configureWithoutCommands(root));
   const { resolveCommandAliases } = await import('./hints/command-aliases.js');
   const resolved = resolveCommandAliases(args);
   const command = findDirectCommand(root, resolved);
@@ -63,14 +64,13 @@ async function startDirectly(root: string, { id, file, argv }: DirectCommand): P
   const command = (require(file) as { default: Command.Class }).default;
   command.id = id;
   handleOutputErrors();
-  const plugin = await loadPluginWithoutCommands(root);
-  await command.run([...argv], { root, plugins: new Map([[plugin.name, plugin]]) });
+  await command.run([...argv], await configureWithoutCommands(root));
 }
 
-async function loadPluginWithoutCommands(root: string): Promise<Plugin> {
+async function configureWithoutCommands(root: string): Promise<Options> {
   const pjson = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as PJSON;
   delete pjson.oclif.commands;
   const plugin = new Plugin({ root, pjson, isRoot: true, ignoreManifest: true });
   await plugin.load();
-  return plugin;
+  return { root, plugins: new Map([[plugin.name, plugin]]) };
 }
