@@ -16,7 +16,7 @@ import { imageReplacements, readSample, recreateEnsemble } from '../../released/
 import { freePort } from '../../support/free-port.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
-import { Operator } from '../../support/scenarios/outage.js';
+import { Operator, REPEATED_RUNBOOK } from '../../support/scenarios/outage.js';
 
 const ensembles = useEnsembles();
 const SAMPLE_PORTS = [28241, 28242, 28243];
@@ -57,18 +57,22 @@ async function recreateOutage(release: Release, runbook: RunbookName) {
 }
 
 describe.each(isSoak ? releasesSince('v6') : (['v6'] as const))('a runbook of %s for containers', (release) => {
-  it('finishes a rescue that was killed after step 3, and stops no server once the quorum is back', async () => {
-    const { containers, addresses, operator, words } = await recreateOutage(release, 'containers-rescue');
-    const work = await recreateWorkFolder(release, operator.folder, words);
-    await operator.run();
-    await expectSampleLedger(release, addresses);
+  it(
+    'finishes a rescue that was killed after step 3, and stops no server once the quorum is back',
+    REPEATED_RUNBOOK,
+    async () => {
+      const { containers, addresses, operator, words } = await recreateOutage(release, 'containers-rescue');
+      const work = await recreateWorkFolder(release, operator.folder, words);
+      await operator.run();
+      await expectSampleLedger(release, addresses);
 
-    // Without its progress, the script starts with step 1, in which zkd exits with 10.
-    await rm(work, { recursive: true });
-    const startTimes = await inspect('.State.StartedAt', ...containers);
-    await operator.run();
-    expect(await inspect('.State.StartedAt', ...containers)).toBe(startTimes);
-  });
+      // Without its progress, the script starts with step 1, in which zkd exits with 10.
+      await rm(work, { recursive: true });
+      const startTimes = await inspect('.State.StartedAt', ...containers);
+      await operator.run();
+      expect(await inspect('.State.StartedAt', ...containers)).toBe(startTimes);
+    },
+  );
 
   itInSoak('restores a backup to a point in time', async () => {
     const { containers, addresses, operator } = await recreateOutage(release, 'containers-restore');

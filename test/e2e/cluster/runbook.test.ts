@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
-import { damageLogsIn, Ledger, Operator } from '../../support/scenarios/outage.js';
+import { damageLogsIn, Ledger, Operator, REPEATED_RUNBOOK } from '../../support/scenarios/outage.js';
 import { runPlainServers } from '../../support/scenarios/plain-servers.js';
 
 const ensembles = useEnsembles();
@@ -27,32 +27,38 @@ async function waitForElection(container: readonly string[]): Promise<void> {
 }
 
 describe('a runbook for containers', () => {
-  it('rescues two damaged members despite a deleted log and a kill, and keeps later writes if it runs again', async () => {
-    const { containers, ledger, operator } = await startServers(3);
-    const lock = await ledger.holdLock();
-    const damaged = containers.slice(0, 2);
-    for (const container of damaged) await docker('exec', container, 'sh', '-c', damageLogsIn('/datalog'));
-    await docker('kill', ...damaged);
+  it(
+    'rescues two damaged members despite a deleted log and a kill, and keeps later writes if it runs again',
+    REPEATED_RUNBOOK,
+    async () => {
+      const { containers, ledger, operator } = await startServers(3);
+      const lock = await ledger.holdLock();
+      const damaged = containers.slice(0, 2);
+      for (const container of damaged) await docker('exec', container, 'sh', '-c', damageLogsIn('/datalog'));
+      await docker('kill', ...damaged);
 
-    const survivor = containers.slice(2);
-    await waitForElection(survivor);
-    await docker('exec', ...survivor, 'sh', '-c', 'rm "$(ls -t /datalog/version-2/log.* | head -n 1)"');
-    const { stderr } = await operator.write(['rescue'], 12);
-    await docker('exec', '--user=zookeeper', ...survivor, 'sh', '-c', /mkdir .*/.exec(stderr)?.[0] ?? 'false');
+      const survivor = containers.slice(2);
+      await waitForElection(survivor);
+      await docker('exec', ...survivor, 'sh', '-c', 'rm "$(ls -t /datalog/version-2/log.* | head -n 1)"');
+      const { stderr } = await operator.write(['rescue'], 12);
+      await docker('exec', '--user=zookeeper', ...survivor, 'sh', '-c', /mkdir .*/.exec(stderr)?.[0] ?? 'false');
 
-    await operator.write(['rescue']);
-    await operator.run('SIGKILL', { killAt: 'Installed ' });
-    const output = await operator.run(0, { answers: '' });
-    const copies = join(operator.folder, /zkd-recovery-\w+/.exec(output)?.[0] ?? '', 'stopped');
-    expect(containers.map((name) => Number(readFileSync(join(copies, name, 'data/myid'), 'utf8')))).toEqual([1, 2, 3]);
-    await lock.check('ended');
-    await ledger.write();
-    expect(await operator.run(0, { answers: '' })).toContain('This run has changed nothing');
-    await ledger.check();
-    for (const container of containers)
-      await docker('exec', container, 'sh', '-c', 'ls /datalog/version-2.before-*/log.*');
-    await operator.write(['rescue'], 10);
-  });
+      await operator.write(['rescue']);
+      await operator.run('SIGKILL', { killAt: 'Installed ' });
+      const output = await operator.run(0, { answers: '' });
+      const copies = join(operator.folder, /zkd-recovery-\w+/.exec(output)?.[0] ?? '', 'stopped');
+      expect(containers.map((name) => Number(readFileSync(join(copies, name, 'data/myid'), 'utf8')))).toEqual([
+        1, 2, 3,
+      ]);
+      await lock.check('ended');
+      await ledger.write();
+      expect(await operator.run(0, { answers: '' })).toContain('This run has changed nothing');
+      await ledger.check();
+      for (const container of containers)
+        await docker('exec', container, 'sh', '-c', 'ls /datalog/version-2.before-*/log.*');
+      await operator.write(['rescue'], 10);
+    },
+  );
 
   it('asks for the name of a protected remote, notices its change, and never uses a shell in the container', async () => {
     const { containers, ledger, operator: direct } = await startServers(1);

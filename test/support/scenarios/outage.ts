@@ -8,6 +8,9 @@ import { openSession, parseConnectString, type ZooKeeperSession } from '../../..
 import { resultOf, startZkd, type ZkdResult } from '../zkd.js';
 import { Lock } from './drill-lock.js';
 
+/** Running a runbook for three servers several times takes minutes while other test files share the CPUs. */
+export const REPEATED_RUNBOOK = { timeout: 400_000 };
+
 const RUN = join(import.meta.dirname, '../../../bin/run.js');
 
 /** The output at which a runbook has finished a step. The fifth is in the middle of the installation. */
