@@ -1,22 +1,29 @@
-/** Suggests a precaution for a fix that needs a new container, if that container would start without data. Pure. */
+/** Suggests a precaution for a fix that needs a new container or a restart, if the server would lose its data. Pure. */
 import { advice, cmd, effectOf, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { warnAboutRestart } from '../causes/container.js';
 import { labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
 import type { Problem } from './ranking.js';
 
-const needsNewContainer = ({ rank, isExplained, fixes }: Problem): boolean =>
-  rank !== 'hygiene' && !isExplained && fixes.some(effectOf);
+/** Matches a step that leaves the restart to the user. */
+const MANUAL_RESTART = /(?<!not )\brestart (?:it|its|the|them)\b/i;
+
+const needsNewContainer = ({ fixes, movesData }: Problem): boolean => !movesData && fixes.some(effectOf);
+const needsRestart = ({ fixes }: Problem): boolean => fixes.some((fix) => MANUAL_RESTART.test(String(fix)));
 
 /** Returns the precautions for the fixes of these problems. */
 export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
-  const changes = problems.filter(needsNewContainer);
-  const affected = servers
-    .filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined)
-    .filter((server) => changes.some((problem) => !problem.movesData && concerns(problem, server)));
-  const withoutVolumes = affected.filter(hasDataInContainer);
-  const anonymous = affected.filter(hasDataOnAnonymousVolume);
+  const urgent = problems.filter(({ rank, isExplained }) => rank !== 'hygiene' && !isExplained);
+  const containers = servers.filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
+  const findAffected = (changes: readonly Problem[]): ServerFacts[] =>
+    containers.filter((server) => changes.some((problem) => concerns(problem, server)));
+  const recreated = findAffected(urgent.filter(needsNewContainer));
+  const restarted = findAffected(urgent.filter(needsRestart));
+  const withoutVolumes = recreated.filter(hasDataInContainer);
+  const anonymous = recreated.filter(hasDataOnAnonymousVolume);
   return [
+    ...restarted.flatMap((server) => warnAboutRestart(server) ?? []),
     ...(withoutVolumes.length > 0 ? [suggestCopying(withoutVolumes)] : []),
     ...(anonymous.length > 0 ? [suggestHoldingVolumes(anonymous)] : []),
   ];

@@ -206,6 +206,18 @@ describe('the conclusion', () => {
       /zoo1: its own server.N line has 127.0.0.1.*\nNext: Use 0.0.0.0.*$/,
     ],
     [
+      'a change that needs a restart, which would erase the data',
+      [
+        {
+          ...looking([2], 'UnknownHostException: zo2', { 'server.2': 'zo2:2888:3888' }),
+          disks: [{ ...DISK, device: 'tmpfs' }],
+        },
+        {},
+        {},
+      ],
+      /\nNext: Do not restart zoo1, which would erase \/data from its memory. .*\nNext: .*replace zo2 with zoo2.*$/,
+    ],
+    [
       'a misspelt peer',
       [looking([2], 'UnknownHostException: zo2', { 'server.2': 'zo2:2888:3888' }), {}, {}],
       /replace zo2 with zoo2.*$/,
