@@ -33,6 +33,9 @@ export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engi
 
 export type ConnectionOptions = AccessOptions & Pick<Access, 'timeoutMs' | 'sessionTimeoutMs' | 'mayBeReadOnly'>;
 
+/** All lines of a shell share this error, because collecting a stack trace is slow. */
+const COMMAND_ENDED = new ZkdError('interrupted', 'The command has ended');
+
 async function promptForEnsemble(names: readonly string[]): Promise<string> {
   const { promptChoice } = await import('../terminal/prompt.js');
   return promptChoice('Which ensemble?', names);
@@ -217,7 +220,7 @@ export class Targets {
   }
 
   close(): Promise<void> {
-    this.#end.abort(new ZkdError('interrupted', 'The command has ended'));
+    this.#end.abort(COMMAND_ENDED);
     return this.#tunnels.close();
   }
 }

@@ -10,7 +10,7 @@ import { portsInUse, readRecord, type EnsembleRecord } from '../model/record.js'
 import { desiredMembers, internalPortOf, type DesiredMember } from '../model/members.js';
 import { findUnappliedFlags } from '../model/ignored-settings.js';
 import { DEFAULT_SETTINGS, SETTINGS } from '../model/settings.js';
-import { isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { adminPortOf, INTERNAL_ADMIN_PORT } from '../model/admin-server.js';
 import { containerName, networkName } from '../model/names.js';
 import type { ClusterAddresses } from '../../servers/health/index.js';
@@ -93,7 +93,8 @@ export function adminUrlOf(location: ClientLocation, record: EnsembleRecord, id:
 function formatHost(reachability: Reachability, record: EnsembleRecord, id: number): string {
   const container = containerName(record.cluster, id);
   const host = hostOf(reachability, { container, ...(record.hosts?.[id] && { host: record.hosts[id] }) });
-  return isIPv6(host) ? `[${host}]` : host;
+  // For an IPv4 address, `isIP` does not compile the pattern of IPv6, which takes several milliseconds.
+  return isIP(host) === 6 ? `[${host}]` : host;
 }
 
 export const internalAddress = (record: EnsembleRecord, id: number): string =>

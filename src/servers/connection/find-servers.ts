@@ -1,5 +1,5 @@
 /** Finds the distinct servers behind the addresses of a connection string. It only sends `srvr`. */
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import type { ProbeFailure } from '../../reasons.js';
 import { formatServer, parseServerStatus, type Address, type FourLetterProbe } from '../../zookeeper/index.js';
@@ -124,7 +124,7 @@ async function probeEndpoints(configured: Address, search: ServerSearch): Promis
  * duplicate.
  */
 function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
-  const ipv6 = endpoints.filter(({ address }) => isIPv6(address.host));
+  const ipv6 = endpoints.filter(({ address }) => isIP(address.host) === 6);
   const ipv4 = endpoints.filter((endpoint) => !ipv6.includes(endpoint));
   const prefersIpv6 = ipv4.length === 0 || ipv6.filter(hasResponded).length > ipv4.filter(hasResponded).length;
   const preferred = prefersIpv6 ? ipv6 : ipv4;
