@@ -2,7 +2,7 @@
  * Decides how many requests of a bulk job are in flight. A fixed number of them may wait in the server. Those that are
  * on the link cost the server nothing, so they come on top.
  *
- * The fastest reply so far shows the round-trip time of the link. Multiplied by the rate of the replies, it gives the
+ * The fastest reply so far shows the round-trip time of the link. Multiplied by the rate of the requests, it gives the
  * number of requests on the link. If the server slows down, that rate falls, and the limit falls with it.
  *
  * On a long link, the requests are spread over the round trip. Other clients would have to wait behind a burst.
@@ -16,6 +16,8 @@ const MAX_ON_LINK = 2048;
 const LOCAL_ROUND_TRIP_MS = 2;
 /** How much slower than the fastest reply the others may be on average, because the delay of a real link varies. */
 const JITTER_FACTOR = 1.25;
+/** After this many round trips, a round ends anyway, so that the limit falls before a slow server has caught up. */
+const OVERDUE_FACTOR = 2;
 /** With this many requests on the link, filling it matters more than saving requests. */
 const MIN_ON_LONG_LINK = 16;
 /** The number of requests that may start at once on a long link. */
@@ -91,13 +93,17 @@ export class Pace {
     this.#inFlight -= requests;
     this.#repliesInRound += requests;
     this.#fastestMs = Math.min(this.#fastestMs, now - startedAt);
-    // A round ends with the first reply to a request that was sent during it.
-    if (startedAt >= this.#roundStartedAt) this.#endRound(now);
+    // A round ends with the first reply to a request that was sent during it. Its replies belong to the round before,
+    // so if only they counted, odd and even rounds would have separate limits.
+    const isComplete = startedAt >= this.#roundStartedAt;
+    const isOverdue = now - this.#roundStartedAt > OVERDUE_FACTOR * this.#fastestMs;
+    if (isOverdue) this.#endRound(now, this.#repliesInRound);
+    else if (isComplete) this.#endRound(now, Math.max(this.#repliesInRound, this.#inFlight));
   }
 
-  #endRound(now: number): void {
+  #endRound(now: number, requests: number): void {
     const linkMs = this.#fastestMs - LOCAL_ROUND_TRIP_MS;
-    const onLink = linkMs > 0 ? (this.#repliesInRound * linkMs) / (now - this.#roundStartedAt) : 0;
+    const onLink = linkMs > 0 ? (requests * linkMs) / (now - this.#roundStartedAt) : 0;
     this.#onLink = Math.min(Math.floor(onLink * JITTER_FACTOR), MAX_ON_LINK);
     this.#roundStartedAt = now;
     this.#repliesInRound = 0;

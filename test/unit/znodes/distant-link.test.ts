@@ -38,7 +38,7 @@ describe('over a distant link', () => {
     async (_, paths) => {
       const { link } = await serve(paths);
       expect(await walkOver(link)).toHaveLength(12_001);
-      expect(link.nowMs / ROUND_TRIP_MS).toBeLessThan(50);
+      expect(link.nowMs / ROUND_TRIP_MS).toBeLessThan(28);
     },
   );
 
@@ -74,10 +74,27 @@ describe('over a distant link', () => {
     const queues: number[] = [];
     await walkOver(link, {}, () => {
       queues.push(link.queuedInServer);
-      if (queues.length === 4000) link.serviceMs = 2;
+      if (queues.length === 2000) link.serviceMs = 2;
     });
     expect(link.maxInFlight).toBeGreaterThan(500);
     expect(Math.max(...queues.slice(7000))).toBeLessThan(100);
+  });
+
+  test('a walk does not refill the queue of a server that has just slowed down', async () => {
+    const { link } = await serve(times(8000, (index) => `/t/n${index}`));
+    let nodes = 0;
+    let slowSinceMs = Infinity;
+    let inFlightLater: number | undefined;
+    await walkOver(link, {}, () => {
+      nodes += 1;
+      if (nodes === 2000) {
+        link.serviceMs = 2;
+        slowSinceMs = link.nowMs;
+      }
+      if (link.nowMs > slowSinceMs + 1000) inFlightLater ??= link.inFlight;
+    });
+    // In that second, the server has answered about 500 requests.
+    expect(inFlightLater).toBeLessThan(link.maxInFlight - 300);
   });
 
   test('a walk spreads its requests, even if the replies arrive in bursts', async () => {
