@@ -1,7 +1,7 @@
 /** Decides whether the servers have started without their transaction logs, and which old volumes have those. Pure. */
 import { ifAvailable, isAnonymousVolume } from '../../servers/access/index.js';
-import { logsIn, zxidIn } from '../../zookeeper/files/index.js';
-import { epochOf } from '../../zookeeper/index.js';
+import { logsIn, snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
+import { counterOf, epochOf } from '../../zookeeper/index.js';
 import type { FoundData, UnusedFolder } from '../data/index.js';
 import { ROUNDING_MS } from './missing-data.js';
 import type { ServerFacts } from './server-facts.js';
@@ -66,9 +66,33 @@ export const selectPredecessors = (
     .filter(({ startedAtMs, writtenAtMs }) => startedAtMs >= dataSinceMs - ROUNDING_MS && writtenAtMs <= createdAtMs)
     .sort((a, b) => b.startedAtMs - a.startedAtMs);
 
+function listFileNames({ files }: ServerFacts): string[] {
+  const listings = ifAvailable(files?.copy)?.location.folders.values() ?? [];
+  return [...listings].flatMap((listing) => [...listing.keys()]);
+}
+
 /** Returns whether a member has got old transactions from its leader. Its own would have a later epoch. */
 export function hasReceived({ server }: Replacement, { newestLog = 0n }: UnusedFolder): boolean {
-  const listings = ifAvailable(server.files?.copy)?.location.folders.values() ?? [];
-  const logs = logsIn([...listings].flatMap((listing) => [...listing.keys()]));
+  const logs = logsIn(listFileNames(server));
   return epochOf(newestLog) > 0 && logs.some((name) => epochOf(zxidIn(name)) <= epochOf(newestLog));
+}
+
+/** Returns the zxid at which a server's history on its new logs starts. For a member, that is the start of an epoch. */
+function findNewStart(server: ServerFacts): bigint | undefined {
+  const { zxid: current = null, mode } = server.status ?? {};
+  const next = current === null ? undefined : current + 1n;
+  const [first = next] = logsIn(listFileNames(server)).map(zxidIn);
+  if (first === undefined) return undefined;
+  return mode === 'standalone' ? first : first - counterOf(first);
+}
+
+/**
+ * Returns the name of the snapshot that the old logs continue, if the server has written a newer one since. A restore
+ * would start from the newer one, which lacks the lost writes. `affected` are all servers that have lost their logs.
+ */
+export function findSupersededSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): string | undefined {
+  const starts = affected.flatMap((member) => findNewStart(member) ?? []);
+  const snapshots = snapshotsIn(listFileNames(server));
+  const lastOld = snapshots.find((name) => starts.every((start) => zxidIn(name) < start));
+  return lastOld === snapshots[0] ? undefined : lastOld;
 }

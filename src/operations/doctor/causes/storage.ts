@@ -1,10 +1,13 @@
 /** Follows the storage of a container: its configured folders, their mounts, and the age of its volumes. Pure. */
-import { advice, cmd, inNewContainer, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { posix } from 'node:path';
+import { advice, cmd, inNewContainer, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { isAnonymousVolume } from '../../../servers/access/index.js';
+import { VERSION_FOLDER } from '../../../zookeeper/files/index.js';
 import { quorumOf } from '../../../zookeeper/index.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { labelOf, setupOf } from '../members.js';
+import { findSupersededSnapshot } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage, findStorage } from '../storage.js';
 import { suggestStart } from './container.js';
@@ -51,7 +54,7 @@ export function explainReplacedLogs(server: ServerFacts, facts: Facts): Explanat
       `${mountPoint} was replaced by a new anonymous volume, so the writes since the last snapshot are missing. ` +
       `The old transaction logs are on ${location} ${volumes.map(formatVolume).join(', ')}`,
     fixes: [
-      ...suggestRecovery(first, affected.length),
+      ...suggestRecovery(first, affected),
       suggestNamedVolume(server, affected.length > 1 ? 'NAME' : labelOf(server)),
     ],
   };
@@ -89,21 +92,41 @@ export function suggestNewVolume(server: ServerFacts, { name, source, volume, mo
 
 export const formatVolume = (name: string): string => (isAnonymousVolume(name) ? name.slice(0, 12) : name);
 
+interface SnapshotSource {
+  /** The commands that must run before a restore can use the flags. */
+  readonly preparations: readonly Suggestion[];
+  readonly flags: readonly string[];
+}
+
+/** Returns where a restore finds the snapshot that the old logs continue. */
+function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): SnapshotSource {
+  const { volume, folder = '' } = findDataStorage(server)?.data ?? {};
+  const snapshot = findSupersededSnapshot(server, affected);
+  if (snapshot === undefined) return { preparations: [], flags: volume === undefined ? [] : ['--from-volume', volume] };
+  const container = labelOf(server);
+  const original = `${container}:${posix.join(folder, VERSION_FOLDER, snapshot)}`;
+  const copy = `${container}-${snapshot}`;
+  return {
+    preparations: [cmd`mkdir -p -m 700 ${copy}`, cmd`docker cp ${original} ${copy}`],
+    flags: ['--from-dir', copy],
+  };
+}
+
 /**
  * Suggests one restore for each time that the containers were recreated, the oldest first. The commands are the same
  * for all members, because the files of one have the whole tree.
  */
-function suggestRecovery(server: ServerFacts, memberCount: number): Suggestion[] {
-  const dataVolume = findDataStorage(server)?.data.volume;
-  const snapshots = dataVolume === undefined ? [] : ['--from-volume', dataVolume];
-  const volumes = (server.orphanedLogs ?? []).filter((_, index) => index % memberCount === 0);
+function suggestRecovery(server: ServerFacts, affected: readonly ServerFacts[]): Suggestion[] {
+  const { preparations, flags } = locateSnapshot(server, affected);
+  const volumes = (server.orphanedLogs ?? []).filter((_, index) => index % affected.length === 0);
   const [first = '', ...later] = volumes
     .slice(0, MAX_RESTORES)
     .toReversed()
-    .map((volume) => cmd`zkd znode restore / ${snapshots} --from-volume ${volume}`);
+    .map((volume) => cmd`zkd znode restore / ${flags} --from-volume ${volume}`);
+  const commands = joinSuggestions([...preparations, first], ' && ');
   // Nothing but its age relates an unused volume to this server.
   return [
-    advice`Do not prune volumes. Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them: ${first}`,
+    advice`Do not prune volumes. Bring the znodes back, and confirm only if the preview shows your own. It also reverts newer writes to them: ${commands}`,
     ...later.map((restore) => advice`Do the same with the logs of the next container: ${restore}`),
   ];
 }

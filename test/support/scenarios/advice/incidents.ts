@@ -90,6 +90,16 @@ const ORPHANED_LOGS = {
   strike: (_: Service, project: Project) => replaceAnonymousVolumes(project),
 };
 
+const LATER_SNAPSHOT = {
+  ...ORPHANED_LOGS,
+  async strike(_: Service, project: Project, writeLedger: () => Promise<void>) {
+    // Only the new containers write a snapshot after a few transactions.
+    for (const { env } of project.services) env['ZOO_CFG_EXTRA'] = 'preAllocSize=64 snapCount=8';
+    await replaceAnonymousVolumes(project);
+    await writeLedger();
+  },
+};
+
 const MISTYPED_MOUNT = {
   cause: ORPHANED_LOGS.cause,
   async strike(_: Service, project: Project) {
@@ -116,6 +126,8 @@ export const INCIDENTS: readonly Incident[] = [
       await replaceAnonymousVolumes(project);
     },
   },
+  { ...LATER_SNAPSHOT, title: 'the orphaned logs of a standalone server that has a later snapshot', size: 1 },
+  { ...LATER_SNAPSHOT, title: 'the orphaned logs of members that have later snapshots', size: 3 },
   {
     title: 'a mounted zoo.cfg with a wrong dataDir',
     size: 1,

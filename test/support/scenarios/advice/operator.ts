@@ -54,7 +54,7 @@ const STAND_INS: readonly StandIn[] = [
   // None of these applications uses the servers of the test.
   { pattern: /^If Kafka, Solr or ClickHouse uses this ensemble, stop it first, .*$/, action: () => Promise.resolve() },
   { pattern: /^((?:docker|zkd) .*)$/, action: execute },
-  { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: (zkd .*)$/, action: execute },
+  { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: ((?:mkdir|zkd) .*)$/, action: execute },
   { pattern: /^Do the same with the logs of the next container: (zkd .*)$/, action: execute },
   { pattern: /^Unless a volume is mounted read-only, give the data to [^:]*: (docker .*)$/, action: execute },
   {

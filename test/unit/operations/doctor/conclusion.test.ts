@@ -4,6 +4,7 @@ import { renderConclusion, renderOutage } from '../../../../src/cli/render/docto
 import type { Style } from '../../../../src/cli/terminal/style.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';
+import { findSupersededSnapshot } from '../../../../src/operations/doctor/replaced-logs.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { readInventory } from '../../../../src/zookeeper/files/index.js';
 import {
@@ -398,6 +399,18 @@ describe('containers that have left their logs on anonymous volumes', () => {
       expect.stringMatching(/zkd znode restore \/ --from-volume snapshots --from-volume a$/),
       expect.stringMatching(/ cp zookeeper -a \/datalog\/\. .*NAME-datalog:\/datalog .* zoo3, one at a time/),
     ]);
+  });
+
+  it.each([
+    ['follower', ['snapshot.0', 'snapshot.100000009', 'snapshot.200000000', 'log.200000001'], 'snapshot.100000009'],
+    ['follower', ['snapshot.0', 'snapshot.200000004'], 'snapshot.0'],
+    ['follower', ['snapshot.0', 'snapshot.100000009', 'log.200000001'], undefined],
+    ['standalone', ['snapshot.0', 'snapshot.9', 'snapshot.c', 'log.a', 'log.d'], 'snapshot.9'],
+    ['standalone', ['snapshot.0', 'snapshot.9', 'log.a'], undefined],
+  ])('need no snapshot that a %s has written since, of %j', (mode, names, expected) => {
+    const folders = new Map([['/data/version-2', new Map(names.map((name) => [name, 1]))]]);
+    const server = { status: { mode, zxid: 0x200000004n }, files: { copy: { location: { folders } } } } as never;
+    expect(findSupersededSnapshot(server, [server])).toBe(expected);
   });
 
   it('share one cause, even if they list the volumes in different orders', () => {
