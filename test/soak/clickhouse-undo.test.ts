@@ -82,7 +82,9 @@ async function expectRestored(deletes: readonly HistoryDocument[]): Promise<void
 async function expectReplication(table: string): Promise<void> {
   for (const replica of replicas) await replica.query(`SYSTEM RESTART REPLICA ${table}`);
   const countRows = () => Promise.all(replicas.map((replica) => replica.query(`SELECT count() FROM ${table}`)));
-  await expect.poll(async () => new Set(await countRows()).size, POLL).toBe(1);
+  // The counts would also agree while each replica lacks as many rows of the other.
+  const readRows = () => Promise.all(replicas.map((replica) => replica.query(`SELECT id FROM ${table} ORDER BY id`)));
+  await expect.poll(async () => new Set(await readRows()).size, POLL).toBe(1);
   const expected = String(Number((await countRows())[0]) + replicas.length);
   for (const replica of replicas) await insertRow(replica, table);
   await expect.poll(countRows, POLL).toEqual([expected, expected]);

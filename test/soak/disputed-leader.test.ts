@@ -159,8 +159,10 @@ it('a leader without the znode of a lock admits a second holder, zkd stops the f
   const readFixes = async () => (await fetchStatus(name)).suggestions;
   await expect.poll(readFixes, { timeout: 60_000 }).toEqual([`zkd cluster up ${name} --rebuild 3`]);
   const { stderr } = await zkd(['cluster', 'up', name, '--rebuild', '3']);
-  const [, endSessions = ''] = /two holders.*: zkd (.*)/.exec(stderr) ?? [];
-  expect(await zkd(endSessions.split(' '))).toMatchObject({
+  const dryRun = /two holders.*: zkd (.*)/.exec(stderr)?.[1]?.split(' ') ?? [];
+  expect(dryRun).toContain('--dry-run');
+  await succeed(dryRun);
+  expect(await zkd(dryRun.filter((word) => word !== '--dry-run'))).toMatchObject({
     exitCode: 0,
     stderr: expect.stringContaining('ends all sessions') as string,
   });
