@@ -112,11 +112,14 @@ it.each(['/clickhouse/dropped1', '/clickhouse'])('a DROP TABLE is undone exactly
   await replicas[1].query(`DROP TABLE ${table}`);
   // The replica stops all its work before it removes its tree, children first.
   const root = `/clickhouse/${table}/replicas/r2`;
-  const changes = await readHistory(root);
+  const history = await readHistory(root);
+  // Meanwhile, the other replica checks that a part is absent here, by creating and deleting it in one transaction.
+  const owner = history.findLast((one) => one.path === root)?.session;
+  const changes = history.filter((one) => one.session === owner);
   const stoppedAt = BigInt(
     changes.findLast((one) => one.type !== 'deleted' || one.path.endsWith('/is_active'))?.zxid ?? 0,
   );
-  const afterStop = await listDeletes(root, ({ zxid }) => BigInt(zxid) > stoppedAt);
+  const afterStop = await listDeletes(root, (one) => one.session === owner && BigInt(one.zxid) > stoppedAt);
   // Only the removal deletes in transactions. A single delete is that of a last queue entry, or of the root.
   const deletes = afterStop.filter(({ cause, path: deleted }) => cause === 'transaction' || deleted === root);
   expect(deletes.length).toBeGreaterThan(15);

@@ -15,6 +15,7 @@ import {
   fetchStatus,
   readFrom,
   run,
+  status,
   succeed,
   up,
   useEnsembles,
@@ -85,7 +86,8 @@ async function holders({ members }: Cluster): Promise<number[]> {
 }
 
 async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
-  const { suggestions } = await fetchStatus(cluster.name);
+  // Only the command adds --dry-run to its advice.
+  const { suggestions } = await status(cluster.name);
   const commandAfter = (text: string): string[] =>
     suggestions
       .find((line) => line.startsWith(text))
@@ -93,6 +95,7 @@ async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
       ?.split(' ') ?? [];
   expect((await zkd(commandAfter('To compare'))).stdout).toContain('/precious');
   const dryRun = commandAfter(`To keep the data of member ${id}`);
+  expect(dryRun).toContain('--dry-run');
   await succeed(dryRun);
   await succeed(dryRun.filter((word) => word !== '--dry-run'));
   expect(await holders(cluster)).toEqual([1, 2, 3]);
