@@ -65,12 +65,24 @@ export function sshSettings(folder: string, { known = true, key = true } = {}): 
   ];
 }
 
+/**
+ * Keeps a login from running the user's start-up files. They may be slow, and a hangup can interrupt them: pyenv then
+ * leaves a lock that delays every later shell by a minute. The login still finds the engine of the tests.
+ */
+function loginSettings(folder: string): string[] {
+  const { PATH, DOCKER_HOST } = process.env;
+  const variables = Object.entries({ HOME: folder, PATH, DOCKER_HOST })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `"${name}=${value}"`);
+  return ['PermitUserRC no', `SetEnv ${variables.join(' ')}`];
+}
+
 /** Starts an sshd that accepts the user who runs the test. The folder must exist. */
 export async function startSshd(folder: string, address = '127.0.0.1'): Promise<Sshd> {
   const file = (name: string): string => join(folder, name);
   const hostKey = makeSshKeys(folder);
   const port = await freePort(address);
-  const lines = [`ListenAddress ${address}`, `Port ${port}`, ...sshdSettings(folder)];
+  const lines = [`ListenAddress ${address}`, `Port ${port}`, ...sshdSettings(folder), ...loginSettings(folder)];
   writeFileSync(file('sshd_config'), `${lines.join('\n')}\n`);
   writeFileSync(file('known_hosts'), `[${address}]:${port} ${hostKey}\n`);
   writeFileSync(file('nobody_known'), '');

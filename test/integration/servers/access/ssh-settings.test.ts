@@ -27,11 +27,15 @@ afterAll(async () => {
 const pathWith = (settings: readonly string[]): string =>
   sshd.path({ config: [`Port ${sshd.port}`, ...settings].join('\n') });
 
-function printThrough(execVia: string, PATH: string): ReturnType<typeof runScript> {
-  return runScript(new HostAccess(expandExecVia(execVia, SERVER), SERVER, { PATH }), 'echo intact');
+function printThrough(execVia: string, PATH: string, text = 'intact'): ReturnType<typeof runScript> {
+  return runScript(new HostAccess(expandExecVia(execVia, SERVER), SERVER, { PATH }), `echo ${text}`);
 }
 
 describe('a shell through ssh', () => {
+  it('does not get the home folder of the user who runs the tests', async () => {
+    expect(await printThrough('ssh %h', pathWith([]), '"$HOME"')).toBe(`${folder}\n`);
+  });
+
   it.each(INTERACTIVE_SETTINGS)('passes data unchanged despite %j', async (setting) => {
     expect(await printThrough('ssh %h', pathWith([setting]))).toBe('intact\n');
   });
