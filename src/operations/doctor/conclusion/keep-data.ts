@@ -6,24 +6,20 @@ import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
 import type { Problem } from './ranking.js';
 
-/** Matches a step that leaves the restart to the user. */
-const MANUAL_RESTART = /(?<!not )\brestart (?:it|its|the|them)\b/i;
-
 const needsNewContainer = ({ fixes, movesData }: Problem): boolean => !movesData && fixes.some(effectOf);
-const needsRestart = ({ fixes }: Problem): boolean => fixes.some((fix) => MANUAL_RESTART.test(String(fix)));
 
 /** Returns the precautions for the fixes of these problems. */
 export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
   const urgent = problems.filter(({ rank, isExplained }) => rank !== 'hygiene' && !isExplained);
   const containers = servers.filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
-  const findAffected = (changes: readonly Problem[]): ServerFacts[] =>
-    containers.filter((server) => changes.some((problem) => concerns(problem, server)));
-  const recreated = findAffected(urgent.filter(needsNewContainer));
-  const restarted = findAffected(urgent.filter(needsRestart));
+  const changes = urgent.filter(needsNewContainer);
+  const recreated = containers.filter((server) => changes.some((problem) => concerns(problem, server)));
+  // Any repair may lead the user to restart a server, whether its step says so or not.
+  const inMemory = urgent.length > 0 ? containers.filter((server) => needsRestartWarning(server, urgent)) : [];
   const withoutVolumes = recreated.filter(hasDataInContainer);
   const anonymous = recreated.filter(hasDataOnAnonymousVolume);
   return [
-    ...restarted.flatMap((server) => warnAboutRestart(server) ?? []),
+    ...(inMemory.length > 0 ? [suggestCopyingFromMemory(inMemory)] : []),
     ...(withoutVolumes.length > 0 ? [suggestCopying(withoutVolumes)] : []),
     ...(anonymous.length > 0 ? [suggestHoldingVolumes(anonymous)] : []),
   ];
@@ -32,8 +28,12 @@ export function suggestKeepingData(problems: readonly Problem[], servers: readon
 const concerns = ({ server, fixes }: Problem, { name }: ServerFacts): boolean =>
   server === undefined || server === name || fixes.some((fix) => effectOf(fix) === 'replaces-all-containers');
 
-const hasDataInContainer = ({ disks = [] }: ServerFacts): boolean =>
-  disks.some(({ device, mountPoint }) => device === 'tmpfs' || mountPoint === '/');
+function needsRestartWarning(server: ServerFacts, problems: readonly Problem[]): boolean {
+  const warning = warnAboutRestart(server);
+  return warning !== undefined && !problems.some(({ fixes }) => fixes.includes(warning));
+}
+
+const hasDataInContainer = ({ disks = [] }: ServerFacts): boolean => disks.some(({ mountPoint }) => mountPoint === '/');
 
 function hasDataOnAnonymousVolume(server: ServerFacts): boolean {
   const { disks, runtime } = server;
@@ -50,6 +50,9 @@ const listNames = (servers: readonly ServerFacts[]): string =>
 
 const suggestCopying = (servers: readonly ServerFacts[]): Suggestion =>
   `Before you stop or recreate ${listNames(servers)}, copy its data to named volumes, or it will be lost`;
+
+const suggestCopyingFromMemory = (servers: readonly ServerFacts[]): Suggestion =>
+  `Before you stop, restart or recreate ${listNames(servers)}, copy its data to a volume with "docker exec" and tar, because it is only in memory`;
 
 /** The engine keeps a volume that another container uses, even after `docker rm --volumes` or with `--rm`. */
 function suggestHoldingVolumes(servers: readonly ServerFacts[]): Suggestion {

@@ -216,7 +216,12 @@ describe('the conclusion', () => {
         {},
         {},
       ],
-      /\nNext: Do not restart zoo1, which would erase \/data from its memory. .*\nNext: .*replace zo2 with zoo2.*$/,
+      /\nNext: Before you stop, restart or recreate zoo1, .*only in memory\nNext: .*replace zo2 with zoo2.*$/,
+    ],
+    [
+      'a fault next to servers whose data a restart would erase',
+      [{ disks: [{ ...DISK, device: 'tmpfs' }] }, { disks: [{ ...DISK, device: 'tmpfs' }] }, STOPPED],
+      /\nNext: Before you stop, restart or recreate zoo1 or zoo2, .*\nNext: docker start zoo3$/,
     ],
     [
       'a misspelt peer',
