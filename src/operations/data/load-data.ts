@@ -17,6 +17,7 @@ import {
 } from '../../zookeeper/files/index.js';
 import type { LogFault } from './formats/log-chain.js';
 import { OP } from '../../zookeeper/jute/index.js';
+import { warnAboutLaterSnapshot, type ReplayedSnapshot } from './later-snapshot.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readTransactionLogs } from './read-logs.js';
 import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
@@ -60,7 +61,7 @@ export interface LoadedState<Visitor extends DataVisitor = DataVisitor> extends 
   readonly visitor: Visitor;
 }
 
-interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
+interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor>, ReplayedSnapshot {
   readonly faults: readonly LogFault[];
 }
 
@@ -108,6 +109,8 @@ async function loadBestState<Visitor extends DataVisitor>(
   for (const { kind, message } of best.faults) if (kind === 'torn') observer.warn(message);
   if (loss !== undefined) observer.warn(`The data is damaged or incomplete: ${loss}`);
   if (source.warning !== undefined) observer.warn(source.warning);
+  const laterSnapshot = await warnAboutLaterSnapshot(source, best);
+  if (laterSnapshot !== undefined) observer.warn(laterSnapshot);
   return best;
 }
 
@@ -228,6 +231,8 @@ async function replay<Visitor extends DataVisitor>(
   };
   return {
     source: usedSource,
+    snapshotName: snapshot.name,
+    snapshotChangedAtMs: snapshot.changedAtMs,
     zxid,
     timeMs: last?.timeMs,
     sessions,

@@ -18,6 +18,8 @@ export interface Snapshot {
   readonly maxZxid: bigint;
   /** The last change that a znode in the snapshot shows. */
   readonly lastChange: bigint;
+  /** The latest time at which a znode in the snapshot was created or changed. */
+  readonly changedAtMs: number;
   readonly sessions: ReadonlySet<bigint>;
   /** The value of the znode with the list of members. */
   readonly config: string;
@@ -59,16 +61,21 @@ export async function readSnapshot(
     const sessions = new Set(sessionTimeouts.keys());
     const acls = await input.readMap((record) => record.aclEntries());
     let maxZxid = 0n;
+    let changedAtMs = 0;
     let hasLegacyTtl = false;
     let config = '';
     await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
-      const { data, aclId, owner, zxid, nextSequence, version, createdMs } = readNode(record);
+      const { data, aclId, owner, zxid, nextSequence, version, createdMs, modifiedMs } = readNode(record);
       treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
       // The zxid of the config znode is the version of the list of members, not a change of the tree.
-      if (path === CONFIG_NODE) config = data.toString();
-      else if (zxid > maxZxid) maxZxid = zxid;
+      if (path === CONFIG_NODE) {
+        config = data.toString();
+      } else {
+        if (zxid > maxZxid) maxZxid = zxid;
+        changedAtMs = Math.max(changedAtMs, modifiedMs);
+      }
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
       hasLegacyTtl ||= kind.kind === 'ttl' && owner >> 40n === LEGACY_TTL_MARK;
@@ -92,13 +99,25 @@ export async function readSnapshot(
       if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
     const sizeBytes = input.offset;
-    return { maxZxid, lastChange, sessions, config, sizeBytes, treeBytes, hasDigestPart, hasLegacyTtl, digest };
+    return {
+      maxZxid,
+      lastChange,
+      changedAtMs,
+      sessions,
+      config,
+      sizeBytes,
+      treeBytes,
+      hasDigestPart,
+      hasLegacyTtl,
+      digest,
+    };
   } finally {
     await chunks.return();
   }
 }
 
 interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence' | 'version' | 'createdMs'> {
+  readonly modifiedMs: number;
   readonly aclId: bigint;
   readonly owner: bigint;
   /** The last change of the znode or its list of children. */
@@ -111,8 +130,7 @@ function readNode(record: PacketReader): NodeRecord {
   record.number();
   const mzxid = record.long();
   const createdMs = record.number();
-  // Skip the time of the last change.
-  record.number();
+  const modifiedMs = record.number();
   const version = record.int();
   // Unlike the `cversion` that clients get, the stored one does not count deletions.
   const nextSequence = record.int();
@@ -120,7 +138,7 @@ function readNode(record: PacketReader): NodeRecord {
   record.int();
   const owner = BigInt.asUintN(64, record.long());
   const pzxid = record.long();
-  return { data, aclId, owner, nextSequence, version, createdMs, zxid: mzxid > pzxid ? mzxid : pzxid };
+  return { data, aclId, owner, nextSequence, version, createdMs, modifiedMs, zxid: mzxid > pzxid ? mzxid : pzxid };
 }
 
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {

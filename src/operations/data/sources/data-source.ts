@@ -22,6 +22,8 @@ export interface DataSource {
   readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
   /** Whether these are a server's current files, which no quorum has confirmed. */
   readonly isUnconfirmed?: boolean;
+  /** Whether the user has named the logs apart from the snapshots, so that they may not belong together. */
+  readonly hasSeparateLogs?: boolean;
   /** Set if the later files continue from less data: the last zxid that a restore uses by default. */
   readonly endsAt?: bigint;
   /** The highest zxid in the files of all servers that these files were compared with. */

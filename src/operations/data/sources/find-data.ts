@@ -112,7 +112,8 @@ async function locateServer(
     context.observer.warn(
       `Using only the snapshots in ${describeLocation(snapshotLocation)}, and only the logs in ${describeLocation(logLocation)}`,
     );
-  return { flags: locations.flatMap(flagOf), source: sourceOf({ data, datalog }), locations, logLocations };
+  const source = { ...sourceOf({ data, datalog }), hasSeparateLogs: isSplit };
+  return { flags: locations.flatMap(flagOf), source, locations, logLocations };
 }
 
 async function checkRequiredFiles(

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { groupLocations, isSingleServer } from '../../../../src/operations/data/sources/group-locations.js';
 import { formatEmptySnapshot } from '../../../../src/zookeeper/files/index.js';
-import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Files } from '../../../support/data-files.js';
+import { flipped, logOf, snapshotOf, START_MS, stepsOf, writeFolder, type Files } from '../../../support/data-files.js';
 import { useFolder } from '../../../support/worlds/backup-world.js';
 import { createZnodeWorld } from '../../../support/worlds/znode-world.js';
 
@@ -153,5 +153,26 @@ describe('locations', () => {
   it('are paired although one is empty, but not if one is missing', () => {
     expect(groupLocations(parse('- l s l'))).toEqual([parse('- l'), parse('s l')]);
     expect(groupLocations(parse('s s l'))).toBeUndefined();
+  });
+});
+
+describe('a restore from snapshots and separate logs', () => {
+  const changedAt = (second: number): Buffer => snapshotOf('', { mtime: START_MS + 1000 * second });
+
+  it.each([
+    ['that starts a later epoch', 'snapshot.200000000', changedAt(0)],
+    ['with a zxid that was used again', 'snapshot.100000003', changedAt(60)],
+  ])('warns about a snapshot %s', async (_title, name, snapshot) => {
+    const { exitCode, stderr } = await restore(await flagsOf({ ...EMPTY, [name]: snapshot }, logs(5)));
+    expect(exitCode).toBe(0);
+    expect(stderr).toContain(`${name} is newer than the transaction logs`);
+  });
+
+  it.each([3, 5])('does not warn about a snapshot after transaction %i of 5', async (last) => {
+    const { exitCode, stderr } = await restore(
+      await flagsOf({ [`snapshot.10000000${last}`]: changedAt(last) }, logs(5)),
+    );
+    expect(exitCode).toBe(0);
+    expect(stderr).not.toContain('is newer than');
   });
 });
