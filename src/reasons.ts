@@ -119,8 +119,14 @@ type ModuleReason =
 /** The tunnel to the servers is broken, so nothing is known about them. */
 type TunnelReason = 'tunnel-failed';
 
-/** Kubernetes denies a request, an object does not exist, a container is not running, or its port is unknown. */
-type KubernetesReason = 'kube-forbidden' | 'kube-not-found' | 'kube-not-running' | 'kube-port-unknown';
+/** Why Kubernetes gives no access to an object or a container. */
+type KubernetesReason =
+  | 'kube-forbidden'
+  | 'kube-not-found'
+  | 'kube-not-running'
+  | 'kube-node-unreachable'
+  | 'kube-exec-failed'
+  | 'kube-port-unknown';
 
 export type Reason =
   | EngineErrorReason

@@ -1,4 +1,5 @@
 /** Decides, on every platform, whether the servers may be stopped. */
+import { hasReason } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { findRestartLoss, isServing, type ServerCopy } from '../../servers/copies/index.js';
 import type { Copy } from '../../zookeeper/files/index.js';
@@ -23,6 +24,16 @@ export function checkMembers({ servers }: Survey): void {
       `the ensemble has ${size} members, and the target has only ${servers.length}`,
       'Select all members',
     );
+}
+
+/** Throws if the script could neither stop a server nor read its files, after it has stopped the others. */
+export function checkNodesRespond({ servers }: Survey): void {
+  const lost = servers.filter(({ unread }) => hasReason(unread?.cause, 'kube-node-unreachable'));
+  if (lost.length === 0) return;
+  const names = lost.map(({ name }) => name).join(', ');
+  throw noRunbookError(`it needs the files of every server, but Kubernetes cannot reach the node of ${names}`, [
+    'Repair that node, or move the pod and its volume to another one. Then run the same command again',
+  ]);
 }
 
 /** Throws if a running server may have data that no file has. */

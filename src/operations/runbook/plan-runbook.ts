@@ -18,7 +18,7 @@ import type { SourceContext } from '../data/index.js';
 import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
 import { formatScript } from './format-script.js';
-import { checkDataIsOnDisk, checkMembers } from './guards.js';
+import { checkDataIsOnDisk, checkMembers, checkNodesRespond } from './guards.js';
 import { checkShellsSurvive, describeHosts } from './host-site.js';
 import { describeKubernetes } from './kubernetes-site.js';
 import type { Recovery, RunbookRequest } from './request.js';
@@ -51,6 +51,7 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
   const survey = await step(context, 'read the files of the servers', () => readServers(request, context));
   const site = await describeSite(request, survey, context);
   checkMembers(survey);
+  checkNodesRespond(survey);
   checkDataIsOnDisk(survey);
   const restored = recovery.kind === 'restore' ? await checkRestoredData(recovery, survey, context) : [];
   const warnings = await checkRecovery(recovery, survey, site);

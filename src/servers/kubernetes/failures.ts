@@ -1,5 +1,6 @@
 /** Turns the messages of kubectl into errors. Pure. */
 import { ZkdError } from '../../errors.js';
+import type { Reason } from '../../reasons.js';
 import { summarizeErrorOutput } from '../../runtime/text/error-output.js';
 import { linesOf } from '../../runtime/text/lines.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -28,9 +29,15 @@ const NOT_RUNNING = new RegExp(
     'does not have a host assigned',
     'is waiting to start',
     'pod does not exist',
+    'pod not found',
     'cannot exec in a stopped',
   ].join('|'),
 );
+/** The API server has responded, but cannot connect to the kubelet, whose URL is in the messages of exec and logs. */
+const NODE_UNREACHABLE =
+  /(?:error dialing backend|https:\/\/[^/\s]+\/(?:exec|portForward|containerLogs)\/\S+): (?<cause>.*)/;
+/** The node has responded, but the command has failed. A container that is just exiting causes many such messages. */
+const EXEC_FAILED = /(?:error executing command in container: |(?=command terminated with exit code))(?<cause>.*)/;
 /** The start of a line in the log format of kubectl, which login plugins also use. */
 const LOG_PREFIX = /^[IWEF]\d{4} \d\d:\d\d:\d\d(?:[^\]]*\] )?/;
 /** Notes, and the attempts that kubectl logs before its own summary of an error. */
@@ -45,8 +52,8 @@ export function summarizeKubectlOutput(stderr: string): string | undefined {
 }
 
 /**
- * Returns the error for a failed kubectl. Its reason is `kube-forbidden`, `kube-not-found` or `kube-not-running`, or
- * else `tunnel-failed`, because nothing is then known about the object.
+ * Returns the error for a failed kubectl. Its reason starts with `kube-` if the failure concerns the object. Otherwise
+ * it is `tunnel-failed`, because nothing is then known about the object.
  */
 export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
   const { stderr } = exit;
@@ -74,12 +81,21 @@ export function toKubectlError(exit: KubectlExit, scope: KubeScope): ZkdError {
   }
   const { verb, resource } = FORBIDDEN.exec(stderr)?.groups ?? {};
   if (verb !== undefined && resource !== undefined) return forbiddenError(verb, resource, stderr, scope);
-  if (NOT_RUNNING.test(stderr))
-    return new ZkdError('zookeeper-unavailable', message, { details: { reason: 'kube-not-running' } });
+  if (NOT_RUNNING.test(stderr)) return podError('kube-not-running', message);
+  const nodeFailure = findCause(NODE_UNREACHABLE, stderr);
+  if (nodeFailure) return podError('kube-node-unreachable', `Kubernetes cannot reach the pod's node (${nodeFailure})`);
+  const execFailure = findCause(EXEC_FAILED, stderr);
+  if (execFailure) return podError('kube-exec-failed', `Kubernetes cannot run a command in the pod (${execFailure})`);
   const missing = MISSING_OBJECT.exec(stderr)?.[0];
   if (missing !== undefined) return new ZkdError('not-found', missing, { details: { reason: 'kube-not-found' } });
   return unreachableError(message, scope, UNAUTHORIZED.test(stderr));
 }
+
+const findCause = (pattern: RegExp, stderr: string): string | undefined =>
+  summarizeErrorOutput(pattern.exec(stderr)?.groups?.['cause'] ?? '');
+
+const podError = (reason: Reason, message: string): ZkdError =>
+  new ZkdError('zookeeper-unavailable', message, { details: { reason } });
 
 function forbiddenError(verb: string, resource: string, stderr: string, scope: KubeScope): ZkdError {
   // kubectl may report "get" for these, which is only its first attempt. The documented verb is "create".

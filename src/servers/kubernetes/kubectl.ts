@@ -78,6 +78,10 @@ export class Kubectl {
     return toKubectlError(exit, this.scope);
   }
 
+  toTunnelError(cause: string): ReturnType<typeof unreachableError> {
+    return unreachableError(cause, this.scope);
+  }
+
   suggest(args: readonly string[]): Advice {
     return suggestKubectl(this.scope, args);
   }
@@ -90,7 +94,7 @@ export class Kubectl {
   #timeoutError(stderr: string): Error {
     const message = summarizeKubectlOutput(stderr);
     const output = message === undefined ? '' : `, and printed: ${message}`;
-    return unreachableError(`it did not finish within ${this.#limitMs / 1000}s${output}`, this.scope);
+    return this.toTunnelError(`it did not finish within ${this.#limitMs / 1000}s${output}`);
   }
 }
 

@@ -7,6 +7,7 @@ import { describeRunningServer, type ContractServer } from '../../support/contra
 import {
   CONTEXT,
   deployZooKeeper,
+  moveToLostNode,
   startKubernetes,
   type KubernetesNode,
 } from '../../support/machines/kubernetes/index.js';
@@ -63,4 +64,20 @@ it('the commands have left no process in the pods', async () => {
     'comm=',
   ];
   await expect.poll(() => node.kubectl(...listProcesses)).toBe('java\nps');
+});
+
+it('a pod on a lost node is unavailable, and the other servers can still be used', async () => {
+  const run = (...args: string[]) => zkd([...args, '--kube', 'prod'], { env: node.env });
+  const cause = "Kubernetes cannot reach the pod's node";
+  await moveToLostNode(node, { namespace: 'prod', pod: 'zk-zookeeper-2' });
+
+  const readStatus = async (): Promise<unknown> => JSON.parse((await run('cluster', 'status', '--json')).stdout);
+  const causes = [{ member: 3, cause: expect.stringContaining(cause) as string }];
+  await expect.poll(readStatus, { timeout: 60_000, interval: 500 }).toMatchObject({ causes });
+  expect(await succeed('znode', 'history', '/app/config', '--kube', 'prod')).toContain('deleted');
+  expect((await run('doctor')).stdout).toContain(`Cause: zk-zookeeper-2: ${cause}`);
+  expect(await run('cluster', 'rescue', '--runbook', join(node.folder, 'recover.sh'))).toMatchObject({
+    exitCode: 12,
+    stderr: expect.stringContaining('cannot reach the node of zk-zookeeper-2') as string,
+  });
 });

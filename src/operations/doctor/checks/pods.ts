@@ -1,5 +1,6 @@
 /** Checks what Kubernetes knows about the pods of the servers. Pure. */
-import type { Suggestion } from '../../../runtime/text/suggestion.js';
+import { hasReason } from '../../../errors.js';
+import { advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import {
   describeCrashLoop,
   describeExit,
@@ -25,7 +26,7 @@ import {
   type Finding,
   type OptionalCheck,
 } from '../finding.js';
-import { isAvailable } from '../members.js';
+import { isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { formatAgo } from './age.js';
 import { withLastLines } from './crashes.js';
@@ -100,9 +101,18 @@ export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation
   const { runtime } = server;
   if (!runtime?.pod) return undefined;
   const { obstacle, describeCommand, replacement, rollback } = runtime.pod;
+  // Such a node no longer updates the state of its pods, and never confirms their deletion.
+  const lostNode = findLostNode(server);
+  if (lostNode) return { cause: lostNode.reason, fixes: [advice`Check the node of the pod: ${describeCommand}`] };
   if (obstacle) return { cause: obstacle.cause, fixes: [...obstacle.fixes, describeCommand] };
   const crash = explainCrashLoop(server, facts);
   return crash && { ...crash, fixes: [...(rollback ? [rollback] : []), ...crash.fixes, ...replacement] };
+}
+
+function findLostNode(server: ServerFacts): Unavailable | undefined {
+  if (isResponding(server)) return undefined;
+  const { log, process } = server.unavailable;
+  return [log, process].find((part) => hasReason(part?.cause, 'kube-node-unreachable'));
 }
 
 function explainCrashLoop(server: ServerFacts, facts: Facts): Explanation | undefined {

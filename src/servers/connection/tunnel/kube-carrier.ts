@@ -1,5 +1,6 @@
 /** Carries the connections to a ZooKeeper on Kubernetes. Each pod has its own way in, so that any pod may be down. */
-import { findPodOfHost } from '../../kubernetes/index.js';
+import { findPodOfHost, type ServerPod } from '../../kubernetes/index.js';
+import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { ServerAddress } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { PodEntrance } from './pod-entrance.js';
@@ -25,13 +26,30 @@ export class KubeCarrier implements Carrier {
   async openChannel(server: ServerAddress): Promise<Channel> {
     const pod = findPodOfHost(this.route.workload, server.host);
     if (!pod) return this.#openChannelFromPod(server);
-    const entrance = this.#entrances.get(pod.name) ?? new PodEntrance(this.route.kubectl, pod);
-    this.#entrances.set(pod.name, entrance);
+    const entrance = this.#entranceOf(pod);
     const channel = await entrance.openChannel(server.port);
     channel.stream.once('end', () => {
       this.#runningPod = entrance;
     });
     return channel;
+  }
+
+  #entranceOf(pod: ServerPod): PodEntrance {
+    const existing = this.#entrances.get(pod.name);
+    if (existing) return existing;
+    const entrance = new PodEntrance(this.route.kubectl, pod, () => this.#isAnyPodReachable());
+    this.#entrances.set(pod.name, entrance);
+    return entrance;
+  }
+
+  async #isAnyPodReachable(): Promise<boolean> {
+    try {
+      await Promise.any(this.route.workload.pods.map((pod) => this.#entranceOf(pod).checkReachable()));
+      return true;
+    } catch (error) {
+      logIgnoredError('The connection reports its own failure', error);
+      return false;
+    }
   }
 
   #openChannelFromPod(server: ServerAddress): Channel {

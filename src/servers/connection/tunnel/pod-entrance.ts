@@ -7,7 +7,7 @@ import { hasReason, type ZkdError } from '../../../errors.js';
 import type { Kubectl, ServerPod } from '../../kubernetes/index.js';
 import { ChildSocket, type ChildExit } from '../../../runtime/process/child-socket.js';
 import type { GuardedProcess } from '../../../runtime/process/guarded-process.js';
-import type { ServerAddress } from '../../../zookeeper/index.js';
+import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
 import type { Channel } from './carrier.js';
 import { explainRelayExit, toConnectionError, withoutEntranceError } from './kube-failures.js';
 import { PortForward, type ForwardEnd } from './port-forward.js';
@@ -33,6 +33,8 @@ export class PodEntrance {
   constructor(
     private readonly kubectl: Kubectl,
     private readonly pod: ServerPod,
+    /** Returns whether Kubernetes can reach any pod of the workload. */
+    private readonly isAnyPodReachable: () => Promise<boolean>,
   ) {}
 
   /** Opens a connection to a port of this pod. */
@@ -48,7 +50,7 @@ export class PodEntrance {
         reopen: async () => this.#reopen(await forward.explainEnd(stream), port, mayRetry),
       };
     } catch (error) {
-      if (!hasReason(error, 'kube-forbidden')) throw toConnectionError(error);
+      if (!hasReason(error, 'kube-forbidden')) throw await this.#attributeFailure(toConnectionError(error));
       this.#forwardDenial = error as ZkdError;
       return this.openChannel(port);
     }
@@ -57,6 +59,24 @@ export class PodEntrance {
   /** Opens a connection from this pod to another host. */
   openChannelTo({ host, port }: ServerAddress): Channel {
     return this.#relay(port, [host]);
+  }
+
+  /** Rejects unless Kubernetes can reach this pod, whatever the state of its server. */
+  async checkReachable(): Promise<void> {
+    const { name, container, port } = this.pod;
+    try {
+      await this.#forwardTo(port).waitUntilListening();
+    } catch (error) {
+      if (!hasReason(error, 'kube-forbidden')) throw error;
+      await this.kubectl.read(['exec', name, `--container=${container}`, '--', 'true']);
+    }
+  }
+
+  /** A lost node or an exiting container affects one server. If no pod is reachable, Kubernetes may be at fault. */
+  async #attributeFailure(error: Error): Promise<Error> {
+    if (this.#isClosed || !hasReason(error, 'kube-node-unreachable', 'kube-exec-failed')) return error;
+    if (await this.isAnyPodReachable()) return new ServerDownError(error.message);
+    return this.kubectl.toTunnelError(error.message);
   }
 
   #forwardTo(port: number): PortForward {
@@ -84,7 +104,7 @@ export class PodEntrance {
     this.#programs.add(program);
     const stream = new ChildSocket(program.child, (exit) => this.#explainRelayExit(exit));
     stream.once('close', () => this.#stop(program));
-    return { stream, explainEnd: async (error) => error };
+    return { stream, explainEnd: async (error) => error && this.#attributeFailure(error) };
   }
 
   #explainRelayExit(exit: ChildExit): Error | undefined {

@@ -50,6 +50,11 @@ export class PortForward {
     return this.#isBroken;
   }
 
+  /** kubectl listens only after it has reached the pod's node. */
+  async waitUntilListening(): Promise<void> {
+    await this.#localPort;
+  }
+
   async connect(): Promise<Socket> {
     return createConnection({ host: '127.0.0.1', port: await this.#localPort, allowHalfOpen: true, noDelay: true });
   }

@@ -10,6 +10,8 @@ import type {
 } from '../../../../src/servers/kubernetes/objects.js';
 import { toPodRuntime, type PodReport } from '../../../../src/servers/kubernetes/pod-runtime.js';
 import { findHeap, findMemoryLimit } from '../../../../src/servers/kubernetes/pod-spec.js';
+import { toKubectlError } from '../../../../src/servers/kubernetes/failures.js';
+import { toUnavailable } from '../../../../src/servers/kubernetes/unavailable.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import {
@@ -56,6 +58,21 @@ const killedAt = (finishedAt: string): Pod =>
     restartCount: 7,
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt } },
   });
+
+describe('a pod whose node Kubernetes cannot reach', () => {
+  const stderr = 'Error from server: error dialing backend: dial tcp 10.0.0.3:10250: connect: no route to host';
+  const unavailable = { log: toUnavailable(toKubectlError({ status: 1, stderr }, WORKLOAD)) };
+
+  it('fails although it is still marked as ready, and gets no command that needs the node', () => {
+    const checks = check('healthy', { ...DOWN, unavailable });
+    expect(checks['pods']).toMatch(/^fail: .*cannot reach the pod's node .*no route to host.* describe /);
+    expect(checks['quorum']).not.toContain(`${KUBECTL} logs`);
+  });
+
+  it('passes if its server responds', () => {
+    expect(check('healthy', { ...SERVING, unavailable })['pods']).toMatch(/^pass/);
+  });
+});
 
 describe('a pod that does not run its server', () => {
   it.each([
