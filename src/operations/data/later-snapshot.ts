@@ -1,34 +1,51 @@
 /** Recognises a snapshot that a server may have written after it had started without the given logs. */
-import { readTransactionLogs } from './read-logs.js';
+import { readDigest, zxidIn, type Snapshot } from '../../zookeeper/files/index.js';
 import type { DataSource } from './sources/data-source.js';
+import { readLogFiles } from './sources/log-files.js';
 
 export interface ReplayedSnapshot {
-  readonly snapshotName: string;
-  /** The latest time at which a znode in the snapshot was created or changed. */
-  readonly snapshotChangedAtMs: number;
-  /** The end of the replay. It has no time if no transaction follows the snapshot. */
-  readonly zxid: bigint;
+  readonly snapshot: Snapshot & { readonly name: string };
+  /** The time of the last transaction after the snapshot, if there is one. */
   readonly timeMs: number | undefined;
 }
 
-/**
- * Returns a warning if the snapshot is newer than the logs. That is no error, because a member also gets snapshots from
- * its leader. A standalone server uses the lost zxids again, so only the times show it there.
- */
+interface LoggedState {
+  readonly timeMs: number;
+  readonly digest?: bigint;
+}
+
+/** Returns a warning if the snapshot may be later. That is no error, because members also get those of their leader. */
 export async function warnAboutLaterSnapshot(source: DataSource, state: ReplayedSnapshot): Promise<string | undefined> {
-  if (!source.hasSeparateLogs || state.zxid === 0n) return undefined;
-  const logsEndMs = state.timeMs ?? (await findTimeOf(source, state.zxid));
-  if (logsEndMs !== undefined && logsEndMs >= state.snapshotChangedAtMs) return undefined;
+  if (!source.hasSeparateLogs || (await matchesLogs(source, state))) return undefined;
   return (
-    `${state.snapshotName} is newer than the transaction logs. If the server had started without these logs, ` +
+    `${state.snapshot.name} does not match the transaction logs. If the server had started without these logs, ` +
     'their writes are missing. See "Restore lost transaction logs" in docs/backup.md'
   );
 }
 
-async function findTimeOf(source: DataSource, zxid: bigint): Promise<number | undefined> {
-  for await (const { transactions } of readTransactionLogs(source, zxid - 1n)) {
-    const [first] = transactions;
-    if (first) return first.timeMs;
+/** A standalone server uses the lost zxids again, so only the digest or the times show the difference there. */
+async function matchesLogs(source: DataSource, { snapshot, timeMs }: ReplayedSnapshot): Promise<boolean> {
+  const { name, digest, digestZxid, changedAtMs } = snapshot;
+  const zxid = digestZxid ?? zxidIn(name);
+  if (zxid === 0n) return true;
+  const logged = await readLoggedState(source, zxid);
+  if (!logged) return false;
+  if (digest !== undefined && logged.digest !== undefined) return digest === logged.digest;
+  return changedAtMs <= (timeMs ?? logged.timeMs);
+}
+
+/** Returns what the logs show about the tree after a transaction, or undefined if they end before it. */
+async function readLoggedState(source: DataSource, zxid: bigint): Promise<LoggedState | undefined> {
+  let digest: bigint | undefined;
+  for await (const event of readLogFiles(source, zxid)) {
+    if ('end' in event) continue;
+    for (const transaction of event.transactions) {
+      const { timeMs } = transaction;
+      if (transaction.zxid > zxid) return { timeMs };
+      // A rejected write has no digest, and leaves the tree as it is.
+      digest = readDigest(transaction) ?? digest;
+      if (transaction.zxid === zxid) return { timeMs, digest };
+    }
   }
   return undefined;
 }

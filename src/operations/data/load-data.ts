@@ -96,6 +96,8 @@ async function loadBestState<Visitor extends DataVisitor>(
   const best = hasNoSnapshot ? await replayFromStart(source, cutoff, createVisitor) : fromSnapshot;
   if (!best && before) throw await notCoveredError(source, before);
   if (!best) throw new ZkdError('refused', `The data has no intact snapshot: ${damaged.join('; ')}`);
+  const laterSnapshot = await warnAboutLaterSnapshot(source, best);
+  if (laterSnapshot !== undefined) observer.warn(laterSnapshot);
   const loss = describeLoss(best);
   if (loss !== undefined && !acceptDataLoss)
     throw incompleteDataError([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
@@ -109,8 +111,6 @@ async function loadBestState<Visitor extends DataVisitor>(
   for (const { kind, message } of best.faults) if (kind === 'torn') observer.warn(message);
   if (loss !== undefined) observer.warn(`The data is damaged or incomplete: ${loss}`);
   if (source.warning !== undefined) observer.warn(source.warning);
-  const laterSnapshot = await warnAboutLaterSnapshot(source, best);
-  if (laterSnapshot !== undefined) observer.warn(laterSnapshot);
   return best;
 }
 
@@ -231,8 +231,7 @@ async function replay<Visitor extends DataVisitor>(
   };
   return {
     source: usedSource,
-    snapshotName: snapshot.name,
-    snapshotChangedAtMs: snapshot.changedAtMs,
+    snapshot,
     zxid,
     timeMs: last?.timeMs,
     sessions,

@@ -40,7 +40,7 @@ export {
   type TransactionHeader,
 } from './transaction-log.js';
 export { TreeDigest } from './tree-digest.js';
-export { stripDigests } from './strip-digests.js';
+export { readDigest, stripDigests } from './log-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
 export {

@@ -33,6 +33,8 @@ export interface Snapshot {
   readonly hasLegacyTtl: boolean;
   /** The digest that the server's tree had when the snapshot ended, if it is recorded. */
   readonly digest: bigint | undefined;
+  /** The transaction after which the tree had that digest. */
+  readonly digestZxid: bigint | undefined;
 }
 
 /** The first four bytes of a snapshot: "ZKSN". */
@@ -88,13 +90,17 @@ export async function readSnapshot(
     let hasDigestPart = false;
     const lastChange = maxZxid;
     let digest: bigint | undefined;
+    let digestZxid: bigint | undefined;
     for (let remaining = await input.fill(64); remaining > 0; remaining = await input.fill(64)) {
       const hasDigest = remaining !== 8 + SEAL_RECORD_BYTES;
       hasDigestPart ||= hasDigest;
       const zxid = await input.readOne((record) => record.long());
       const [, value] = hasDigest ? await input.readOne((record) => [record.int(), record.long()] as const) : [];
       // A server that has applied no transaction since its start writes zeros.
-      if (zxid !== 0n) digest ??= value;
+      if (hasDigest && zxid !== 0n) {
+        digest ??= value;
+        digestZxid ??= zxid;
+      }
       await input.verifySeal();
       if (isTransaction(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
@@ -110,6 +116,7 @@ export async function readSnapshot(
       hasDigestPart,
       hasLegacyTtl,
       digest,
+      digestZxid,
     };
   } finally {
     await chunks.return();

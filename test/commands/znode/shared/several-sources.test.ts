@@ -165,7 +165,7 @@ describe('a restore from snapshots and separate logs', () => {
   ])('warns about a snapshot %s', async (_title, name, snapshot) => {
     const { exitCode, stderr } = await restore(await flagsOf({ ...EMPTY, [name]: snapshot }, logs(5)));
     expect(exitCode).toBe(0);
-    expect(stderr).toContain(`${name} is newer than the transaction logs`);
+    expect(stderr).toContain(`${name} does not match the transaction logs`);
   });
 
   it.each([3, 5])('does not warn about a snapshot after transaction %i of 5', async (last) => {
@@ -173,6 +173,6 @@ describe('a restore from snapshots and separate logs', () => {
       await flagsOf({ [`snapshot.10000000${last}`]: changedAt(last) }, logs(5)),
     );
     expect(exitCode).toBe(0);
-    expect(stderr).not.toContain('is newer than');
+    expect(stderr).not.toContain('does not match');
   });
 });

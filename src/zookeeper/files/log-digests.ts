@@ -1,4 +1,4 @@
-/** Rewrites a transaction log without the digests that ZooKeeper 3.6 and later append to each transaction. */
+/** Reads and removes the digests that ZooKeeper 3.6 and later append to each transaction. */
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { OP } from '../jute/index.js';
 import { changesOf } from './changes.js';
@@ -21,6 +21,12 @@ function skipOperations({ body }: Transaction): void {
     body.int();
     body.buffer();
   }
+}
+
+/** Returns the digest of the tree after a transaction, if the log has it. This consumes the transaction's body. */
+export function readDigest(transaction: Transaction): bigint | undefined {
+  const { bytes } = transaction;
+  return hasDigest(transaction) ? bytes.readBigInt64BE(bytes.length - 8) : undefined;
 }
 
 /** Yields an intact log without its digests and its preallocated zeros. */
