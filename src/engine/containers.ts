@@ -192,6 +192,7 @@ export interface ContainerDetails extends ContainerSummary {
   readonly autoRemove?: boolean;
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
+  readonly tmpfsMounts?: readonly string[];
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */
   readonly configuredPorts: readonly PortBinding[];

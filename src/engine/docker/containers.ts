@@ -74,6 +74,7 @@ export interface InspectedContainer {
     readonly NetworkMode?: string;
     readonly PidMode?: string;
     readonly AutoRemove?: boolean;
+    readonly Tmpfs?: Nullable<Record<string, string>>;
   };
   readonly NetworkSettings: { readonly Ports?: PortMap; readonly Networks?: Networks };
   readonly Mounts?: Mounts;
@@ -103,6 +104,12 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
     volumes: toVolumes(listed.Mounts),
     health: toContainerHealth(/\((?:health: )?(healthy|unhealthy|starting)\)$/.exec(listed.Status ?? '')?.[1]),
   };
+}
+
+/** The engine lists those of `--tmpfs` apart from those of `--mount`. */
+function listTmpfsMounts({ HostConfig: host, Mounts: mounts }: InspectedContainer): string[] {
+  const listed = (mounts ?? []).filter(({ Type }) => Type === 'tmpfs').map(({ Destination }) => Destination);
+  return [...Object.keys(host.Tmpfs ?? {}), ...listed];
 }
 
 /** Converts an inspected container. */
@@ -145,6 +152,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     hasOwnPidNamespace: !host.PidMode,
     autoRemove: host.AutoRemove,
     bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
+    tmpfsMounts: listTmpfsMounts(inspected),
     command: config.Cmd ?? [],
     configuredPorts: toPortBindings(host.PortBindings),
   };

@@ -55,7 +55,24 @@ export async function copyServerFolders(
   // With the slash, the engine follows a symbolic link.
   const roots = setup.dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER, '/'));
   const location = await copyDataFiles(container, roots, scope);
-  return location instanceof Unavailable ? location : { ...setup, location };
+  if (location instanceof Unavailable) return location;
+  const emptyRoots = roots.filter((root) => !location.folders.has(posix.resolve(root)));
+  const hidden = await explainHiddenFiles(container, emptyRoots).catch(cannotCopy);
+  return hidden ?? { ...setup, location };
+}
+
+/** To the engine, a tmpfs looks empty. It really is only after its container has stopped. */
+async function explainHiddenFiles(
+  { engine, id }: SourceContainer,
+  emptyRoots: readonly string[],
+): Promise<Unavailable | undefined> {
+  if (emptyRoots.length === 0) return undefined;
+  const { state, tmpfsMounts = [] } = (await engine.findContainer(id)) ?? {};
+  if (state !== 'running' && state !== 'paused') return undefined;
+  const mountPoint = tmpfsMounts.find((path) => emptyRoots.some((root) => root.startsWith(posix.join(path, '/'))));
+  return mountPoint === undefined
+    ? undefined
+    : new Unavailable(`the engine cannot copy files from its tmpfs ${mountPoint}`);
 }
 
 async function findSetup(

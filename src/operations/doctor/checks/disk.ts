@@ -46,7 +46,12 @@ function suggestFindingFiles(server: ServerFacts): Suggestion {
   const paths = String(cmd`${setupOf(server)?.dataFolders ?? []}`);
   const script = `df -h ${paths}; du -ah ${paths} | sort -h | tail`;
   const options = ['--volumes-from', `${runtime.name}:ro`, '--entrypoint', 'sh', runtime.container.image];
-  return advice`${intro}. To see the largest files: ${cmd`docker run --rm --user 0 ${options} -c ${script}`}`;
+  // Another container would not see a tmpfs or the container's own layer.
+  const isPrivate = server.disks?.some(({ device, mountPoint }) => device === 'tmpfs' || mountPoint === '/');
+  const command = isPrivate
+    ? cmd`docker exec --user 0 ${runtime.name} sh -c ${script}`
+    : cmd`docker run --rm --user 0 ${options} -c ${script}`;
+  return advice`${intro}. To see the largest files: ${command}`;
 }
 
 function adviseAutopurge(server: ServerFacts): string {
