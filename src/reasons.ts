@@ -125,6 +125,7 @@ type KubernetesReason =
   | 'kube-not-found'
   | 'kube-not-running'
   | 'kube-node-unreachable'
+  | 'kube-no-response'
   | 'kube-exec-failed'
   | 'kube-port-unknown';
 

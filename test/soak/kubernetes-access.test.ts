@@ -17,6 +17,8 @@ import {
   CONTEXT,
   createServiceAccount,
   deployZooKeeper,
+  LOST_KUBELET_PORT,
+  moveToLostNode,
   startClientPod,
   startKubernetes,
   type DeployedZooKeeper,
@@ -146,6 +148,17 @@ it('a missing pod is a member that is down, and the others still serve', async (
   const cause = expect.stringContaining('its pod does not exist') as string;
   await expect.poll(readStatus, POLL).toMatchObject({ causes: [{ member: 1, cause }], warnings: [] });
   await succeed('znode create /app --kube missing');
+});
+
+it('a node that never responds prevents a runbook', async () => {
+  await deploy({ namespace: 'silent' });
+  const listen = `my $socket = IO::Socket::INET->new(LocalAddr => "127.0.0.1:${LOST_KUBELET_PORT}", Listen => 50); sleep`;
+  await node.exec('sh', '-c', `perl -MIO::Socket::INET -e '${listen}' >/dev/null 2>&1 &`);
+  await moveToLostNode(node, { namespace: 'silent', pod: 'zk-zookeeper-0' });
+  expect(await run(`cluster rescue --kube silent --runbook ${join(node.folder, 'silent.sh')}`)).toMatchObject({
+    exitCode: 12,
+    stderr: expect.stringContaining('zk-zookeeper-0:2181: kubectl exec did not respond') as string,
+  });
 });
 
 it('a lock names the pod of its holder', async () => {

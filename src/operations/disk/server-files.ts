@@ -4,6 +4,7 @@ import { hasReason } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import {
+  isNodeUnavailable,
   Unavailable,
   withOpenShell,
   withoutAccess,
@@ -59,6 +60,8 @@ export async function openServerFiles(server: ReachedServer, scope: Scope): Prom
   const { name, access, runtime, status } = server;
   if (!status && runtime?.container) return copyFromContainer(server, runtime, scope);
   if (!status && access.describeHelper) {
+    const own = await access.openShell(scope);
+    if (own instanceof Unavailable && isNodeUnavailable(own)) return own;
     const helper = await access.describeHelper();
     return helper instanceof Unavailable ? helper : openThroughHelper(name, helper, scope);
   }

@@ -1,6 +1,6 @@
 /** Decides, on every platform, whether the servers may be stopped. */
-import { hasReason } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { isNodeUnavailable } from '../../servers/access/index.js';
 import { findRestartLoss, isServing, type ServerCopy } from '../../servers/copies/index.js';
 import type { Copy } from '../../zookeeper/files/index.js';
 import { manualRecoveryError, noRunbookError } from './no-runbook.js';
@@ -28,12 +28,13 @@ export function checkMembers({ servers }: Survey): void {
 
 /** Throws if the script could neither stop a server nor read its files, after it has stopped the others. */
 export function checkNodesRespond({ servers }: Survey): void {
-  const lost = servers.filter(({ unread }) => hasReason(unread?.cause, 'kube-node-unreachable'));
-  if (lost.length === 0) return;
-  const names = lost.map(({ name }) => name).join(', ');
-  throw noRunbookError(`it needs the files of every server, but Kubernetes cannot reach the node of ${names}`, [
-    'Repair that node, or move the pod and its volume to another one. Then run the same command again',
-  ]);
+  for (const { name, unread } of servers) {
+    if (!unread || !isNodeUnavailable(unread)) continue;
+    throw noRunbookError(`it needs the files of every server, but cannot get those of ${name}: ${unread.reason}`, [
+      'Repair the node of that pod, or move the pod and its volume to another one. Then run the same command again',
+      'If the node is only slow, run the same command with a higher --timeout',
+    ]);
+  }
 }
 
 /** Throws if a running server may have data that no file has. */

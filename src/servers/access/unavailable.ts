@@ -1,5 +1,5 @@
 /** The value for a part of a server that zkd cannot reach. */
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 interface UnavailableOptions {
@@ -37,3 +37,7 @@ export function requireAvailable<T>(part: T | Unavailable): T {
   const suggestions = part.fix === undefined ? [] : [part.fix];
   throw new ZkdError('failure', `The server cannot be read: ${part.reason}`, { suggestions });
 }
+
+/** Returns whether the node of a pod has failed or not responded. A helper pod there could not be reached either. */
+export const isNodeUnavailable = ({ cause }: Unavailable): boolean =>
+  hasReason(cause, 'kube-node-unreachable', 'kube-no-response');

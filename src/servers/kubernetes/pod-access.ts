@@ -1,4 +1,5 @@
 /** Reaches a server that runs in a pod, through kubectl. It changes no object, and writes no file in the pod. */
+import { ZkdError } from '../../errors.js';
 import type { ChildExit } from '../../runtime/process/child-socket.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
@@ -35,6 +36,9 @@ import type { ServerPod } from './workload.js';
 
 /** The node of a pod may be unreachable. */
 const LOG_TIMEOUT_MS = 30_000;
+
+const noResponseError = (): ZkdError =>
+  new ZkdError('failure', 'kubectl exec did not respond', { details: { reason: 'kube-no-response' } });
 
 export class PodAccess implements ServerAccess {
   readonly kind = 'pod';
@@ -80,7 +84,7 @@ export class PodAccess implements ServerAccess {
     const command = ['bash', '-c', SHELL_SCRIPT, 'zkd-shell'];
     const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
     const explainFailure = (exit: ChildExit | undefined): Unavailable =>
-      exit ? toUnavailable(this.kubectl.toError(exit)) : new Unavailable('kubectl exec did not respond');
+      exit ? toUnavailable(this.kubectl.toError(exit)) : toUnavailable(noResponseError());
     const description = `the shell in pod ${name}`;
     return openProgramShell({ program, description, options: this.options, explainFailure }, scope);
   }

@@ -76,8 +76,10 @@ it('a pod on a lost node is unavailable, and the other servers can still be used
   await expect.poll(readStatus, { timeout: 60_000, interval: 500 }).toMatchObject({ causes });
   expect(await succeed('znode', 'history', '/app/config', '--kube', 'prod')).toContain('deleted');
   expect((await run('doctor')).stdout).toContain(`Cause: zk-zookeeper-2: ${cause}`);
+  const purge = await run('cluster', 'purge', '--dry-run');
+  expect(purge.stdout + purge.stderr).toContain(cause);
   expect(await run('cluster', 'rescue', '--runbook', join(node.folder, 'recover.sh'))).toMatchObject({
     exitCode: 12,
-    stderr: expect.stringContaining('cannot reach the node of zk-zookeeper-2') as string,
+    stderr: expect.stringContaining(cause) as string,
   });
 });

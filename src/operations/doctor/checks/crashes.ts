@@ -9,6 +9,8 @@ import type { ServerFacts } from '../server-facts.js';
 const MAX_LAST_LINES = 3;
 /** Earlier lines are quoted only while they fit into this length. */
 const MAX_QUOTE_LENGTH = 300;
+/** A busy engine records the start of a container only after its first lines. */
+const START_RECORD_DELAY_MS = 500;
 
 /** Returns whether a server is in a crash loop. Its container runs for a moment between two crashes. */
 export function keepsCrashing(server: ServerFacts, facts: Facts): boolean {
@@ -39,6 +41,6 @@ export function withLastLines(exit: string, server: ServerFacts): string {
 function selectEndedRun({ log, runtime }: ServerFacts): LogEntry[] {
   const startedAtMs = (runtime?.container ?? runtime?.pod)?.startedAtMs ?? NaN;
   const isOtherRun = ({ timeMs }: LogEntry): boolean =>
-    runtime?.state === 'running' ? timeMs >= startedAtMs : timeMs < startedAtMs;
+    runtime?.state === 'running' ? timeMs >= startedAtMs : timeMs < startedAtMs - START_RECORD_DELAY_MS;
   return log?.entries.filter((entry) => !isOtherRun(entry)) ?? [];
 }

@@ -65,7 +65,8 @@ function checkPod(server: ServerFacts, facts: Facts): Finding {
   const { pod } = runtime;
   const outage = explainPodOutage(server, facts);
   if (outage) {
-    const report = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) ? warn : fail;
+    const isPassing = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) && !findLostNode(server);
+    const report = isPassing ? warn : fail;
     const finding = report(outage.cause, ...outage.fixes);
     // Without a quorum, that check already leads with the causes of all pods.
     const isCause = followsChange(pod) && facts.servers.some(isAvailable);
@@ -103,13 +104,14 @@ export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation
   const { obstacle, describeCommand, replacement, rollback } = runtime.pod;
   // Such a node no longer updates the state of its pods, and never confirms their deletion.
   const lostNode = findLostNode(server);
-  if (lostNode) return { cause: lostNode.reason, fixes: [advice`Check the node of the pod: ${describeCommand}`] };
+  if (lostNode) return { cause: lostNode.reason, fixes: [advice`Check the node that this names: ${describeCommand}`] };
   if (obstacle) return { cause: obstacle.cause, fixes: [...obstacle.fixes, describeCommand] };
   const crash = explainCrashLoop(server, facts);
   return crash && { ...crash, fixes: [...(rollback ? [rollback] : []), ...crash.fixes, ...replacement] };
 }
 
-function findLostNode(server: ServerFacts): Unavailable | undefined {
+/** Returns why Kubernetes cannot reach the node of a server that does not respond. */
+export function findLostNode(server: ServerFacts): Unavailable | undefined {
   if (isResponding(server)) return undefined;
   const { log, process } = server.unavailable;
   return [log, process].find((part) => hasReason(part?.cause, 'kube-node-unreachable'));

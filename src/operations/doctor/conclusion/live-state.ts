@@ -2,6 +2,7 @@
 import { formatCount, pluralize } from '../../../runtime/text/plural.js';
 import { isQuorum, quorumOf } from '../../../zookeeper/index.js';
 import { keepsCrashing } from '../checks/crashes.js';
+import { findLostNode } from '../checks/pods.js';
 import { describeVotes, hasUnequalVotes } from '../checks/quorum.js';
 import { rejectsConnections } from '../checks/log.js';
 import type { Facts } from '../facts.js';
@@ -36,10 +37,11 @@ function describeOutage(facts: Facts): string {
   const { servers, voters, membership } = facts;
   const voting = servers.filter(({ isVoter }) => isVoter);
   const crashing = voting.filter((server) => keepsCrashing(server, facts));
-  const running = voting.filter(
+  const known = voting.filter((server) => isResponding(server) || (server.runtime && !findLostNode(server)));
+  const running = known.filter(
     (server) => isResponding(server) || (server.runtime?.state === 'running' && !crashing.includes(server)),
   );
-  const isKnown = voting.every((server) => isResponding(server) || server.runtime !== undefined);
+  const isKnown = known.length === voting.length;
   const activity = isKnown ? 'running' : 'responding';
   if (servers.length === 1 && crashing.length > 0) return 'the server keeps crashing';
   if (servers.length === 1)

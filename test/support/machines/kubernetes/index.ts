@@ -7,7 +7,7 @@
 export { createServiceAccount, startClientPod } from './clients.js';
 export { forwardPort } from './forward-port.js';
 export { loadImage } from './images.js';
-export { moveToLostNode } from './lost-node.js';
+export { LOST_KUBELET_PORT, moveToLostNode } from './lost-node.js';
 export { CONTEXT } from './node-files.js';
 export { startKubernetes, type KubernetesNode } from './node.js';
 export { applyZooKeeper, deployZooKeeper, type DeployedZooKeeper } from './zookeeper.js';

@@ -2,8 +2,8 @@
 import { execa } from 'execa';
 import type { KubernetesNode } from './node.js';
 
-/** Nothing listens on this port in the container of the real node. */
-const CLOSED_PORT = 10_999;
+/** Nothing listens on this port in the container of the real node, unless a test starts something there. */
+export const LOST_KUBELET_PORT = 10_999;
 
 const LOST_NODE = {
   apiVersion: 'v1',
@@ -12,7 +12,7 @@ const LOST_NODE = {
   spec: { unschedulable: true },
   status: {
     addresses: [{ type: 'Hostname', address: 'localhost' }],
-    daemonEndpoints: { kubeletEndpoint: { Port: CLOSED_PORT } },
+    daemonEndpoints: { kubeletEndpoint: { Port: LOST_KUBELET_PORT } },
   },
 };
 

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
+import { ZkdError } from '../../../../src/errors.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';
 import { findSupersededSnapshot } from '../../../../src/operations/doctor/replaced-logs.js';
@@ -103,10 +104,14 @@ describe('a container whose start script has failed', () => {
   });
 
   it('is described by the last lines of its last run, without secrets', () => {
-    const lines = { 'An earlier run': -1, 'Using config: /conf/zoo.cfg': 1, 'No vault for password=hunter2': 2 };
+    const lines = { 'An earlier run': -1000, 'Using config: /conf/zoo.cfg': 1, 'No vault for password=hunter2': 2 };
     expect(concludeFrom([exited(lines)], { voters: 1 })).toContain(
       'it exited with code 1, and its log ends with "No vault for password=<redacted>".',
     );
+  });
+
+  it('is described by lines that precede the recorded time of its start', () => {
+    expect(concludeFrom([exited({ 'No vault': -40 })], { voters: 1 })).toContain('its log ends with "No vault"');
   });
 
   it('does not count as running between two crashes', () => {
@@ -116,6 +121,12 @@ describe('a container whose start script has failed', () => {
     expect(concludeFrom([looking([]), restarted(2), restarted(2)])).toContain('Down: 1 of 3 servers is running');
     expect(concludeFrom([restarted(1)], { voters: 1 })).toContain('Down: the server is running');
   });
+});
+
+it('servers on a lost node do not count as running', () => {
+  const cause = new ZkdError('failure', 'lost', { details: { reason: 'kube-node-unreachable' } });
+  const lost = { ...down({ state: 'running' }), unavailable: { log: new Unavailable('lost', { cause }) } };
+  expect(concludeFrom([looking([]), lost, lost])).toContain('Down: 1 of 3 servers is responding');
 });
 
 describe('a full disk in the log of a server that serves again', () => {

@@ -69,6 +69,11 @@ describe('a pod whose node Kubernetes cannot reach', () => {
     expect(checks['quorum']).not.toContain(`${KUBECTL} logs`);
   });
 
+  it('still fails once it is being deleted, which that node cannot confirm', () => {
+    const pod = { ...healthy.pod, metadata: { ...healthy.pod.metadata, deletionTimestamp: secondsAgo(60) } };
+    expect(check('healthy', { ...DOWN, unavailable }, { pod })['pods']).toMatch(/^fail: .*node/);
+  });
+
   it('passes if its server responds', () => {
     expect(check('healthy', { ...SERVING, unavailable })['pods']).toMatch(/^pass/);
   });
