@@ -104,7 +104,8 @@ export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation
   const { obstacle, describeCommand, replacement, rollback } = runtime.pod;
   // Such a node no longer updates the state of its pods, and never confirms their deletion.
   const lostNode = findLostNode(server);
-  if (lostNode) return { cause: lostNode.reason, fixes: [advice`Check the node that this names: ${describeCommand}`] };
+  if (lostNode)
+    return { cause: lostNode.reason, fixes: [advice`Check the pod's node. To find its name: ${describeCommand}`] };
   if (obstacle) return { cause: obstacle.cause, fixes: [...obstacle.fixes, describeCommand] };
   const crash = explainCrashLoop(server, facts);
   return crash && { ...crash, fixes: [...(rollback ? [rollback] : []), ...crash.fixes, ...replacement] };
