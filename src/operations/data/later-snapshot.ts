@@ -1,5 +1,6 @@
 /** Recognises a snapshot that a server may have written after it had started without the given logs. */
-import { readDigest, zxidIn, type Snapshot } from '../../zookeeper/files/index.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { readDigest, zxidIn, type Snapshot, type Transaction } from '../../zookeeper/files/index.js';
 import type { DataSource } from './sources/data-source.js';
 import { readLogFiles } from './sources/log-files.js';
 
@@ -42,10 +43,19 @@ async function readLoggedState(source: DataSource, zxid: bigint): Promise<Logged
     for (const transaction of event.transactions) {
       const { timeMs } = transaction;
       if (transaction.zxid > zxid) return { timeMs };
-      // A rejected write has no digest, and leaves the tree as it is.
-      digest = readDigest(transaction) ?? digest;
+      digest = findDigestAfter(transaction, digest);
       if (transaction.zxid === zxid) return { timeMs, digest };
     }
   }
   return undefined;
+}
+
+function findDigestAfter(transaction: Transaction, previous: bigint | undefined): bigint | undefined {
+  try {
+    // A rejected write has no digest, and leaves the tree as it is.
+    return readDigest(transaction) ?? previous;
+  } catch (error) {
+    logIgnoredError('A restore does not need to decode the transactions before its snapshot', error);
+    return undefined;
+  }
 }

@@ -168,6 +168,19 @@ describe('a restore from snapshots and separate logs', () => {
     expect(stderr).toContain(`${name} does not match the transaction logs`);
   });
 
+  it('warns although it then rejects the data as incomplete', async () => {
+    const snapshot = snapshotOf('', { mzxid: 0x1_0000_0009n });
+    const { exitCode, stderr } = await restore(await flagsOf({ 'snapshot.100000008': snapshot }, logs(5)));
+    expect(exitCode).toBe(12);
+    expect(stderr).toContain('does not match the transaction logs');
+  });
+
+  it('works despite an unknown type of transaction before the snapshot', async () => {
+    const log = logOf(0x1_0000_0001n, [{ session: 1n, type: 999 }, create('/app'), set('/app', '3')]);
+    const flags = await flagsOf({ 'snapshot.100000002': changedAt(2) }, { 'log.100000001': log });
+    expect(await restore(flags)).toMatchObject({ exitCode: 0, zxid: '0x100000003' });
+  });
+
   it.each([3, 5])('does not warn about a snapshot after transaction %i of 5', async (last) => {
     const { exitCode, stderr } = await restore(
       await flagsOf({ [`snapshot.10000000${last}`]: changedAt(last) }, logs(5)),
