@@ -60,6 +60,8 @@ async function build(folder) {
 }
 
 async function main() {
+  const { requireBuildNode } = await import('./lib/build-node.js');
+  requireBuildNode('run "npm ci"');
   const folder = join(builds, hashSources());
   try {
     if (!existsSync(folder)) await build(folder);

@@ -3,10 +3,13 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundleInto } from './bundle.js';
+import { requireBuildNode } from './build-node.js';
 import { licenceNotices } from './licences.js';
 import { copyNativeBinaries } from './native.js';
-import { buildPage } from './page.js';
+
+requireBuildNode('run "npm ci"');
+const { bundleInto } = await import('./bundle.js');
+const { buildPage } = await import('./page.js');
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');

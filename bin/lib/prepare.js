@@ -4,6 +4,7 @@ import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { requireBuildNode } from './build-node.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const GLOBAL = /^npm_config_(global|location|prefix|local_prefix|global_prefix|omit)$/i;
@@ -34,5 +35,6 @@ function undoLinkToClone() {
 }
 
 undoLinkToClone();
+requireBuildNode('install again');
 if (!existsSync(`${root}/node_modules/rolldown`)) run('npm ci --ignore-scripts --no-audit --no-fund');
 run('npm run build');

@@ -369,11 +369,11 @@ describe('bin/setup', { tags: ['root'] }, () => {
     });
   });
 
-  it('rejects a Node that is too old before it does anything', async () => {
+  it.each(['18.20.0', '22.11.0'])('rejects Node %s before it does anything', async (version) => {
     for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
-    const { exitCode, stdout, stderr } = await sandbox.setup(['--yes'], pretend('process.versions', 'node', '18.20.0'));
+    const { exitCode, stdout, stderr } = await sandbox.setup(['--yes'], pretend('process.versions', 'node', version));
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-    expect(stderr).toBe('setup: zkd needs Node.js 20 or later; this is v18.20.0');
+    expect(stderr).toContain(`22.12 or later. This is v${version}.`);
     expect(await sandbox.calls()).toEqual([]);
   });
 
