@@ -23,22 +23,23 @@ export interface Workload extends KubeScope, Pick<Tunnel, 'portGuess'> {
 export const addressOfPod = ({ name, port }: ServerPod): ServerAddress => ({ host: name, port });
 
 /**
- * Returns the pod that a host names. The servers' own configuration has names such as POD.SERVICE.NAMESPACE.svc, and
- * may still list a pod that is beyond the replicas of its StatefulSet.
+ * Returns the pod that a host names. The servers' own configuration has names such as POD or
+ * POD.SERVICE.NAMESPACE.svc. It may list a pod that is gone, which differs from the others only in its number.
  */
 export function findPodOfHost({ pods }: Workload, host: string): ServerPod | undefined {
   // The domain after "svc" differs between clusters.
   const prefix = `${host}.`.replace(/\.svc\..*/, '.svc.');
   const isNamed = ({ name, dnsName = '' }: ServerPod): boolean => name === host || dnsName.startsWith(prefix);
-  const ordinal = /^[^.]+-(\d+)\./.exec(host)?.[1];
+  const ordinal = /^[^.]+?(\d+)(\.|$)/.exec(host)?.[1];
   return pods.find(isNamed) ?? pods.flatMap((pod) => withOrdinal(pod, ordinal) ?? []).find(isNamed);
 }
 
-/** Returns another pod of the same StatefulSet. */
+/** Returns the pod that is like this one, but has another number. */
 function withOrdinal(pod: ServerPod, ordinal: string | undefined): ServerPod | undefined {
-  if (ordinal === undefined || !pod.dnsName?.startsWith(`${pod.name}.`)) return undefined;
-  const name = pod.name.replace(/-\d+$/, `-${ordinal}`);
-  return { ...pod, name, dnsName: `${name}${pod.dnsName.slice(pod.name.length)}` };
+  if (ordinal === undefined) return undefined;
+  const name = pod.name.replace(/\d+$/, ordinal);
+  const dnsName = pod.dnsName?.startsWith(`${pod.name}.`) ? pod.dnsName.replace(pod.name, name) : undefined;
+  return { ...pod, name, dnsName };
 }
 
 /** Returns the pods that a StatefulSet should have, so that a missing pod counts as a member that is down. */

@@ -71,7 +71,7 @@ const isSettled = (attempt: Attempt): boolean =>
 function inferPodHost(id: number, lines: ServerList, { tunnel }: Address): string | undefined {
   const hosts = new Set<string>();
   for (const [otherId, { host = '' }] of lines) {
-    const [, name, ordinal, domain] = /^([^.]+)-(\d+)(\..+)$/.exec(host) ?? [];
+    const [, name, ordinal, domain = ''] = /^([^.]+)-(\d+)(\..+)?$/.exec(host) ?? [];
     if (name !== undefined) hosts.add(`${name}-${Number(ordinal) + id - otherId}${domain}`);
   }
   const [host = ''] = hosts;

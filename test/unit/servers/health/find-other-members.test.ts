@@ -53,9 +53,9 @@ describe('the members that a connection string leaves out', () => {
     expect((await findFromEntry(lines, {})).names).toEqual(['pod-1.nodes:2181']);
   });
 
-  it('include a pod that every server lists with a wildcard', async () => {
-    const lines = ['pod-0.nodes:2888:3888', '0.0.0.0:2888:3888'];
-    expect((await findFromEntry(lines, {})).names).toEqual(['pod-1.nodes:2181']);
+  it.each(['.nodes', ''])('include a pod that every server lists with a wildcard, next to pod-0%s', async (domain) => {
+    const lines = [`pod-0${domain}:2888:3888`, '0.0.0.0:2888:3888'];
+    expect((await findFromEntry(lines, {})).names).toEqual([`pod-1${domain}:2181`]);
   });
 
   it('are not queried at a wildcard, or at a host that is not a plain name', async () => {

@@ -52,7 +52,7 @@ describe('a StatefulSet', () => {
       'zk-1',
       'zk-1',
       undefined,
-      undefined,
+      'zk-10',
     ]);
   });
 
@@ -118,6 +118,21 @@ describe('a Service', () => {
       { name: 'client' },
     );
     expect(pods.map(({ name }) => name)).toEqual(['zk-0', 'zk-1', 'observer']);
+  });
+
+  it.each(['zk-', 'zk'])('has a missing pod for a host without a domain that is numbered like %s0', async (prefix) => {
+    const workload = await discover(
+      {
+        'statefulsets.apps zk': notFound('statefulsets.apps', 'zk'),
+        'services zk': service('zk'),
+        '--selector=app=zk': { items: [pod(`${prefix}0`), pod(`${prefix}1`)] },
+        'statefulsets.apps': { items: [] },
+      },
+      { port: 12_181 },
+    );
+    expect(findPodOfHost(workload, `${prefix}2`)).toMatchObject({ name: `${prefix}2`, port: 12_181 });
+    const otherHosts = [`${prefix}2.example.com`, `old-${prefix}2`, 'zk-old-2', '10.0.0.2'];
+    expect(otherHosts.filter((host) => findPodOfHost(workload, host))).toEqual([]);
   });
 });
 
