@@ -12,7 +12,7 @@ interface DeregisterResult {
 }
 
 export default class ContainersDeregister extends RegistryCommand<DeregisterResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied', 'refused'];
   static override changes = true;
   static override summary = 'Remove a container from the registry.';
   static override description = `Pass the name or id of a container to remove it from all services, or name one instance to remove only that. The container may already be gone.

@@ -18,7 +18,7 @@ const NO_REGISTRATIONS = {
 export default class ContainersLs extends RegistryCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'partial', 'denied'];
   static override summary = 'List registered containers and their state.';
-  static override description = `Lists the instances of all services, or of one. An instance is stale if its container is no longer running. Records that Curator, Spring Cloud, registrator or nerve wrote are listed too; pass their parent znode as --root.`;
+  static override description = `Lists the instances of all services, or of one. An instance is stale if its container is no longer running. Records that Curator, Spring Cloud, Dubbo, registrator or nerve wrote are listed too; pass their parent znode as --root.`;
   static override examples = [
     { description: 'List the instances of all services', command: '<%= config.bin %> containers ls' },
     {

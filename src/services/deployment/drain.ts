@@ -49,7 +49,16 @@ export async function planDrain(
   kind: 'drained' | 'replaced' = 'drained',
 ): Promise<ChangePlan<DrainResult>> {
   const instance = await findInstance(containerId, context);
+  warnIfDrainIsIgnored(instance, context);
   return { ...(await planMark(instance, kind, context)), verify: () => waitUntilIdle(instance, context) };
+}
+
+/** Warns about clients that do not read the drain state in the instance's records. */
+export function warnIfDrainIsIgnored({ container, usesDubbo }: Instance, { observer }: DeploymentContext): void {
+  if (!usesDubbo) return;
+  observer.warn(
+    `Dubbo's consumers ignore a drain, and keep calling ${container.name}. Take it offline with Dubbo's own tools`,
+  );
 }
 
 /** Plans the end of a drain. Its verification waits until the container gets requests. */

@@ -30,6 +30,8 @@ export interface Instance {
   readonly view: EngineView;
   readonly registrations: readonly AddressedRegistration[];
   readonly services: readonly string[];
+  /** Whether Dubbo 3 has written one of its records. */
+  readonly usesDubbo: boolean;
 }
 
 export const POLL_INTERVAL_MS = 150;
@@ -61,7 +63,8 @@ export async function findInstance(id: string, context: DeploymentContext): Prom
       details: { path },
     });
   if (registrations.length === 0) rejectOtherOwner(container, context);
-  if (services.length > 0) return { container, view, registrations, services };
+  const usesDubbo = registrations.some((registration) => found.dubboPaths.includes(registration.path));
+  if (services.length > 0) return { container, view, registrations, services, usesDubbo };
   throw new ZkdError('not-found', `Nothing is registered for "${name}"`, {
     suggestions: [cmd`zkd containers ls`],
     details: { container: name },

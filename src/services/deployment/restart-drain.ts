@@ -12,7 +12,7 @@ import {
 } from '../registry/index.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { awaitServing } from './await-serving.js';
-import { waitUntilIdle } from './drain.js';
+import { waitUntilIdle, warnIfDrainIsIgnored } from './drain.js';
 import { createBalancerQuery, findInstance, type DeploymentContext, type Instance } from './instance.js';
 import { awaitAgent } from './replace.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -54,6 +54,7 @@ export class InstanceRestartDrain implements RestartDrain {
     try {
       const instance = await findInstance(this.#containerId, this.#context);
       this.#instanceBeforeRestart = instance;
+      warnIfDrainIsIgnored(instance, this.#context);
       await this.#changeMark(instance.registrations, true);
       await waitUntilIdle(instance, this.#context);
     } catch (error) {

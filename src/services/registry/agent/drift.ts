@@ -119,7 +119,8 @@ function classifyDrift(
   if (problem !== null && (format !== 'unknown' || desired)) return 'invalid';
   // A container whose label disables the health requirement has a desired record, so it does not count as unhealthy.
   if (!desired && (container?.health === 'unhealthy' || container?.health === 'starting')) return 'unhealthy';
-  if (isDuplicate) return 'duplicate';
+  // Dubbo registers an address once for each group and version.
+  if (isDuplicate && format !== 'dubbo') return 'duplicate';
   const isSameContainer = desired !== undefined && desired.container.id === container?.id;
   if (isSameContainer && (desired.address !== registration.address || desired.port !== registration.port))
     return 'different';

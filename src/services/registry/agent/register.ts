@@ -171,8 +171,16 @@ export async function waitForExitCode(
   return undefined;
 }
 
-/** Plans to delete the records of these instances. The plan's result is their paths. */
+/** Plans to delete the records of these instances. The plan's result is their paths. Refuses Dubbo's providers. */
 export function planDeregistration(session: ZooKeeperSession, instances: readonly Instance[]): ChangePlan<string[]> {
+  const provider = instances.find(({ record }) => record.format === 'dubbo');
+  if (provider) {
+    const { service, id, path } = provider;
+    throw new ZkdError('refused', `"${service}/${id}" is a Dubbo provider, whose record zkd only reads`, {
+      suggestions: ["Stop the provider, or take it offline with Dubbo's own tools"],
+      details: { path },
+    });
+  }
   const paths = instances.map(({ path }) => path);
   return { preview: () => paths, apply: () => deleteRecords(session, paths) };
 }

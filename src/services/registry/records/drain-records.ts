@@ -111,7 +111,7 @@ function checkDrainable(registrations: readonly Registration[]): void {
   if (undrainable)
     throw new ZkdError(
       'refused',
-      `Record "${undrainable.path}" cannot be drained: its format (${undrainable.format}) has no "out of service" state`,
+      `Record "${undrainable.path}" cannot be drained: its format (${undrainable.format}) has no "out of service" state that zkd can set`,
       { details: { path: undrainable.path } },
     );
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { watchTree, type WatchContext } from '../../../znodes/index.js';
+import { isProviderPath } from './dubbo.js';
 import type { RegistryQuery } from './list-registrations.js';
 import { instanceOf, viewOf, type Instance, type RegistryView } from './read-registry.js';
 import { isInstancePath, isServicePath, servicePath } from './registry-paths.js';
@@ -64,7 +65,7 @@ class RegistryCache {
         },
         onDenied: (denied) => {
           context.onDenied?.(denied);
-          if (!isServicePath(this.#root, denied) && !isInstancePath(this.#root, denied)) return;
+          if (!isServicePath(this.#root, denied) && !this.#mayBeRecord(denied)) return;
           this.#denied.add(denied);
           this.#markChanged();
         },
@@ -76,8 +77,9 @@ class RegistryCache {
     );
     for await (const event of events) {
       // Other programs may have nodes below an instance.
-      if (!isInstancePath(this.#root, event.path)) continue;
-      if (event.node) this.#instances.set(event.path, instanceOf(event.path, event.node));
+      if (!this.#mayBeRecord(event.path)) continue;
+      const instance = event.node && instanceOf(this.#root, event.path, event.node);
+      if (instance) this.#instances.set(event.path, instance);
       else this.#instances.delete(event.path);
       this.#markChanged();
     }
@@ -92,6 +94,10 @@ class RegistryCache {
   view(): RegistryView {
     this.#hasChanges = false;
     return viewOf([...this.#instances.values()], [...this.#denied]);
+  }
+
+  #mayBeRecord(path: string): boolean {
+    return isInstancePath(this.#root, path) || isProviderPath(this.#root, path);
   }
 
   #markChanged(): void {

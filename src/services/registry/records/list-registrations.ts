@@ -7,6 +7,8 @@ import { readRegistry } from './read-registry.js';
 export interface Registrations {
   /** The registrations, sorted by service and then by id. */
   readonly registrations: readonly Registration[];
+  /** Paths of the Curator records that Dubbo 3 has written. */
+  readonly dubboPaths: readonly string[];
   /** Paths that this session may not read. */
   readonly denied: readonly string[];
   readonly warnings: readonly string[];
@@ -33,5 +35,6 @@ export async function listRegistrations(
   view: Promise<EngineView | undefined>,
 ): Promise<Registrations> {
   const [{ instances, denied, warnings }, engineView] = await Promise.all([readRegistry(session, query), view]);
-  return { registrations: joinContainers(instances, engineView), denied, warnings };
+  const dubboPaths = instances.filter(({ record }) => record.hasDubboPayload).map(({ path }) => path);
+  return { registrations: joinContainers(instances, engineView), dubboPaths, denied, warnings };
 }

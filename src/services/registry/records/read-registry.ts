@@ -2,7 +2,8 @@
 import { hasReason } from '../../../errors.js';
 import { isOneLine } from '../../../runtime/text/encode-text.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import { parseRecord, type ServiceRecord } from './records.js';
+import { isDubboFolder, isProviderPath, isProvidersFolder, parseProvider } from './dubbo.js';
+import { parseRecord, providerRecord, type ServiceRecord } from './records.js';
 import { decodeName, isServiceNode, servicePath } from './registry-paths.js';
 import { compare } from '../../../runtime/compare.js';
 
@@ -30,14 +31,14 @@ export async function readRegistry(
   session: ZooKeeperSession,
   { root, service }: { readonly root: string; readonly service?: string },
 ): Promise<RegistryView> {
-  const denied: string[] = [];
+  const denied = new Set<string>();
   const readIfAllowed = async <T>(path: string, read: (path: string) => Promise<T>): Promise<T | undefined> => {
     try {
       return await read(path);
     } catch (error) {
       if (hasReason(error, 'no-node')) return undefined;
       if (!hasReason(error, 'no-auth')) throw error;
-      denied.push(path);
+      denied.add(path);
       return undefined;
     }
   };
@@ -47,25 +48,43 @@ export async function readRegistry(
   };
   const readInstance = async (path: string): Promise<Instance | undefined> => {
     const node = await readIfAllowed(path, (nodePath) => session.get(nodePath));
-    return node && instanceOf(path, node);
+    return node && instanceOf(root, path, node);
   };
-  const readService = async (path: string): Promise<(Instance | undefined)[]> => {
+  const readFolder = async (path: string): Promise<(Instance | undefined)[]> => {
     const nodes = await listChildren(path);
-    return Promise.all(nodes.map((node) => readInstance(joinPath(path, node))));
+    const children = nodes.map((node) => joinPath(path, node));
+    const instances = await Promise.all(children.map(readInstance));
+    const providers = children.find((child) => isProvidersFolder(root, child));
+    return providers === undefined ? instances : [...instances, ...(await readFolder(providers))];
   };
   const paths = service === undefined ? servicePathsOf(root, await listChildren(root)) : [servicePath(root, service)];
-  const byService = await Promise.all(paths.map(readService));
+  const byService = await Promise.all(paths.map(readFolder));
   const found = byService.flat().filter((instance) => instance !== undefined);
-  return viewOf(found, denied);
+  return viewOf(found, [...denied]);
 }
 
 const servicePathsOf = (root: string, children: readonly string[]): string[] =>
   children.filter((node) => isServiceNode(root, node)).map((node) => joinPath(root, node));
 
-/** Parses the node of an instance. */
-export function instanceOf(path: string, { data, stat }: NodeData): Instance {
+type NamedRecord = Pick<Instance, 'service' | 'id' | 'record'>;
+
+function parseInstanceNode(path: string, data: Buffer): NamedRecord | undefined {
   const [service = '', id = ''] = path.split('/').slice(-2).map(decodeName);
   const record = parseRecord(path, data);
+  return record.format === 'unknown' && isDubboFolder(path) ? undefined : { service, id, record };
+}
+
+function parseProviderNode(path: string): NamedRecord | undefined {
+  const [service = '', , node = ''] = path.split('/').slice(-3);
+  const provider = parseProvider(node);
+  return provider && { service: decodeName(service), id: provider.id, record: providerRecord(provider) };
+}
+
+/** Parses the node of an instance or of a Dubbo provider. Returns undefined for Dubbo's other nodes. */
+export function instanceOf(root: string, path: string, { data, stat }: NodeData): Instance | undefined {
+  const parsed = isProviderPath(root, path) ? parseProviderNode(path) : parseInstanceNode(path, data);
+  if (!parsed) return undefined;
+  const { service, id, record } = parsed;
   // A percent-encoded name can contain control characters, which must not get into files and commands.
   const hasValidName = isOneLine(service) && isOneLine(id);
   return {
@@ -80,7 +99,11 @@ export function instanceOf(path: string, { data, stat }: NodeData): Instance {
 
 /** Sorts the instances and adds the warnings. */
 export function viewOf(found: readonly Instance[], denied: readonly string[]): RegistryView {
-  const instances = [...found].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
+  // A restarted Dubbo provider has two records with one id until its old session expires. The newer one comes first.
+  const instances = found.toSorted(
+    (a, b) =>
+      compare(a.service, b.service) || compare(a.id, b.id) || compare(BigInt(b.stat.czxid), BigInt(a.stat.czxid)),
+  );
   const newer = instances.flatMap(({ record }) => record.newer?.message ?? []);
   return { instances, denied: [...denied].sort(), warnings: [...warningsOf(instances), ...newer] };
 }

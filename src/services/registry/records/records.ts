@@ -1,16 +1,17 @@
 /**
  * Reads and writes the records of service instances. The common formats can be read: Curator's service discovery (which
- * zkd writes, and Spring Cloud extends with a payload), registrator and nerve. An invalid record is reported as a
- * problem and never causes an exception, because anybody may write to the registry. Pure.
+ * zkd writes, and Spring Cloud extends with a payload), registrator, nerve and Dubbo. An invalid record is reported as
+ * a problem and never causes an exception, because anybody may write to the registry. Pure.
  */
 import type { ZkdError } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { quoteLongNumbers, setJsonField } from '../../../runtime/text/edit-json-text.js';
 import { nodeName } from '../../../zookeeper/index.js';
 import { asPort, isAddress } from './address.js';
+import type { Provider } from './dubbo.js';
 import { uriSpecOf } from './uri-spec.js';
 
-export type RecordFormat = 'curator' | 'spring' | 'registrator' | 'nerve' | 'unknown';
+export type RecordFormat = 'curator' | 'spring' | 'registrator' | 'nerve' | 'dubbo' | 'unknown';
 
 /** The content of a record in any format. Missing values are null or empty. */
 export interface ServiceRecord {
@@ -41,6 +42,8 @@ export interface ServiceRecord {
   readonly isAgentManaged: boolean;
   /** Why the record could not be read. */
   readonly problem: string | null;
+  /** Set for a Curator record that Dubbo 3 has written. */
+  readonly hasDubboPayload?: true;
   /** Set if a newer zkd wrote the record's `zkd` field: the field was not read, and the record must not be changed. */
   readonly newer?: ZkdError;
 }
@@ -70,6 +73,7 @@ const VERSION = 1;
 
 /** The class that Spring Cloud Zookeeper casts payloads to. */
 const SPRING_CLASS = 'org.springframework.cloud.zookeeper.discovery.ZookeeperInstance';
+const DUBBO_CLASS = 'org.apache.dubbo.registry.zookeeper.ZookeeperInstance';
 const DEFAULT_WEIGHT = 1;
 
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
@@ -77,6 +81,8 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const asStringList = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+const payloadClassOf = (record: Readonly<Record<string, unknown>> | undefined): unknown =>
+  isObject(record?.['payload']) ? record['payload']['@class'] : undefined;
 
 /** Converts an object's values to strings. Omits values that are objects or arrays. */
 function asStringMap(value: unknown): Record<string, string> {
@@ -141,8 +147,7 @@ export function formatRecord(record: ZkdRecord): string {
  * other fields stay as they are written, because an application's payload may have 64-bit numbers.
  */
 export function withDrained(json: string, isDrained: boolean): string {
-  const payload = parseStoredObject(json)?.['payload'];
-  const hasSpringPayload = isObject(payload) && payload['@class'] === SPRING_CLASS;
+  const hasSpringPayload = payloadClassOf(parseStoredObject(json)) === SPRING_CLASS;
   const status = isDrained ? 'OUT_OF_SERVICE' : 'UP';
   const withStatus = hasSpringPayload ? setJsonField(json, ['payload', 'metadata', 'instance_status'], status) : json;
   const withFlag = setJsonField(withStatus, ['zkd', 'drained'], isDrained || undefined);
@@ -167,8 +172,7 @@ export function parseRecord(path: string, data: Buffer): ServiceRecord {
   const node = nodeName(path);
   const parsed = parseJson(nerveJson(node) ?? data.toString('utf8'));
   if (typeof parsed === 'string') return unknownRecord(node, parsed);
-  if (isObject(parsed['payload']) && parsed['payload']['@class'] === SPRING_CLASS)
-    return parseCurator(path, parsed, 'spring');
+  if (payloadClassOf(parsed) === SPRING_CLASS) return parseCurator(path, parsed, 'spring');
   if ('registrationTimeUTC' in parsed || 'serviceType' in parsed) return parseCurator(path, parsed, 'curator');
   if ('IP' in parsed && 'PublicPort' in parsed) return parseRegistrator(node, parsed);
   if ('host' in parsed && 'port' in parsed) return parseNerve(node, parsed);
@@ -263,6 +267,7 @@ function parseCurator(
     engineId: asString(engine['id']),
     engineName: asString(engine['name']),
     isAgentManaged: zkdFields['keeper'] === 'agent',
+    ...(payloadClassOf(record) === DUBBO_CLASS && { hasDubboPayload: true }),
     ...(newer && { newer }),
   };
 }
@@ -288,6 +293,20 @@ function parseNerve(node: string, record: Readonly<Record<string, unknown>>): Se
     ...parseEndpoint(record['host'], record['port']),
     metadata: asStringMap(record['labels']),
     weight: weightOf(record['weight']),
+  };
+}
+
+/** Returns the record of a provider that Dubbo has registered by interface. */
+export function providerRecord({ id, host, port, parameters, tags, weight, isEnabled }: Provider): ServiceRecord {
+  return {
+    ...EMPTY_FIELDS,
+    format: 'dubbo',
+    name: parameters['application'] ?? id,
+    ...parseEndpoint(host, port),
+    tags,
+    metadata: parameters,
+    weight: weightOf(weight),
+    isOutOfService: !isEnabled,
   };
 }
 

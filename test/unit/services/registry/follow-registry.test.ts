@@ -42,6 +42,17 @@ function following(query: { root: string; service?: string }) {
 }
 
 describe('following a registry', () => {
+  it("shows Dubbo's providers as they come and go, without their folder", async () => {
+    const path = `/dubbo/Orders/providers/${encodeURIComponent('dubbo://10.0.0.1:20880/Orders')}`;
+    const follower = following({ root: '/dubbo' });
+    await follower.shows();
+    server.put(path);
+    await follower.shows(`${path} 20880`);
+    server.remove(path);
+    await follower.shows();
+    await follower.stop();
+  });
+
   it('yields a full view immediately, and after each change', async () => {
     server.put('/docker/web/a', { data: record(1) });
     server.put('/docker/web/b', { data: record(2) });
