@@ -15,11 +15,11 @@ const sourcesIn = (folder) =>
 
 const loadedByName = [
   ...['main', 'cli/help'],
-  ...['helpers/watchdog', 'helpers/template-worker', 'helpers/kerberos-helper'],
+  ...['helpers/watchdog', 'helpers/template-worker', 'helpers/kerberos-helper', 'helpers/detached-agent'],
   ...[...sourcesIn('commands'), ...sourcesIn('hooks')],
   // These modules find the programs that they start relative to their own folder.
   ...['runtime/watchdog/watchdog-client', 'services/configuration/templates/template-limits'],
-  'zookeeper/kerberos/helper-client',
+  ...['zookeeper/kerberos/helper-client', 'services/registry/detached/local-processes'],
   // The generators and the benchmarks import these.
   ...['cli/help/index', 'cli/command-table/create'],
   ...['zookeeper/files/adler32', 'zookeeper/files/transaction-log'],

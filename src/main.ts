@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
+import type { CommandContext } from './cli/command-context.js';
 import { setAccountFallbacks } from './cli/input/account-variables.js';
 
 // On SIGUSR1, Node would open its debugger and continue. Exit like any other program, unless a command handles it.
@@ -19,10 +20,13 @@ settings.enableAutoTranspile = false;
 /** The folder of the package. This file is in its folder `dist`. */
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Runs the command in `args`. */
-export async function execute(args: readonly string[] = process.argv.slice(2)): Promise<void> {
+/** Runs the command in `args`. `context` replaces parts of its context, such as its streams. */
+export async function execute(
+  args: readonly string[] = process.argv.slice(2),
+  context: Partial<CommandContext> = {},
+): Promise<void> {
   // oclif reads these variables while it loads.
   setAccountFallbacks();
   const { startCommand } = await import('./cli/start.js');
-  await startCommand(ROOT, args);
+  await startCommand(ROOT, args, context);
 }

@@ -5,6 +5,7 @@
 import type { EndpointOptions, Engine } from '../engine/index.js';
 import { openSession, queryServer, type OpenSession, type ServerProbe } from '../zookeeper/index.js';
 import type { Watchdog } from '../runtime/watchdog/watchdog-client.js';
+import type { AgentProcesses, BackgroundLink } from '../services/registry/detached/index.js';
 import type { ShellContext } from './shell/shell-context.js';
 import type { TerminalInputs } from './terminal/terminal.js';
 
@@ -20,6 +21,8 @@ export type InputStream = TerminalInputs['stdin'] &
 export interface CommandContext {
   /** Present if the command is a line of `znode shell`. */
   readonly shell?: ShellContext;
+  /** Present if the command runs in the process that `containers agent --detach` has started. */
+  readonly background?: BackgroundLink;
   /** Loads the class of a command for `znode shell`. By default, oclif loads it from the build. */
   readonly loadCommand?: (id: string) => Promise<unknown>;
   readonly env: NodeJS.ProcessEnv;
@@ -31,6 +34,7 @@ export interface CommandContext {
   readonly queryServer: ServerProbe;
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
+  loadAgentProcesses(): Promise<AgentProcesses>;
   /**
    * Prompts the user for a confirmation, which is a "yes", or else `requiredAnswer`. Call this only if the terminal is
    * interactive.
@@ -40,7 +44,7 @@ export interface CommandContext {
 
 const CONTEXT = Symbol.for('zkd.context');
 
-/** Stores replacements for parts of the context in an oclif configuration. Only tests use this. */
+/** Stores replacements for parts of the context in an oclif configuration. */
 export function replaceContext<T extends { readonly options: object }>(config: T, context: Partial<CommandContext>): T {
   // When oclif runs a command, it keeps only `options` from the configuration that was passed to it.
   Object.assign(config.options, { [CONTEXT]: context });
@@ -60,6 +64,7 @@ export function contextOf(config: object): CommandContext {
     queryServer,
     openSession,
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
+    loadAgentProcesses: async () => (await import('../services/registry/detached/index.js')).loadAgentProcesses(),
     promptConsent: async (...prompt) => (await import('./terminal/prompt.js')).promptConsent(...prompt),
     ...replacements,
   };

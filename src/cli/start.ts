@@ -6,6 +6,7 @@ import { Plugin } from '@oclif/core/config';
 import { handle } from '@oclif/core/handle';
 import type { Options, PJSON } from '@oclif/core/interfaces';
 import { run } from '@oclif/core/run';
+import { replaceContext, type CommandContext } from './command-context.js';
 import { handleOutputErrors } from './terminal/output-errors.js';
 
 /** These commands look up other commands in oclif's configuration. */
@@ -24,9 +25,13 @@ interface DirectCommand {
  * Runs a command of the package in `root`. This replaces oclif's `execute`, which fails after ten seconds if the output
  * is still being read, as by a pager.
  */
-export async function startCommand(root: string, args: readonly string[]): Promise<void> {
+export async function startCommand(
+  root: string,
+  args: readonly string[],
+  context: Partial<CommandContext> = {},
+): Promise<void> {
   const command = findDirectCommand(root, args);
-  const running = command ? startDirectly(root, command) : startWithAliases(root, args);
+  const running = command ? startDirectly(root, command, context) : startWithAliases(root, args);
   await running.catch(handle);
 }
 
@@ -59,12 +64,17 @@ function findDirectCommand(root: string, args: readonly string[]): DirectCommand
  * Runs a command without oclif's manifest, because reading and sorting the descriptions of all commands takes longer
  * than a request to ZooKeeper. The command's configuration lists no commands, and oclif's hooks do not run.
  */
-async function startDirectly(root: string, { id, file, argv }: DirectCommand): Promise<void> {
+async function startDirectly(
+  root: string,
+  { id, file, argv }: DirectCommand,
+  context: Partial<CommandContext> = {},
+): Promise<void> {
   // oxlint-disable-next-line typescript/no-require-imports -- The build is CommonJS, and `import()` wraps its exports.
   const command = (require(file) as { default: Command.Class }).default;
   command.id = id;
   handleOutputErrors();
-  await command.run([...argv], await configureWithoutCommands(root));
+  const { options } = replaceContext({ options: await configureWithoutCommands(root) }, context);
+  await command.run([...argv], options);
 }
 
 async function configureWithoutCommands(root: string): Promise<Options> {

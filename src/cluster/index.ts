@@ -128,6 +128,7 @@ export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.j
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { generateRunName, removeAbandoned, withEnsemble } from './actions/lifecycle/run.js';
 export { traceEnsemble, traceFolder, traceServers } from './logs/trace.js';
+export { findCurrentId } from './observe/current-id.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { findPurgeObstacles, refreshAfterPurge } from './actions/files/purge-guard.js';
 export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './actions/files/member-volumes.js';

@@ -164,6 +164,7 @@ const NEW_CALLS: Readonly<Record<string, string>> = {
   'cluster rescue': 'runbook',
   'cluster restore': 'runbook',
   'config get': 'default',
+  'containers agent': 'changed',
   'containers run': 'plan',
   'lb up': 'name',
   'leader inspect': 'elections',

@@ -12,6 +12,7 @@ import { replaceContext, type CommandContext } from '../../src/cli/command-conte
 import type { EndpointOptions, Engine } from '../../src/engine/index.js';
 import type { SessionOptions, SessionState, ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../fakes/fake-session.js';
+import { FakeAgentProcesses } from '../fakes/fake-agent-processes.js';
 import type { FakeMembers } from '../fakes/fake-members.js';
 import { FakeWatchdog } from '../fakes/fake-watchdog.js';
 import { expectReleasedFields } from '../released/json-released.js';
@@ -29,6 +30,8 @@ export interface RunWorld {
 export interface RunOptions {
   /** Variables to add to a clean environment. */
   readonly env?: Readonly<Record<string, string>>;
+  /** The processes of detached agents. Default: a new fake. */
+  readonly agents?: FakeAgentProcesses;
   /** The system that the command believes it runs on. Default: this one. */
   readonly platform?: NodeJS.Platform;
   /** Whether the streams are terminals. Default: false. Live redrawing is off anyway, because these runs set `CI`. */
@@ -214,6 +217,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       return session;
     },
     ...(answer && { promptConsent: async (question) => answer(question) }),
+    loadAgentProcesses: async () => options.agents ?? new FakeAgentProcesses(),
     startWatchdog: async () => (world instanceof Error ? undefined : world.watchdog) ?? new FakeWatchdog(),
   };
   const sessionStates = () => opened.map(({ state }) => state);

@@ -1,5 +1,6 @@
 /** Formats the events of an agent, one line each. */
 import type { AgentLogEntry, RegisterOnceResult } from '../../services/registry/index.js';
+import type { DetachResult } from '../../services/registry/detached/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 
@@ -13,6 +14,11 @@ export function renderAgentEntry({ event, level, message }: AgentLogEntry, time:
   const colour = COLOURS[event] ?? (level === 'warning' ? 'warning' : undefined);
   const label = event.padEnd('deregistered'.length);
   return `${style.faint(time)} ${colour ? style[colour](label) : label} ${message}`;
+}
+
+export function renderDetached({ changed, status, pid }: DetachResult): string {
+  const summary = changed ? `Started the agent as process ${pid}` : `The agent is already running as process ${pid}`;
+  return status === 'standing-by' ? `${summary}; it stands by for another agent` : summary;
 }
 
 const DRY_RUN_LABELS = { registered: 'would register', changed: 'would change', deregistered: 'would deregister' };

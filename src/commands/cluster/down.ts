@@ -8,7 +8,9 @@ import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { AgentStore, identifyEngine, isOnEngine, type DetachedAgent } from '../../services/registry/detached/index.js';
 
 export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['partial', 'refused'];
@@ -36,12 +38,16 @@ If other containers still use the network, nothing is removed unless you pass --
     const context = await this.actionContext(parsed.flags);
     const { volumes, force, 'dry-run': dryRun } = parsed.flags;
     const { show } = this.changeOptions;
+    const agents = await this.#findAgents(name, context.engine).catch(
+      ignoreError('An agent notices the removal by itself', { fallback: [] }),
+    );
     const result = await takeDown({ name, volumes, force, dryRun }, { ...context, show });
+    const hasKeptVolumes = result.kept.length > 0;
+    for (const agent of agents) await this.#settleAgent(agent, hasKeptVolumes);
     if (dryRun) {
       this.output.print(renderRemoval(result));
       return result;
     }
-    const hasKeptVolumes = result.kept.length > 0;
     if (result.changed) {
       this.output.print(`${name}: down`);
       if (hasKeptVolumes) this.output.suggestNext(cmd`zkd cluster up ${name}`);
@@ -51,6 +57,24 @@ If other containers still use the network, nothing is removed unless you pass --
       await this.#reportMissing(name, context.engine);
     }
     return result;
+  }
+
+  async #findAgents(name: string, engine: Engine): Promise<DetachedAgent[]> {
+    const store = new AgentStore(this.context.env, await this.context.loadAgentProcesses());
+    const agents = (await store.listRunning()).filter(({ scope }) => scope.cluster === name);
+    if (agents.length === 0) return [];
+    const engineKey = await identifyEngine(engine);
+    return agents.filter(({ scope }) => isOnEngine(scope, engineKey));
+  }
+
+  /** Stops a detached agent if the data is gone. It would exit by itself, but only after this command. */
+  async #settleAgent(agent: DetachedAgent, isDataKept: boolean): Promise<void> {
+    const subject = `The detached agent (process ${agent.pid})`;
+    if (isDataKept) return this.output.printInfo(`${subject} keeps running, and waits for the ensemble to return`);
+    if (this.isDryRun) return this.output.printInfo(`${subject} would exit`);
+    const processes = await this.context.loadAgentProcesses();
+    await processes.stop(agent);
+    this.output.printInfo(`${subject} has exited, because its ensemble was removed`);
   }
 
   /** Reports that the ensemble does not exist, and checks whether the user has named a member's container instead. */

@@ -3,16 +3,17 @@ import { findRegistryBalancers, runAgentWithBalancers } from '../../services/bal
 import { addressFlags, preferredNetworkFlag, recordFlags, rootFlag } from '../../cli/flags/services/registry.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { repeatedValues } from '../../cli/flags/common/repeated.js';
-import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
+import { renderAgentEntry, renderDetached, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand, type Flags } from '../../cli/base/session-command.js';
 import { dryRunFlag, protectionYesFlag } from '../../cli/flags/common/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
-import { ZkdError } from '../../errors.js';
+import { isInterruption, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
   planRegisterOnce,
   previewAgent,
+  type AgentContext,
   type AgentLogEntry,
   type AgentRules,
   type RegisterOnceResult,
@@ -20,16 +21,43 @@ import {
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { retryStartFlag } from '../../cli/flags/common/unattended.js';
 import type { InferredFlags } from '@oclif/core/interfaces';
+import type { Failure } from '../../cli/failure.js';
+import { rejectOnWindows } from '../../cli/native-windows.js';
+import { readAgentScope, selectAgentsToStop } from '../../cli/target/agent-scope.js';
+import { digest } from '../../runtime/digest.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import {
+  AgentStore,
+  enterBackground,
+  startDetachedAgent,
+  type DetachResult,
+} from '../../services/registry/detached/index.js';
 
 interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
 }
 
-/**
- * The result of a single pass with `--once` or `--dry-run`. Otherwise the command streams its output, and the result is
- * empty.
- */
-type AgentResult = PassResult | Record<string, never>;
+interface AgentStopResult {
+  readonly changed: boolean;
+  readonly stopped: readonly Pick<DetachResult, 'pid' | 'logFile'>[];
+  readonly dryRun: boolean;
+}
+
+/** An agent in the foreground streams its output, so its result is empty. */
+type AgentResult = PassResult | DetachResult | AgentStopResult | Record<string, never>;
+
+/** The flags that select an agent, or that affect only the command that starts it. */
+const UNCOMPARED_FLAGS = new Set([
+  ...['cluster', 'connect', 'kube', 'kube-context', 'chroot', 'via', 'via-command', 'docker-host', 'context', 'root'],
+  ...['detach', 'retry-start', 'yes', 'json', 'quiet', 'no-color'],
+]);
+
+/** Returns a digest of each flag in which two agents can differ. */
+function digestFlags(flags: AgentFlags): Record<string, string> {
+  const values: Record<string, unknown> = { ...flags, tag: repeatedValues(flags.tag).toSorted() };
+  const compared = Object.entries(values).filter(([name, value]) => Boolean(value) && !UNCOMPARED_FLAGS.has(name));
+  return Object.fromEntries(compared.map(([name, value]) => [name, digest(value)]));
+}
 
 type AgentFlags = Flags & InferredFlags<typeof ContainersAgent.flags>;
 
@@ -48,6 +76,10 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   static override examples = [
     { description: 'Register the containers of this engine', command: '<%= config.bin %> containers agent' },
     {
+      description: 'Run the agent in the background',
+      command: '<%= config.bin %> containers agent --explicit --detach',
+    },
+    {
       description: 'Register labelled containers only, for clients on other hosts',
       command: '<%= config.bin %> containers agent --explicit --advertise published --host-address 10.0.0.5',
     },
@@ -58,6 +90,11 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
   ];
   static override flags = {
     explicit: boolean({ env: 'ZKD_EXPLICIT', summary: 'Register only containers that name a service.' }),
+    detach: boolean({
+      summary: 'Continue in the background after the first registration pass.',
+      exclusive: ['once', 'stop'],
+    }),
+    stop: boolean({ summary: 'Stop the agent that --detach has started.', exclusive: ['once'] }),
     ...addressFlags,
     once: boolean({ env: 'ZKD_ONCE', summary: 'Write persistent records once, and exit.' }),
     ...dryRunFlag,
@@ -84,7 +121,20 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
 
   async run(): Promise<AgentResult> {
     const { flags } = await this.parse(ContainersAgent);
+    if (flags.stop) return this.#stop(flags);
+    if (flags.detach) rejectOnWindows(this.context.platform, '--detach', 'signals');
+    // With `--detach`, the command in the foreground repeats a failed start, so that the user sees the cause.
+    if (this.context.background) return this.#start(flags);
     return this.retryStart(() => this.#start(flags));
+  }
+
+  protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
+    const failure = await super.toFailure(error);
+    const { background } = this.context;
+    if (!background || isInterruption(error)) return failure;
+    const suggestions = this.output.suggestions.render(failure.suggestions);
+    background.report({ status: 'failed', failure: { ...failure, suggestions } });
+    return failure;
   }
 
   async #start(flags: AgentFlags): Promise<AgentResult> {
@@ -106,16 +156,67 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
       this.output.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
+    const { background } = this.context;
+    if (flags.detach && !background && !this.isDryRun) return this.#detach(flags);
     const rules: AgentRules = { ...flagRules, ...(await this.registryIdentity(engine)) };
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;
     this.keepsSessionsOpen = onExit === 'keep';
-    const context = { engine, open: () => this.session(flags), log: (entry: AgentLogEntry) => this.#printEntry(entry) };
-    await this.stream((signal) =>
-      runAgentWithBalancers(rules, { ...context, signal }, (name, synced) => renderSynced(name, synced, PLAIN_STYLE)),
-    );
+    await this.stream(async (signal) => {
+      const base: AgentContext = {
+        engine,
+        signal,
+        open: () => this.session(flags),
+        log: (entry) => this.#printEntry(entry),
+      };
+      const context = background ? await enterBackground(background, await this.#openStore(), base) : base;
+      await runAgentWithBalancers(rules, context, (name, synced) => renderSynced(name, synced, PLAIN_STYLE));
+    });
     return {};
+  }
+
+  async #openStore(): Promise<AgentStore> {
+    return new AgentStore(this.context.env, await this.context.loadAgentProcesses());
+  }
+
+  async #detach(flags: AgentFlags): Promise<DetachResult> {
+    const target = await this.targets.first();
+    await this.changeOptions.authorize?.();
+    const request = {
+      scope: await readAgentScope(this.targets, flags.root),
+      flags: digestFlags(flags),
+      // The agent cannot prompt for a confirmation or for its ensemble.
+      argv: [...this.argv, '--yes', '--no-color'],
+      env: { ...this.context.env, ...(target.kind === 'ensemble' && { ZKD_CLUSTER: target.cluster }) },
+    };
+    const result = await startDetachedAgent(request, {
+      store: await this.#openStore(),
+      engine: await this.engine(flags),
+      signal: this.interruption(),
+      findServers: async () => (await this.connection(flags)).servers,
+      warn: (text) => this.output.printWarning(text),
+    });
+    this.output.summarize(renderDetached(result));
+    this.output.print(`Log: ${result.logFile}`);
+    return result;
+  }
+
+  async #stop({ root }: AgentFlags): Promise<AgentStopResult> {
+    const store = await this.#openStore();
+    const agents = await selectAgentsToStop(await store.listRunning(), this.targets, root);
+    if (agents.length === 0)
+      this.output.printInfo(this.output.withTarget(`Nothing to do: no detached agent is running for ${root}`));
+    for (const agent of agents) {
+      await this.execute({
+        steps: [`stop the agent (process ${agent.pid})`],
+        preview: () => undefined,
+        apply: () => store.processes.stop(agent),
+      });
+      if (!this.isDryRun) this.output.summarize(`Stopped the agent, process ${agent.pid}`);
+    }
+    const stopped = agents.map(({ pid, logFile }) => ({ pid, logFile }));
+    return { changed: stopped.length > 0, stopped, dryRun: this.isDryRun };
   }
 
   async #runOnce(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
@@ -156,7 +257,8 @@ The labels zkd.service and zkd.port, or the SERVICE_* variables of registrator, 
     const isChange = 'path' in entry;
     const style = isChange ? this.output.style.stdout : this.output.style.stderr;
     const line = renderAgentEntry(entry, time, style);
-    if (isChange) this.output.print(line);
+    // `--quiet` does not apply to a log file.
+    if (isChange || this.context.background) this.output.print(line);
     else this.output.printInfo(line);
   }
 }

@@ -35,6 +35,11 @@ export interface AgentContext {
   readonly log: (entry: AgentLogEntry) => void;
   /** Called each time this agent becomes the leader, for other work that only one agent per engine may do. */
   readonly onLead?: (session: ZooKeeperSession) => void;
+  /**
+   * Called each time this agent stands by, or has made its first pass as the leader. If this is set, a failure before
+   * the first call ends the agent, because somebody is waiting for the outcome.
+   */
+  readonly onReady?: (status: 'leading' | 'standing-by') => void;
 }
 
 /**
@@ -69,6 +74,7 @@ class Agent {
   readonly #pending = new Set<string>();
   readonly #backoff = new RetryBackoff();
   #hasEnded = false;
+  #isStartAwaited: boolean;
   #retryTimer: NodeJS.Timeout | undefined;
   get #isRetryScheduled(): boolean {
     return this.#retryTimer !== undefined;
@@ -82,6 +88,7 @@ class Agent {
     this.#rules = rules;
     this.#context = context;
     this.#identity = identity;
+    this.#isStartAwaited = context.onReady !== undefined;
     this.#log = new AgentLog(context.log);
     this.#observer = new ContainerObserver(context.engine, {
       onChange: (id) => void this.#reconcile(id),
@@ -128,7 +135,7 @@ class Agent {
         await this.#lead(session);
       } catch (error) {
         if (signal.aborted) return this.#shutDown(session);
-        if (!isSessionFailure(error)) throw error;
+        if (!isSessionFailure(error) || this.#isStartAwaited) throw error;
         this.#log.reportSessionEnd(error);
       }
       this.#reconciler = undefined;
@@ -157,7 +164,10 @@ class Agent {
     const { root, cluster } = this.#rules;
     const { id: engineId, name } = this.#identity;
     const leasePath = agentLeasePath(engineId, root);
-    const { path } = await acquireLease(session, leasePath, signal, (leader) => this.#log.reportStandby(name, leader));
+    const { path } = await acquireLease(session, leasePath, signal, (leader) => {
+      this.#log.reportStandby(name, leader);
+      this.#reportReady('standing-by');
+    });
     this.#leaseNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
@@ -180,8 +190,16 @@ class Agent {
     ]);
     void markHandled(held);
     await unlessAborted(this.#reconcileAll(), signal);
+    this.#reportReady('leading');
     void this.#verify();
     return unlessAborted(held, signal);
+  }
+
+  #reportReady(status: 'leading' | 'standing-by'): void {
+    const hasStartFailed = this.#isStartAwaited && this.#isRetryScheduled;
+    if (hasStartFailed) return;
+    this.#isStartAwaited = false;
+    this.#context.onReady?.(status);
   }
 
   /** Reconciles all containers whenever the marker znodes change, for example because a container is drained. */
@@ -255,7 +273,7 @@ class Agent {
 
   /** Schedules a retry after a ZooKeeper request has failed. `#register` handles the end of a session. */
   #scheduleRetry(error: unknown): void {
-    if (!(error instanceof ZkdError)) this.#fail(error);
+    if (!(error instanceof ZkdError) || this.#isStartAwaited) this.#fail(error);
     const { signal } = this.#context;
     if (this.#isRetryScheduled || this.#hasEnded || signal.aborted) return;
     // A lost connection and an ended session are reported elsewhere.

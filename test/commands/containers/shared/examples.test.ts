@@ -13,14 +13,14 @@ const examples = [...(await loadCommands())]
 
 it.each(examples)('containers %s: %s', async (id, text) => {
   const world = await createRegistryWorld();
-  if (id === 'run' || id === 'rollout') {
+  if (id === 'run' || id === 'rollout' || id === 'rm') {
     world.engine.onPull = () => ({});
     world.engine.onStart = ({ name }) => world.register('web', name);
   } else {
     await world.serve('web', 'web-1', text.includes('ls --tag blue') ? { tags: ['blue'] } : {});
   }
   if (text.includes('--min-instances')) await world.serve('web', 'web-2');
-  if (id === 'rollout') {
+  if (id === 'rollout' || id === 'rm') {
     await world.run('run', ['--service', 'web', '--port', '80', '--network', 'app', 'web:1']);
     world.engine.onStart = ({ name }) => {
       world.engine.setHealth(name, 'healthy');
@@ -29,10 +29,10 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     if (text.endsWith('--undo')) await world.run('rollout', ['web', '--replicas', '2']);
   }
   const [typed = ''] = (text.split('<%= config.bin %> ')[1] ?? '').split(/ [|>] |\)/);
-  const argv = [...typed.split(' ').slice(2), ...(id === 'drain' || id === 'rollout' ? ['--quiet'] : [])];
+  const argv = [...typed.split(' ').slice(2), ...(['drain', 'rollout', 'rm'].includes(id) ? ['--quiet'] : [])];
   // A `register` that holds its record exits with its container.
   const isHeld = id === 'register' && !argv.includes('--persistent');
-  if (id === 'agent' && !argv.includes('--once')) {
+  if (id === 'agent' && !argv.includes('--once') && !argv.includes('--detach')) {
     const signal = signalsFromNow();
     const ended = await world.run(
       id,

@@ -1,0 +1,41 @@
+/** Lets the zkd processes of one user take turns at changing files. */
+import { mkdir, rmdir, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { hasSystemCode } from '../errors.js';
+import { retryWhile } from './async/retry-until.js';
+import { createFolders } from './folders.js';
+import { ignoreError } from './ignore-error.js';
+
+/** The work takes milliseconds, so a lock of this age was left by a command that was killed. */
+const STALE_LOCK_MS = 5000;
+const LOCK_POLL_MS = 20;
+
+/** Runs short work while it holds the folder `lock`. `toError` converts a failure to take the lock. */
+export async function withFileLock<T>(
+  lock: string,
+  toError: (error: unknown) => Error,
+  work: () => Promise<T>,
+): Promise<T> {
+  await acquireLock(lock).catch((error: unknown) => Promise.reject(toError(error)));
+  try {
+    return await work();
+  } finally {
+    await rmdir(lock).catch(ignoreError('The next command removes a stale lock'));
+  }
+}
+
+async function acquireLock(lock: string): Promise<void> {
+  await createFolders(dirname(lock));
+  const tryToLock = async (): Promise<void> => {
+    await removeIfStale(lock);
+    await mkdir(lock);
+  };
+  const isHeld = (error: unknown): boolean => hasSystemCode(error, 'EEXIST');
+  await retryWhile(isHeld, tryToLock, { timeoutMs: 2 * STALE_LOCK_MS, intervalMs: LOCK_POLL_MS });
+}
+
+async function removeIfStale(lock: string): Promise<void> {
+  const existing = await stat(lock).catch(ignoreError('There is usually no lock'));
+  if (!existing || Math.abs(Date.now() - existing.mtimeMs) < STALE_LOCK_MS) return;
+  await rmdir(lock).catch(ignoreError('Another command has removed the stale lock'));
+}
