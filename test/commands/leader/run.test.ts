@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { isAlive, readOwnStartTime } from '../../../src/runtime/process/process-exit.js';
+import type { Watchdog } from '../../../src/runtime/watchdog/watchdog-client.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';
@@ -100,6 +101,21 @@ Warning: "${logLine('lost')}; exit 4" exited with code 4
       reason: 'lost',
       error: { code: 'lost', details: { reason: 'removed' } },
     });
+  });
+
+  it('starts no second term if the watchdog cannot confirm that all processes have ended', async () => {
+    const watchdog: Watchdog = world.watchdog;
+    watchdog.onFindings = (listener) => listener({ members: [], uncertainty: 'ps exited with code 1' });
+    const started = world.watchdog.waitForMessage('started');
+    const running = run(['--wait', '1s', '--', 'sleep', '60']);
+    await started;
+    const [leading = ''] = world.znodes.tree.paths.filter((path) => path.startsWith(`${PATH}/`));
+    // If zkd rejoined the election, it would time out behind this candidate.
+    await enqueue(await world.client('worker-1'), PATH, 'latch-');
+    world.znodes.remove(leading);
+    const { exitCode, stderr } = await running;
+    expect(exitCode).toBe(8);
+    expect(stderr).toContain('may still be running (ps exited with code 1)');
   });
 
   it('suggests leader inspect if another candidate leads for too long', async () => {

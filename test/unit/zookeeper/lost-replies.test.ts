@@ -33,6 +33,7 @@ describe('a conditional set whose reply was lost', () => {
   it.each([
     ['applied', seen('x', { version: 4 })],
     ['not-applied', seen('a', { version: 3 })],
+    ['not-applied', seen('x', { version: 3 })],
     ['not-applied', seen('y', { version: 4 })],
     ['unknown', seen('x', { version: 5 })],
     ['unknown', seen('x', { version: 0 })],

@@ -167,6 +167,15 @@ describe('breaking a lock', () => {
     expect(server.text(node)).toBe('another');
   });
 
+  it.each([
+    ['another session has created in the same millisecond', { session: '0x2' }],
+    ['the same session has created again', { since: '2020-01-01T00:00:00.000Z' }],
+  ])('keeps a node that %s', async (_, inspected) => {
+    const { server, session, node, holder } = await held();
+    expect(await failureOf(removeHolder(session, { ...holder, ...inspected }))).toMatchObject({ code: 'conflict' });
+    expect(server.text(node)).toBe('me');
+  });
+
   it('keeps a node that is written just before the delete', async () => {
     const { server, session, node, holder } = await held();
     server.onRequest = ({ method }) => {

@@ -79,6 +79,11 @@ describe('deadlock detection', () => {
     ['a chain without a cycle', [], [lock('/x', 'a', 'b'), lock('/y', 'b', 'c'), lock('/z', 'c', 'd')]],
     ['a session that waits for itself', [], [lock('/x', 'a', 'a')]],
     ['a session that queues between two threads of the holder', [], [lock('/x', 'a', 'ba')]],
+    [
+      'a semaphore with one holder that waits only for itself',
+      [],
+      [lock('/x', 'ab', 'c', 'semaphore'), lock('/y', 'c', 'a'), lock('/z', 'b', 'b')],
+    ],
     ['two readers that both want to write', ['ab'], [lock('/x', 'ab', 'ab', 'read-write')]],
   ])('handles %s', (_, expected, locks) => {
     expect(deadlocks(...locks)).toEqual(expected);

@@ -193,6 +193,14 @@ describe('a holder', () => {
     expect([await lossOf(held), readTicks.mock.calls.length]).toEqual([undefined, 1]);
   });
 
+  it('shortens its deadline if the ensemble has gained observers at a reconnect', async () => {
+    const held = await start({ readTicks: async () => ({ tickMs: TIMING.tickMs, hasObservers: true }) });
+    server.disconnect(session);
+    server.reconnect(session);
+    await advanceTime(200);
+    expect(held.rules.validMs).toBeLessThan(RULES.validMs);
+  });
+
   it('survives a reconnect that took longer than the new timeout', async () => {
     const held = await start();
     server.disconnect(session);

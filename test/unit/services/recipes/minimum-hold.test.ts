@@ -55,6 +55,17 @@ describe('a contender for a lock with a minimum hold', () => {
     expect(world.contenders).toEqual([acquired.node]);
   });
 
+  it('keeps a hold that another holder renews just before the delete', async () => {
+    holdForAMinute();
+    const renewed = declareSelf({}, undefined, 2 * MINUTE_MS);
+    world.server.onRequest = ({ method, path }) => {
+      if (method === 'delete' && path === NODE) world.server.put(NODE, { data: renewed });
+    };
+    const { tookMs } = await acquireAndWait();
+    await expect(tookMs).rejects.toMatchObject({ code: 'conflict' });
+    expect(world.server.text(NODE)).toBe(renewed.toString());
+  });
+
   it('counts the time that it has spent in the queue', async () => {
     holdForAMinute();
     const queuedAt = performance.now();

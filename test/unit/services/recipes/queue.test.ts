@@ -161,6 +161,11 @@ describe('the leases of a semaphore', () => {
     expect(leased(2, leases, line)).toBe('l1@0 l2@0 l3@1<1+2 e8@2<3');
   });
 
+  it('are all held if the capacity is unknown and the first waiter is another session', () => {
+    const leases = [of(curator.lease(1), 'a'), of(curator.lease(2), 'b')];
+    expect(leased(null, leases, [of(curator.mutex(7), 'c')])).toBe('l1@0 l2@0 e7@1<1+2');
+  });
+
   it('are all held if there are not too many, even by a session that is also in the queue', () => {
     expect(leased(2, [of(curator.lease(1), 'a'), of(curator.lease(2), 'b')], [of(curator.mutex(7), 'b')])).toBe(
       'l1@0 l2@0 e7@1<1+2',

@@ -81,6 +81,11 @@ describe('a registered instance', () => {
     expect(joined(own(), viewOf({ health }))).toMatchObject({ stale: false, usable: false });
   });
 
+  it('of another engine is not matched with a local copy of its container', () => {
+    const remote = own({ engine: { id: 'OTHER', name: 'host-2' } });
+    expect(joined(remote, viewOf({ state: 'exited' }))).toMatchObject({ stale: false, container: { host: 'host-2' } });
+  });
+
   it('is not usable while another container has its address', () => {
     const other = 'b'.repeat(64);
     const moved = { networks: [{ name: 'app', id: 'n1', address: '172.18.0.6' }] };

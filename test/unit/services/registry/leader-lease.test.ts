@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { acquireLease, releaseLease, tryLease } from '../../../../src/services/registry/agent/leader-lease.js';
+import {
+  acquireLease,
+  isNextLease,
+  releaseLease,
+  tryLease,
+} from '../../../../src/services/registry/agent/leader-lease.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
 import { failureOf } from '../../../support/failure-of.js';
 
@@ -27,6 +32,12 @@ it('a lease is rejected with the same error if an earlier release holds it with 
   server.put(`${BASE}/turn-2147483647`);
   server.tree.setCreations(BASE, 2 ** 31 - 1);
   expect(await failureOf(tryLease(await openFakeSession(server), BASE))).toMatchObject(OUT_OF_NUMBERS);
+});
+
+it('a lease follows an earlier one only if no other process has queued between them', () => {
+  const earlier = { path: `${BASE}/turn-0000000004` };
+  expect(isNextLease(earlier, { path: `${BASE}/turn-0000000005` })).toBe(true);
+  expect(isNextLease(earlier, { path: `${BASE}/turn-0000000006` })).toBe(false);
 });
 
 describe('releasing a lease', () => {
