@@ -35,6 +35,7 @@ import { FIRST_SIDE } from '../target/side.js';
 import { mayBeOnEngine, type Target } from '../target/target.js';
 import { WalkProgress } from '../terminal/walk-progress.js';
 import { ZkdCommand } from './base-command.js';
+import { connectionWaitMsOf, connectWithin } from './first-connection.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { RetryBackoff } from '../../runtime/async/backoff.js';
 import { FailureReporter } from '../../runtime/async/failure-reporter.js';
@@ -182,11 +183,18 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     const { shell } = this.context;
     // `znode restore` works as the super user even if the shell does not.
     const canBorrow = shell !== undefined && (!flags['super-user'] || shell.target.flags['super-user'] === true);
-    const connected = canBorrow
-      ? await this.#borrow(shell)
-      : await this.#open(await this.targets.first(), flags, signal);
+    const connected = canBorrow ? await this.#borrow(shell) : await this.#openFirstSide(flags, signal);
     this.#firstSide = connected;
     return connected;
+  }
+
+  async #openFirstSide(flags: Flags, signal: AbortSignal | undefined): Promise<ConnectedSession> {
+    const target = await this.targets.first();
+    const waitMs = this.sessions.hasConnected ? 0 : connectionWaitMsOf(this.invocation, this.input['wait']);
+    if (waitMs === 0) return this.#open(target, flags, signal);
+    const onOutage = (error: unknown): void => this.#reportOutage(messageOf(error));
+    const wait = { waitMs, signal: signal ?? this.interruption(), onOutage };
+    return connectWithin(wait, (attemptSignal) => this.#open(target, flags, attemptSignal));
   }
 
   async #borrow(shell: ShellContext): Promise<ConnectedSession> {

@@ -6,7 +6,6 @@
  * work before the session expires: see `keep-lock.ts`. Contenders of different recipes in one path do not exclude each
  * other, so `acquire` checks for other recipes before and after it joins the queue.
  */
-import { performance } from 'node:perf_hooks';
 import { hasReason } from '../../../errors.js';
 import {
   checkPath,

@@ -1,0 +1,61 @@
+/** Lets a duration for `--wait` also cover an outage at the start of a command. */
+import { hasCode, hasReason, type ZkdError } from '../../errors.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
+import type { Invocation } from '../input/invocation.js';
+
+/** The problems of a server that is starting, frozen, overloaded or in an election. */
+const TEMPORARY_PROBLEMS: readonly string[] = ['refused', 'hangs-up', 'silent', 'no-quorum', 'no-session'];
+
+interface ConnectionWait {
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
+  /** Called once, before the first retry. */
+  readonly onOutage: (error: unknown) => void;
+}
+
+/**
+ * Returns how long to retry the first connection, or 0. `wait` is the parsed flag. ZKD_WAIT does not count, because it
+ * may have been set for another command.
+ */
+export function connectionWaitMsOf(invocation: Invocation, wait: unknown): number {
+  const input = invocation.explicitValueOf('wait');
+  if (typeof wait !== 'number' || input === undefined || parseBoolean(input) !== undefined) return 0;
+  const hasTimeout = invocation.isExplicit('timeout') || invocation.variables.some(({ flag }) => flag === 'timeout');
+  return hasTimeout ? 0 : wait;
+}
+
+/** Whether waiting may help. A rejected certificate and an unknown host also have the exit code of an outage. */
+function isTemporary(error: unknown): boolean {
+  if (!hasCode(error, 'zookeeper-unavailable') || !hasReason(error, 'connection-lost', 'timeout')) return false;
+  const { servers } = (error as ZkdError).details;
+  if (!Array.isArray(servers)) return true;
+  const problems = servers.map(({ problem }: { readonly problem: string }) => problem);
+  return !problems.includes('tls-failed') && problems.some((problem) => TEMPORARY_PROBLEMS.includes(problem));
+}
+
+/** Retries `connect` for `waitMs`, and then rejects with its last error. The first attempt is never shortened. */
+export async function connectWithin<T>(
+  { waitMs, signal, onOutage }: ConnectionWait,
+  connect: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = performance.now() + waitMs;
+  const timeout = new AbortController();
+  const attemptSignal = AbortSignal.any([signal, timeout.signal]);
+  let timer: NodeJS.Timeout | undefined;
+  let lastError: unknown;
+  const isOutage = (error: unknown): boolean => isTemporary(error) && performance.now() < deadline;
+  const recordOutage = (error: unknown, isFirst: boolean): void => {
+    lastError = error;
+    if (!isFirst) return;
+    timer = setTimeout(() => timeout.abort(lastError), Math.max(0, deadline - performance.now()));
+    onOutage(error);
+  };
+  try {
+    return await retryDuringOutage({ signal: attemptSignal, isOutage, onOutage: recordOutage }, () =>
+      connect(attemptSignal),
+    );
+  } finally {
+    clearTimeout(timer);
+  }
+}
