@@ -7,6 +7,7 @@ import { declareSelf } from '../../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { MinimumHold } from '../inspect/contender.js';
 import { describeHolder } from '../inspect/describe-holder.js';
+import { describeParentHolder, includesParentNode } from '../inspect/parent-holder.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { acquire, type AcquiredLock } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
@@ -130,6 +131,7 @@ function createWaitReporter(
   let lastWait: QueueWait | undefined;
   let holderDescription: Promise<string> | undefined;
   let isStopped = false;
+  let hasReportedParent = false;
   let lastStatus: string | undefined;
   const signal = holder.interruption();
   const progressTimer = setInterval(() => {
@@ -144,6 +146,10 @@ function createWaitReporter(
     onWait: (wait: QueueWait): void => {
       const isFirst = lastWait === undefined;
       lastWait = wait;
+      if (canWait && !hasReportedParent && includesParentNode([wait.holder, ...wait.before], holder.env)) {
+        hasReportedParent = true;
+        holder.warn(describeParentHolder(path));
+      }
       if (!isFirst) return;
       holderDescription = describeHolder(session, wait.holder).catch(
         ignoreError('The holder is only described in messages', { fallback: 'another process' }),

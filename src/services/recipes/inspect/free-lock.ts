@@ -6,6 +6,7 @@ import { joinPath, type CheckResult, type Condition, type ZooKeeperSession } fro
 import type { LockState, QueuedNode } from './contender.js';
 import { describeHolder } from './describe-holder.js';
 import { readHolders } from './holders.js';
+import { describeParentHolder, includesParentNode } from './parent-holder.js';
 import { inspectLock, unusedLock } from './inspect.js';
 import { parseContenderName } from './layouts.js';
 import { unlessMissing } from './minimum-hold-node.js';
@@ -14,12 +15,14 @@ import { kazooQueuePath } from './read-snapshot.js';
 /** The condition is polled, because a semaphore has several queues, and a minimum hold ends without an event. */
 export class FreeLockCondition implements Condition<null> {
   readonly #path: string;
+  readonly #env: NodeJS.ProcessEnv;
   /** Whether the path has had a holder, which shows that it is a lock whatever other children it has. */
   #wasHeld = false;
   #holder: QueuedNode | undefined;
 
-  constructor(path: string) {
+  constructor(path: string, env: NodeJS.ProcessEnv) {
     this.#path = path;
+    this.#env = env;
   }
 
   async check(session: ZooKeeperSession): Promise<CheckResult<null>> {
@@ -30,6 +33,8 @@ export class FreeLockCondition implements Condition<null> {
     this.#holder = holders[0];
     if (!this.#holder) return this.#verifyFree(session);
     this.#wasHeld = true;
+    const nodes = holders.map(({ node }) => node);
+    if (includesParentNode(nodes, this.#env)) return { state: describeParentHolder(this.#path) };
     const name = await describeHolder(session, this.#holder.node);
     const others = holders.length > 1 ? ` and ${holders.length - 1} more` : '';
     return { state: `"${this.#path}" is held by ${name}${others}` };
