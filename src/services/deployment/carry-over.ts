@@ -6,6 +6,7 @@ import {
   type ContainerSpec,
   type ContainerSummary,
 } from '../../engine/index.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { copyUser } from './ensemble-access.js';
 import { copyHistory } from './history.js';
@@ -26,16 +27,34 @@ export async function copyNetworksAndFiles(
   await copyDeliveredFiles(context, view.engine, old, next);
 }
 
-/** Returns a warning for each fixed address and anonymous volume that the new container does not get. */
-export function describeLosses(old: ContainerSummary, spec: ContainerSpec): string[] {
-  const addresses = old.networks.flatMap(({ name, fixedAddress }) =>
+/** Returns a warning for each fixed address, which the new container does not get. */
+export function describeLostAddresses(old: ContainerSummary): string[] {
+  return old.networks.flatMap(({ name, fixedAddress }) =>
     fixedAddress === undefined ? [] : [`${old.name} loses its fixed address ${fixedAddress} on network ${name}`],
   );
-  const namedMounts = (spec.mounts ?? []).filter(({ volume, hostPath }) => (volume ?? hostPath) !== undefined);
-  const volumes = Object.entries(old.volumes)
-    .filter(
-      ([target, volume]) => /^[0-9a-f]{64}$/.test(volume) && namedMounts.every((mount) => mount.target !== target),
-    )
-    .map(([target, volume]) => `${old.name} loses its files in ${target}: they stay in the anonymous volume ${volume}`);
-  return [...addresses, ...volumes];
 }
+
+/** An anonymous volume that the new container does not get. */
+export interface LeftVolume {
+  readonly target: string;
+  readonly volume: string;
+}
+
+export function findLeftVolumes(old: ContainerSummary, spec: ContainerSpec): LeftVolume[] {
+  const namedMounts = (spec.mounts ?? []).filter(({ volume, hostPath }) => (volume ?? hostPath) !== undefined);
+  return Object.entries(old.volumes)
+    .map(([target, volume]) => ({ target, volume }))
+    .filter(({ volume }) => /^[0-9a-f]{64}$/.test(volume))
+    .filter(({ target }) => namedMounts.every((mount) => mount.target !== target));
+}
+
+/** Returns one warning for all of these volumes. It is the same for any order, so that `warnOnce` recognizes it. */
+export function describeLeftVolumes(service: string, left: readonly LeftVolume[]): Suggestion {
+  const targets = [...new Set(left.map(({ target }) => target))].sort();
+  const prefixes = left.map(({ volume }) => volume.slice(0, 12)).sort();
+  const flags = targets.flatMap((target) => ['--volume', `${suggestVolumeName(service, target)}:${target}`]);
+  return advice`The new containers of ${service} do not get the files in ${targets.join(', ')}, which stay in anonymous volumes (${prefixes.join(', ')}). To keep such files in later rollouts, pass ${cmd`${flags}`}. A new volume does not have the old files, and all replicas share it`;
+}
+
+const suggestVolumeName = (service: string, target: string): string =>
+  `${service}${target}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[_.-]+/, '');

@@ -10,7 +10,7 @@ import { hasCode, ZkdError } from '../../errors.js';
 import { readLogTail, readMarks, hasAnnouncedRestart } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
-import { describeLosses } from './carry-over.js';
+import { describeLeftVolumes, describeLostAddresses, findLeftVolumes, type LeftVolume } from './carry-over.js';
 import { findBalancerFailure, findEngineFailure, isOutOfOrder, RESTARTED, type Condition } from './condition.js';
 import { planUndrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
@@ -48,6 +48,7 @@ export class Replacements {
   readonly #context: DeploymentContext;
   /** The new containers by id, as they were when they were accepted. */
   readonly #accepted = new Map<string, Pick<ContainerDetails, 'name' | 'restarts'>>();
+  readonly #unreportedVolumes: LeftVolume[] = [];
   #hasReplaced = false;
 
   constructor(service: string, options: ReplaceOptions, context: DeploymentContext) {
@@ -74,7 +75,8 @@ export class Replacements {
     const order = this.#options.order ?? (mustStopFirst ? 'stop-first' : 'start-first');
     if (order === 'start-first' && shared !== undefined && runningNextId === undefined)
       throw sharedResourceError(old, shared);
-    for (const loss of describeLosses(old, spec)) observer.warn(loss);
+    for (const loss of describeLostAddresses(old)) observer.warn(loss);
+    this.#unreportedVolumes.push(...findLeftVolumes(old, spec));
     const reason = exclusive === '' ? '' : `, because it is the only replica that writes to ${exclusive}`;
     return {
       text: order === 'stop-first' ? `replace ${old.name} (stop it first${reason})` : `replace ${old.name}`,
@@ -89,6 +91,12 @@ export class Replacements {
         this.#hasReplaced = true;
       },
     };
+  }
+
+  /** Prints one warning about the anonymous volumes of the replacements that were planned since the last call. */
+  warnAboutLeftVolumes(): void {
+    const left = this.#unreportedVolumes.splice(0);
+    if (left.length > 0) this.#context.observer.warn(describeLeftVolumes(this.#service, left));
   }
 
   /** Plans to wait for a running container that is not in service, and to replace it if it does not get there. */
@@ -123,6 +131,7 @@ export class Replacements {
     this.#context.observer.warn(describeRepair(desired.spec.name, cause));
     const spec = await pinImage(this.#context.engine, desired);
     const replacement = await this.plan(instance.container, { kind: 'failed', cause }, spec);
+    this.warnAboutLeftVolumes();
     await replacement.run();
   }
 

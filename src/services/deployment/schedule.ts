@@ -124,6 +124,7 @@ export async function buildSchedule(
   for (const name of removed.toReversed()) planner.remove(name, revisions.map(nameOf));
 
   const { steps, warnings, replacements } = planner;
+  replacements.warnAboutLeftVolumes();
   const selected = new Set([...revisions.map(nameOf), ...removed]);
   if (undo) {
     const unselected = [...slots.keys()].filter((name) => !selected.has(name));

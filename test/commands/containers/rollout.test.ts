@@ -202,8 +202,12 @@ describe('a new container', () => {
   });
 
   it('does not get an anonymous volume, and the rollout warns about that once', async () => {
-    world.engine.addImage('web:1', { volumes: ['/data'] });
-    await serve();
-    expect((await rollout()).stderr.match(/web-1 loses its files in \/data/g)).toHaveLength(1);
+    world.engine.addImage('web:1', { volumes: ['/data', '/var/log'] });
+    await serve('--replicas', '2');
+    const { volumes = {} } = (await world.engine.findContainer('web-2')) ?? {};
+    const { stderr } = await rollout();
+    expect(stderr.match(/anonymous volume/g)).toHaveLength(1);
+    expect(stderr).toContain('--volume web-data:/data --volume web-var-log:/var/log');
+    expect(stderr).toContain(volumes['/data']?.slice(0, 12));
   });
 });
