@@ -246,9 +246,16 @@ function parseHealthCheck(flags: ContainerFlagValues): HealthCheck | undefined {
   };
 }
 
+/**
+ * Whether a command starts with the shell's `[` or `[[`. In an array, even an invalid one, the first word is followed
+ * by a comma or by the end.
+ */
+const isShellTest = (command: string): boolean =>
+  /^\[\[?\s/.test(command) && !/^\[\s+("(\\.|[^"\\])*"|'[^']*'|[^\s"']*)\s*(,|\]\s*$)/.test(command);
+
 function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['test'] {
   if (command.trim() === '') throw invalidValue('Health check', command, 'a command');
-  if (!command.startsWith('[')) return ['CMD-SHELL', command];
+  if (!command.startsWith('[') || isShellTest(command)) return ['CMD-SHELL', command];
   try {
     const entries: unknown = JSON.parse(command);
     if (Array.isArray(entries) && entries.length > 0 && entries.every((entry) => typeof entry === 'string'))
