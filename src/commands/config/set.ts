@@ -62,6 +62,11 @@ Pass a secret on stdin or with --file, because other users can see the arguments
       if (!isFromStream) {
         const secrets = await findSecrets(session, { root, keys: [key] });
         if (secrets.size > 0) throw exposedSecretError(key, repeatedFlags);
+        const intendedKey = guessIntendedKey(key, argument);
+        if (intendedKey !== undefined)
+          this.output.printWarning(
+            advice`The whole argument is the value of the key "${key}". If you mean the key "${intendedKey}", run: ${cmd`zkd config set ${intendedKey} VALUE ${repeatedFlags}`}`,
+          );
       }
       const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
       const [changed] = result.changed;
@@ -69,6 +74,12 @@ Pass a secret on stdin or with --file, because other users can see the arguments
       return result;
     });
   }
+}
+
+/** Returns `APP/NAME` for the arguments `APP NAME=VALUE`. The padding of a Base64 value is no assignment. */
+function guessIntendedKey(key: string, value: string): string | undefined {
+  const name = /^[\w-]+(?:[./][\w-]+)*(?==[^=])/.exec(value)?.[0];
+  return name === undefined || key.includes('/') ? undefined : `${key}/${name}`;
 }
 
 const LINE_FEED = 0x0a;

@@ -16,6 +16,21 @@ import { CONNECT } from '../../support/worlds/znode-world.js';
 useConfigKeys();
 
 describe('config set', () => {
+  it('stores NAME=VALUE after an application as it is, and suggests the key without showing the value', async () => {
+    const { exitCode, stderr } = await world.run('set', ['blog', 'db.url=hidden']);
+    expect([exitCode, textOf('/config/blog')]).toEqual([0, 'db.url=hidden']);
+    expect(stderr).toContain('zkd config set blog/db.url VALUE');
+    expect(stderr).not.toContain('hidden');
+  });
+
+  it.each([
+    ['blog/options', 'mode=fast'],
+    ['blog', 'http://db/?mode=fast'],
+    ['blog', 'YQ=='],
+  ])('does not suggest another key for %s %s', async (key, value) => {
+    expect(await world.run('set', [key, value])).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
   it('creates and changes a key, and reports which it did', async () => {
     expect(await world.run('set', ['shop/db.user', 'me'])).toMatchObject({
       exitCode: 0,
