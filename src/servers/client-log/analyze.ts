@@ -32,6 +32,8 @@ export interface ClientAnalysis {
   /** The problems of the last ten minutes that had any. Causes come first. */
   readonly problems: readonly ClientProblem[];
   readonly connects: readonly Connect[];
+  /** The entries about a failed authentication after which the client has worked without SASL. */
+  readonly saslFallbacks: ReadonlySet<LogEntry>;
   /** The time of the application's last entry, or NaN. */
   readonly endMs: number;
 }
@@ -82,6 +84,7 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
   return {
     entries,
     connects,
+    saslFallbacks: findSaslFallbacks(incidents, relevant, connectedAt),
     endMs,
     unknownFailure,
     unknownExit: findUnknownExit(
@@ -90,6 +93,18 @@ export function analyzeClientLog(allEntries: readonly LogEntry[]): ClientAnalysi
     ),
     problems: relevant.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_PROBLEMS),
   };
+}
+
+const isAboutJaasSection = ({ row }: Incident | ClientProblem): boolean => row.family === 'jaas-section';
+
+function findSaslFallbacks(
+  incidents: readonly Incident[],
+  problems: readonly ClientProblem[],
+  connectedAt: number,
+): Set<LogEntry> {
+  if (problems.some(isAboutJaasSection)) return new Set();
+  const entries = incidents.filter(isAboutJaasSection).map(({ entry }) => entry);
+  return new Set(entries.filter(({ lineIndex }) => lineIndex < connectedAt));
 }
 
 function findUnknownExit(sinceConnect: readonly LogEntry[], clientEntries: readonly LogEntry[]): string | undefined {
@@ -138,13 +153,13 @@ function toProblem(series: readonly Incident[], connects: readonly Connect[]): C
 
 /** Returns whether another problem explains this one, or makes it irrelevant. */
 function isExplained(problem: ClientProblem, problems: readonly ClientProblem[]): boolean {
-  const { row } = problem;
+  const { row, recovery } = problem;
   const others = problems.filter((other) => other !== problem && !other.isStartupDelay);
   const hasFamily = (families: readonly string[] = []): boolean =>
     others.some((other) => families.includes(other.row.family));
   if (hasFamily(MORE_PRECISE[row.family])) return true;
   // Many applications have a JAAS file for other purposes, so this matters only if the servers need SASL.
-  if (row.family === 'jaas-section') return others.length > 0 && !hasFamily(DENIALS);
+  if (isAboutJaasSection(problem)) return (recovery !== undefined || others.length > 0) && !hasFamily(DENIALS);
   if (row.nature === 'cause' || row.family === 'expired') return false;
   if (row.scope === 'request') return others.some((other) => other.row.nature === 'cause');
   const hasCause = others.some((other) => endsConnection(other.row) && !isOverBefore(other, problem));

@@ -18,6 +18,33 @@ const shiftTimes = (log: string, ms: number): string =>
     new Date(Date.parse(`${time}Z`) + ms).toISOString().slice(0, 19).replace('T', ' '),
   );
 
+describe('"Authentication failed" in the log of a real Flink', () => {
+  const log = readClientSample('healthy.flink');
+
+  it('is harmless if the client then connects without SASL', async () => {
+    const { check, stdout } = await examine(log);
+    expect(check?.status).toBe('pass');
+    expect(check?.message).toContain('without SASL');
+    expect(stdout).not.toContain('password is wrong');
+  });
+
+  it('is reported if no connection follows', async () => {
+    const { check } = await examine(log.slice(0, log.indexOf('Socket connection established')));
+    expect(check?.status).toBe('warn');
+  });
+
+  it('is reported if the log does not show a missing JAAS section', async () => {
+    const { check } = await examine(log.replace(/.*(?:SASL configuration failed|No JAAS).*\n/g, ''));
+    expect(check?.message).toContain('password is wrong');
+  });
+
+  it('is reported if a request is denied later', async () => {
+    const error = 'org.apache.zookeeper.KeeperException$NoAuthException: KeeperErrorCode = NoAuth for /flink';
+    const { check } = await examine(`${log}flink | ${error}\n`);
+    expect(check?.message).toContain('JAAS file has no section');
+  });
+});
+
 describe("a client's log alone", () => {
   it('fails if it ends without a connection, and quotes the deciding line', async () => {
     const { check, ids, exitCode } = await examine(readClientSample('refused', 'java-3.9'));

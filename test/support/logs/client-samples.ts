@@ -1,6 +1,7 @@
 /**
  * Logs that real clients wrote, together with those of their servers. `test/soak/client-log-samples.test.ts` records
  * them with `provoke-clients.sh`, and `test/soak/application-logs.test.ts` records those of Kafka and Solr.
+ * `../fixtures/captured/README.md` describes that of Flink.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,10 +31,13 @@ const OTHER_FAMILIES: Readonly<Record<string, string>> = {
   'unresolved-name java-3.4': 'old-client',
 };
 
-/** A sample is named `FAMILY` or `FAMILY.VARIANT`. The families `healthy` and `fatal` have no known problem. */
+/** These samples have no known problem. The clients without a JAAS section connect anyway. */
+const WITHOUT_PROBLEM = ['healthy', 'fatal', 'jaas-section'];
+
+/** A sample is named `FAMILY` or `FAMILY.VARIANT`. */
 export function expectedFamily(sample: string, client: string): string | undefined {
-  const [family] = sample.split('.');
-  return family === 'healthy' || family === 'fatal' ? undefined : (OTHER_FAMILIES[`${sample} ${client}`] ?? family);
+  const [family = ''] = sample.split('.');
+  return WITHOUT_PROBLEM.includes(family) ? undefined : (OTHER_FAMILIES[`${sample} ${client}`] ?? family);
 }
 
 const FRAME = /^\S+ \|\s+(?:at |\.\.\. |File )/;

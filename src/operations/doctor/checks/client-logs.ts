@@ -10,7 +10,12 @@ import {
 } from '../../../servers/client-log/index.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { findWindowStart, groupMessages, type LogGroup } from '../../../servers/server-log/catalog/index.js';
+import {
+  findWindowStart,
+  groupMessages,
+  type Classification,
+  type LogGroup,
+} from '../../../servers/server-log/catalog/index.js';
 import type { LogEntry } from '../../../servers/server-log/index.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
@@ -23,6 +28,11 @@ const COMPARE_WITH_SERVERS = "Save the servers' logs, and pass them with --log t
 const READ_FATAL_ERROR = 'Read the log around that error, which may have nothing to do with ZooKeeper';
 /** A client that keeps failing logs an attempt at least this often. */
 const MAX_RETRY_PAUSE_MS = 120_000;
+const SASL_FALLBACK: Omit<Classification, 'template'> = {
+  family: 'jaas-section',
+  nature: 'harmless',
+  explanation: 'the JAAS file has no section for ZooKeeper, and the client has connected without SASL',
+};
 
 export function checkClientLogs(saved: SavedLogs, facts: Facts | undefined): Finding | undefined {
   if (saved.clients.length === 0) return undefined;
@@ -37,13 +47,17 @@ function listServerLogs({ servers }: SavedLogs, facts: Facts | undefined): Serve
   return [...servers.filter(({ author }) => author === 'server'), ...(live ?? [])];
 }
 
-function groupClientMessages({ analysis: { entries, problems } }: ClientLog): LogGroup[] {
+function groupClientMessages({ analysis: { entries, problems, saslFallbacks } }: ClientLog): LogGroup[] {
   const windowStart = findWindowStart(entries, entries.at(-1)?.timeMs ?? NaN);
   const recentFrom = Math.min(windowStart, ...problems.map(({ first }) => first.lineIndex));
   const delays = problems.filter(({ isStartupDelay }) => isStartupDelay);
   const isDuringDelay = ({ lineIndex }: LogEntry): boolean => delays.some(({ last }) => lineIndex <= last.lineIndex);
   const hasRecovered = (faults: readonly LogEntry[]): boolean => faults.every(isDuringDelay);
-  return groupMessages(entries, { classify: classifyClientEntry, recentFrom, hasRecovered });
+  const classify = (entry: LogEntry): Classification | undefined => {
+    const known = classifyClientEntry(entry);
+    return known && saslFallbacks.has(entry) ? { ...SASL_FALLBACK, template: known.template } : known;
+  };
+  return groupMessages(entries, { classify, recentFrom, hasRecovered });
 }
 
 function checkClient(client: ClientLog, groups: readonly LogGroup[], servers: readonly ServerLog[]): Finding {
@@ -56,7 +70,7 @@ function checkClient(client: ClientLog, groups: readonly LogGroup[], servers: re
 }
 
 function checkZooKeeperUse(client: ClientLog, groups: readonly LogGroup[], servers: readonly ServerLog[]): Finding {
-  const { problems, connects, unknownFailure } = client.analysis;
+  const { problems, connects, unknownFailure, saslFallbacks } = client.analysis;
   const faults = problems.filter(({ isStartupDelay }) => !isStartupDelay);
   if (faults.length > 0) return evaluateProblems(faults, client, servers);
   const [unexplained] = evaluateGroups(groups.filter(({ nature }) => nature === 'unknown'));
@@ -67,8 +81,9 @@ function checkZooKeeperUse(client: ClientLog, groups: readonly LogGroup[], serve
   if (!connect) return unknownWithoutSession(client);
   const attempts = problems.reduce((sum, { count }) => sum + count, 0);
   const delay = problems[0] ? ` after ${formatCount(attempts, 'failed attempt')} ("${problems[0].quote}")` : '';
+  const method = saslFallbacks.size > 0 ? ' without SASL' : '';
   return pass(
-    `the client connected${formatAt(connect.entry.timeMs, client.utcOffsetMs)}${delay}, and logged no problem with ZooKeeper`,
+    `the client connected${method}${formatAt(connect.entry.timeMs, client.utcOffsetMs)}${delay}, and logged no problem with ZooKeeper`,
   );
 }
 
