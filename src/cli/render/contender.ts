@@ -1,7 +1,10 @@
 /** Draws the queues of locks and elections for people. */
 import {
   contenderName,
+  isLongName,
   REVOKE_REQUEST,
+  shortenName,
+  withJob,
   type Contender,
   type ElectionState,
   type LockState,
@@ -38,7 +41,7 @@ export function renderLock(
 
 export function renderElection({ path, recipe, leader, candidates, warnings }: ElectionState, style: Style): string[] {
   const leaderName = leader && contenderName(leader);
-  const leadership = leaderName === null ? 'has a leader' : `led by ${leaderName}`;
+  const leadership = leaderName === null ? 'has a leader' : `led by ${shortenName(leaderName)}`;
   const state = leader ? style.good(leadership) : style.warning('has no leader');
   const heading = `${style.strong(path)}  ${state} (recipe: ${recipe})`;
   const lines = [
@@ -48,16 +51,18 @@ export function renderElection({ path, recipe, leader, candidates, warnings }: E
   return [heading, ...queueLines(lines, style), ...renderWarnings(warnings, style)];
 }
 
-/** Describes the owner of a contender, followed by the name that the contender has declared: `kafka-1 "broker 3"`. */
+/** Describes the owner of a contender, followed by the name or the job that it has declared: `kafka-1 "broker 3"`. */
 export function describeContender(contender: Contender): string {
   const name = contenderName(contender);
-  return describeNamedOwner(contender.owner, name === null ? [] : [name]);
+  return withJob(describeNamedOwner(contender.owner, name === null ? [] : [name]), contender.owner.declared);
 }
 
 /** Returns the most specific name of a contender, without any notes, for use in a script. */
 export function identifyContender(contender: Contender): string {
   const { pod, container, declared, address } = contender.owner;
-  const ownName = contender.data === REVOKE_REQUEST ? null : contenderName(contender);
+  const name = contenderName(contender);
+  // Scripts rely on getting the owner instead of a long name.
+  const ownName = name === null || name === REVOKE_REQUEST || isLongName(name) ? null : name;
   return ownName ?? pod?.name ?? container?.name ?? declared?.host ?? address ?? contender.session ?? contender.node;
 }
 
@@ -65,7 +70,7 @@ export function identifyContender(contender: Contender): string {
 export function describeNamedOwner(owner: Owner, names: readonly string[]): string {
   const described = describeOwner(owner);
   if (names.length === 0) return described;
-  const quoted = names.slice(0, MAX_NAMES).map((name) => `"${name}"`);
+  const quoted = names.slice(0, MAX_NAMES).map((name) => `"${shortenName(name)}"`);
   const more = names.length > MAX_NAMES ? [`+${names.length - MAX_NAMES}`] : [];
   return [...(described === '-' ? [] : [described]), ...quoted, ...more].join(' ');
 }
@@ -77,7 +82,7 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
 function quotedName(contender: Contender, isFirst: boolean): string {
   const isShown = contender.mode === 'leader' ? !isFirst : (contender.owner.container ?? contender.owner.pod) === null;
   const name = isShown ? contenderName(contender) : null;
-  return name === null ? '' : ` "${name}"`;
+  return name === null ? '' : ` "${shortenName(name)}"`;
 }
 
 function queueLines(lines: readonly Line[], style: Style): string[] {
@@ -95,7 +100,7 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
     const [mark = '', ...otherCells] = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
     const colouredMark = contender.position === 0 ? style.good(mark) : style.faint(mark);
     const details = [contender.session ?? 'no session', describeWait(contender, lines)].filter(Boolean).join(', ');
-    return `  ${colouredMark}  ${otherCells.join('  ')}  ${style.faint(details)}`.trimEnd();
+    return withJob(`  ${colouredMark}  ${otherCells.join('  ')}  ${style.faint(details)}`, contender.owner.declared);
   });
   const omittedCount = lines.length - rows.length;
   return omittedCount > 0 ? [...text, style.faint(`  ... and ${omittedCount} more`)] : text;

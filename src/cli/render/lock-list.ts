@@ -1,5 +1,11 @@
 /** Formats lists of locks, elections and sessions. */
-import type { Contender, ElectionState, LockState } from '../../services/recipes/index.js';
+import {
+  hasUnknownCandidates,
+  hasUnknownWaiters,
+  type Contender,
+  type ElectionState,
+  type LockState,
+} from '../../services/recipes/index.js';
 import type { SessionEntry } from '../../servers/sessions/index.js';
 import type { Style } from '../terminal/style.js';
 import type { Column, ListView } from './list.js';
@@ -25,7 +31,11 @@ export const lockList = (style: Style): ListView<LockState> => ({
       dropOrder: 2,
       cell: ({ holders }) => formatFirst(holders.slice(0, 1), ({ ageMs }) => formatAge(ageMs)),
     },
-    { title: 'WAITING', dropOrder: 4, cell: ({ waiters }) => String(waiters.length) },
+    {
+      title: 'WAITING',
+      dropOrder: 4,
+      cell: (lock) => (hasUnknownWaiters(lock) ? 'unknown' : String(lock.waiters.length)),
+    },
     { title: 'SESSION', wide: true, cell: ({ holders }) => formatFirst(holders, ({ session }) => session ?? 'none') },
     { title: 'CAPACITY', wide: true, cell: ({ capacity }) => (capacity === null ? '-' : String(capacity)) },
     {
@@ -43,7 +53,11 @@ export const electionList = (style: Style): ListView<ElectionState> => ({
     { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
     { title: 'LEADER', cell: ({ leader }) => (leader ? describeContender(leader) : style.warning('nobody')) },
     { title: 'AGE', dropOrder: 2, cell: ({ leader }) => (leader ? formatAge(leader.ageMs) : '-') },
-    { title: 'CANDIDATES', dropOrder: 3, cell: ({ candidates }) => String(candidates.length) },
+    {
+      title: 'CANDIDATES',
+      dropOrder: 3,
+      cell: (election) => (hasUnknownCandidates(election) ? 'unknown' : String(election.candidates.length)),
+    },
     { title: 'SESSION', wide: true, cell: ({ leader }) => leader?.session ?? '-' },
     { title: 'DATA', wide: true, cell: ({ leader }) => leader?.data ?? '-' },
     {

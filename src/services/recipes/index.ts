@@ -4,7 +4,15 @@ export type { Contender, ElectionState, LockState, MinimumHold } from './inspect
 export { createCommandWork } from './hold/command-work.js';
 export { startMinimumHold } from './hold/minimum-hold.js';
 export { keepLock } from './hold/keep-lock.js';
-export { contenderName, REVOKE_REQUEST } from './inspect/contender.js';
+export {
+  contenderName,
+  hasUnknownCandidates,
+  hasUnknownWaiters,
+  isLongName,
+  REVOKE_REQUEST,
+  shortenName,
+  withJob,
+} from './inspect/contender.js';
 export { fencingToken, type RunOutcome } from './hold/run-holding.js';
 
 /** Loads the code that finds and inspects locks and elections. */

@@ -10,7 +10,7 @@ describe('leader ls', () => {
     await enqueue(second, PATH, 'latch-', 'id-2');
     const out = async (...argv: string[]) => withoutAges((await world.run('leader:ls', argv)).stdout);
     expect(await out()).toBe(`PATH           RECIPE            LEADER               AGE  CANDIDATES  NOTE
-/controller    kafka-controller  worker-1 "broker 3"  AGE  0
+/controller    kafka-controller  worker-1 "broker 3"  AGE  unknown
 /leaders/cron  curator-latch     worker-2 "id-2"      AGE  0
 `);
     expect(await out('-o', 'wide')).toContain(`${first.id}  broker 3\n`);

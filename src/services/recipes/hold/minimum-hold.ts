@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../../errors.js';
 import { joinPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { AcquiredLock } from './acquire.js';
-import type { MinimumHold } from '../inspect/contender.js';
+import { describeMinimumHold, type MinimumHold } from '../inspect/contender.js';
 import { heartbeatIntervalMs } from './hold-rules.js';
 import { nodeRemovedError } from './keep-lock.js';
 import { QueueClient } from './queue-client.js';
@@ -75,9 +75,10 @@ async function waitForExpiry(
   }
 }
 
-function stillHeldError(path: string, { node, until, declared }: MinimumHold): ZkdError {
+function stillHeldError(path: string, hold: MinimumHold): ZkdError {
+  const { node, until, declared } = hold;
   const hostNote = declared?.host == null ? '' : `, on ${declared.host}`;
-  return new ZkdError('timeout', `"${path}" is held until ${until} because of --at-least in the last run${hostNote}`, {
+  return new ZkdError('timeout', `"${path}" is held ${describeMinimumHold(hold)}${hostNote}`, {
     details: { reason: 'held', path, holder: node, until },
     suggestions: [cmd`zkd lock inspect ${path}`],
   });

@@ -5,7 +5,7 @@ import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js
 import { unlessAborted } from '../../../runtime/process/interruption.js';
 import { declareSelf } from '../../../servers/sessions/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import type { MinimumHold } from '../inspect/contender.js';
+import { describeMinimumHold, type MinimumHold } from '../inspect/contender.js';
 import { describeHolder } from '../inspect/describe-holder.js';
 import { describeParentHolder, includesParentNode } from '../inspect/parent-holder.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
@@ -48,8 +48,8 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
         ? 'The session expired while waiting: rejoining the queue at the end'
         : `Waiting for ZooKeeper to respond before rejoining the queue: ${messageOf(error)}`,
     );
-  const onWait = ({ until }: MinimumHold): void =>
-    holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
+  const onWait = (hold: MinimumHold): void =>
+    holder.info(`Waiting for "${path}": held ${describeMinimumHold(hold)}`);
   const attempts = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();

@@ -12,7 +12,7 @@ import {
 } from '../../../servers/sessions/index.js';
 import { parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import type { Contender, MinimumHold, QueuedNode } from './contender.js';
+import { describeMinimumHold, type Contender, type MinimumHold, type QueuedNode } from './contender.js';
 import { declarationOf, inspectLock, withOwner } from './inspect.js';
 import { endMinimumHold } from './minimum-hold-node.js';
 
@@ -158,12 +158,8 @@ export async function planBreak(lookup: LookupContext, path: string, force: bool
   };
 }
 
-const stillHeldError = (path: string, { until }: MinimumHold): ZkdError =>
-  new ZkdError(
-    'refused',
-    `"${path}" was not released: it is held until ${until} because of --at-least in the last run`,
-    {
-      details: { flag: '--force', path, until },
-      suggestions: [cmd`zkd lock inspect ${path}`, cmd`zkd lock break ${path} --force`],
-    },
-  );
+const stillHeldError = (path: string, hold: MinimumHold): ZkdError =>
+  new ZkdError('refused', `"${path}" was not released: it is held ${describeMinimumHold(hold)}`, {
+    details: { flag: '--force', path, until: hold.until },
+    suggestions: [cmd`zkd lock inspect ${path}`, cmd`zkd lock break ${path} --force`],
+  });

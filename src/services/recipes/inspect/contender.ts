@@ -1,4 +1,5 @@
 /** The contenders, locks and elections that commands print. */
+import { excerptOf } from '../../../runtime/text/excerpt.js';
 import type { DeclaredOwner, Owner } from '../../../servers/sessions/index.js';
 
 export const RECIPES = [
@@ -64,9 +65,20 @@ export interface Contender extends QueuedNode {
  * the owner's address does not count as a name.
  */
 export function contenderName({ data, owner }: Contender): string | null {
-  const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]{1,60}$/u.test(data);
+  const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]+$/u.test(data);
   return isName && !owner.address?.startsWith(`${data}:`) ? data : null;
 }
+
+const MAX_NAME_LENGTH = 60;
+
+export const isLongName = (name: string): boolean => Array.from(name).length > MAX_NAME_LENGTH;
+
+/** Shortens a contender's name for a report. */
+export const shortenName = (name: string): string => (isLongName(name) ? excerptOf(name, MAX_NAME_LENGTH) : name);
+
+/** Appends the CI job that a zkd process has recorded. Its URL is never shortened, so that it can be opened. */
+export const withJob = (text: string, declared: DeclaredOwner | null): string =>
+  declared?.job ? `${text} (job ${declared.job})` : text;
 
 /**
  * The state of a lock, derived from the children of its path. `Member` is {@link QueuedNode}, or {@link Contender} once
@@ -99,6 +111,10 @@ export interface MinimumHold {
   readonly declared: DeclaredOwner | null;
 }
 
+/** Returns the words that follow "held" in a message about a minimum hold. */
+export const describeMinimumHold = ({ until, declared }: MinimumHold): string =>
+  withJob(`until ${until} because of --at-least in the last run`, declared);
+
 export interface ElectionState<Member extends QueuedNode = Contender> {
   readonly path: string;
   readonly recipe: Recipe;
@@ -109,5 +125,22 @@ export interface ElectionState<Member extends QueuedNode = Contender> {
   readonly candidates: readonly Member[];
   readonly warnings: readonly string[];
 }
+
+/** The standbys of these systems only watch the leader's znode, unless they use a latch, whose znodes are numbered. */
+const SINGLE_ZNODE_RECIPES: readonly Recipe[] = [
+  'kafka-controller',
+  'hdfs-namenode',
+  'yarn-resource-manager',
+  'pulsar',
+];
+
+/** Whether the election may have standbys without a znode. */
+export const hasUnknownCandidates = ({ recipe, leader }: ElectionState): boolean =>
+  SINGLE_ZNODE_RECIPES.includes(recipe) && leader?.sequence === null;
+
+/** Whether the lock may have waiters without a znode. Those of Hive remove their znodes between attempts. */
+export const hasUnknownWaiters = ({ recipe, waiters }: LockState): boolean =>
+  recipe === 'hive-lock' && waiters.length === 0;
+
 /** The data that a client writes to a holder's node to ask for the lock's release, as Curator's `Revoker` does. */
 export const REVOKE_REQUEST = '__REVOKE__';

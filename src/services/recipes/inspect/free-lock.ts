@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { joinPath, type CheckResult, type Condition, type ZooKeeperSession } from '../../../zookeeper/index.js';
-import type { LockState, QueuedNode } from './contender.js';
+import { describeMinimumHold, type LockState, type QueuedNode } from './contender.js';
 import { describeHolder } from './describe-holder.js';
 import { readHolders } from './holders.js';
 import { describeParentHolder, includesParentNode } from './parent-holder.js';
@@ -55,7 +55,7 @@ export class FreeLockCondition implements Condition<null> {
     if (await hasSemaphoreWaiters(session, path)) return handover;
     const { held, minimumHold } = await this.#inspect(session);
     if (minimumHold)
-      return { state: `"${path}" is held until ${minimumHold.until} because of --at-least in the last run` };
+      return { state: `"${path}" is held ${describeMinimumHold(minimumHold)}` };
     if (held) return { state: `"${path}" is held` };
     const after = await readQueueRevisions(session, path);
     return isDeepStrictEqual(before, after) ? { value: null } : handover;

@@ -3,7 +3,13 @@ import { messageOf, ZkdError } from '../../../errors.js';
 import { readDeclaration, type DeclaredOwner, type Owner } from '../../../servers/sessions/index.js';
 import { compareSequence, parentPath, type ZooKeeperSession } from '../../../zookeeper/index.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import type { Contender, ElectionState, LockState, QueuedNode } from './contender.js';
+import {
+  describeMinimumHold,
+  type Contender,
+  type ElectionState,
+  type LockState,
+  type QueuedNode,
+} from './contender.js';
 import { looksLikeLeader, readLeader, type KnownLeader } from './known-systems.js';
 import { parseContenderName } from './layouts.js';
 import { MINIMUM_HOLD_NODE, readMinimumHold } from './minimum-hold-node.js';
@@ -71,7 +77,7 @@ function findMinimumHold({ children, nowMs }: Snapshot): Pick<LockState, 'warnin
   try {
     const minimumHold = readMinimumHold(node.path, { data: node.data, stat: node.stat });
     if (!minimumHold || Date.parse(minimumHold.until) <= nowMs) return undefined;
-    return { minimumHold, warnings: [`Held until ${minimumHold.until} because of --at-least in the last run`] };
+    return { minimumHold, warnings: [`Held ${describeMinimumHold(minimumHold)}`] };
   } catch (error) {
     // A newer version of zkd wrote the node.
     return { warnings: [messageOf(error)] };

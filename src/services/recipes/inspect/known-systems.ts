@@ -94,7 +94,7 @@ const HADOOP_ELECTOR_LAYOUT = { name: 'ActiveStandbyElectorLock', siblings: [] }
 
 const KNOWN_SYSTEMS: readonly KnownSystem[] = [
   ...APPLICATIONS.flatMap(({ elections }): readonly KnownSystem[] => elections),
-  { recipe: 'pulsar', path: /\/loadbalance\/leader$/, read: jsonFieldReader('serviceUrl', 'brokerId') },
+  { recipe: 'pulsar', path: /\/loadbalance\/(?:extension\/)?leader$/, read: jsonFieldReader('serviceUrl', 'brokerId') },
   {
     recipe: 'patroni',
     path: /\/service\/[^/]+\/leader$/,

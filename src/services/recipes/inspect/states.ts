@@ -250,7 +250,8 @@ export function pathWarnings(chosen: FamilyQueue, queues: readonly FamilyQueue[]
         `The path also has contenders of another recipe (${queue.length} of ${recipe}): they and the contenders of ${chosen.recipe} ignore each other`,
     );
   const warnings = [...chosen.warnings, ...otherRecipeWarnings];
-  if (others.length > 0) {
+  // Hive nests the locks of tables and partitions in that of their database.
+  if (others.length > 0 && chosen.family !== 'hive-lock') {
     const names = others.slice(0, 3).map((name) => `"${name}"`);
     if (others.length > 3) names.push('...');
     warnings.push(`The path also has znodes that are not contenders: ${names.join(', ')}`);

@@ -1,5 +1,6 @@
 /** The view of locks and elections: their holders, their queues, and the wait graph. */
 import type { Contender, ElectionState, LockState } from '../../../services/recipes/index.js';
+import { hasUnknownCandidates, hasUnknownWaiters, shortenName } from '../../../services/recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/owner.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
@@ -28,7 +29,7 @@ function Queue({ contenders, holds = false }: { readonly contenders: readonly Co
           <p>
             {!holds && <span class="faint">{index + 1}. </span>}
             <OwnerLink owner={owner} />
-            {!owner.declared && data && ` “${data.slice(0, 40)}”`}{' '}
+            {!owner.declared && data && ` “${shortenName(data)}”`}{' '}
             {(mode === 'read' || mode === 'write') && <Badge>{mode}</Badge>}
           </p>
           <small>
@@ -36,6 +37,7 @@ function Queue({ contenders, holds = false }: { readonly contenders: readonly Co
             <a href={linkTo('znodes', { path: node })} title="Show its znode">
               {formatDurationMs(ageMs)}
             </a>
+            {owner.declared?.job && ` · job ${owner.declared.job}`}
           </small>
         </div>
       ))}
@@ -72,10 +74,13 @@ const holdersColumn = <Row,>(holdersOf: (row: Row) => readonly Contender[]): Col
 });
 
 /** Returns a column that sorts by the length of a queue. */
-const queueColumn = <Row,>(queueOf: (row: Row) => readonly Contender[]): Column<Row> => ({
+const queueColumn = <Row,>(
+  queueOf: (row: Row) => readonly Contender[],
+  isUnknown: (row: Row) => boolean,
+): Column<Row> => ({
   value: (row) => describeContenders(queueOf(row)),
   sortBy: (row) => queueOf(row).length,
-  render: (row) => <Queue contenders={queueOf(row)} />,
+  render: (row) => (isUnknown(row) ? <span class="faint">unknown</span> : <Queue contenders={queueOf(row)} />),
 });
 
 const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (
@@ -86,7 +91,7 @@ const LockTable = ({ locks }: { readonly locks: readonly LockState[] }) => (
     columns={{
       Lock: PATH_COLUMN,
       'Held by': holdersColumn(({ holders }) => holders),
-      Waiting: queueColumn(({ waiters }) => waiters),
+      Waiting: queueColumn(({ waiters }) => waiters, hasUnknownWaiters),
     }}
   />
 );
@@ -101,7 +106,7 @@ const ElectionTable = ({ elections }: { readonly elections: readonly ElectionSta
     columns={{
       Election: PATH_COLUMN,
       'Led by': holdersColumn(({ leader }) => (leader ? [leader] : [])),
-      Candidates: queueColumn(({ candidates }) => candidates),
+      Candidates: queueColumn(({ candidates }) => candidates, hasUnknownCandidates),
     }}
   />
 );

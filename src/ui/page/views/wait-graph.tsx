@@ -3,7 +3,7 @@
  * margin leads from a holder that is waiting itself to the holder that it waits for. Deadlocks come first.
  */
 import type { Contender, LockState } from '../../../services/recipes/index.js';
-import { contenderName } from '../../../services/recipes/inspect/contender.js';
+import { contenderName, shortenName } from '../../../services/recipes/inspect/contender.js';
 import { describeOwner } from '../../../cli/render/owner.js';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import type { DataOf } from '../../protocol.js';
@@ -21,7 +21,9 @@ const LIST_FORMAT = new Intl.ListFormat('en');
 /** Returns the name that a contender gives itself, or else that of its container or process. */
 function nameOf(contender: Contender): string {
   const { owner } = contender;
-  return escapeLine(contenderName(contender) ?? owner.container?.name ?? describeOwner({ ...owner, cause: null }));
+  const name = contenderName(contender);
+  if (name !== null) return escapeLine(shortenName(name));
+  return escapeLine(owner.container?.name ?? describeOwner({ ...owner, cause: null }));
 }
 
 export function DeadlockAlerts({ locks, deadlocks }: Locks) {
