@@ -1,8 +1,8 @@
 /** Creates, updates and removes an agent's records in ZooKeeper, so that they match the desired ones. */
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import type { NodeData, ZooKeeperSession } from '../../../zookeeper/index.js';
-import { instanceOf, readRegistry, type Instance } from '../records/read-registry.js';
-import { formatRecord, unknownFields, type ZkdRecord } from '../records/records.js';
+import { readRegistry, type Instance } from '../records/read-registry.js';
+import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import type { DesiredRecord } from '../records/desired-records.js';
 import { dryRunWriter, pathTakenError, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
@@ -169,8 +169,8 @@ export class RecordReconciler {
    * Takes over a record of the same container, or one written by an agent of this engine. A node that belongs to
    * another session is recreated, because it would disappear when that session ends.
    */
-  async #takeOver(containerId: string, path: string, record: ZkdRecord, before: Instance): Promise<void> {
-    const found = before.record;
+  async #takeOver(containerId: string, path: string, record: ZkdRecord, before: NodeData): Promise<void> {
+    const found = parseRecord(path, before.data);
     if (found.newer) throw found.newer;
     if (found.format === 'unknown') throw notARecordError(path);
     const isFromLocalAgent = found.isAgentManaged && found.engineId === this.#options.engineId;
@@ -195,9 +195,8 @@ export class RecordReconciler {
     this.#remember(containerId, path, next, isSame ? 'registered' : 'changed');
   }
 
-  async #read(path: string): Promise<Instance | undefined> {
-    const node = await this.#session.get(path).catch(ignoreMissingRecord);
-    return node && instanceOf(path, node);
+  #read(path: string): Promise<NodeData | undefined> {
+    return this.#session.get(path).catch(ignoreMissingRecord);
   }
 
   #hasExpectedOwner({ stat }: NodeData): boolean {
