@@ -241,5 +241,5 @@ export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 /** Returns whether a zxid belongs to a transaction. The first zxid of an epoch, with the counter 0, does not. */
 export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
-/** Formats a zxid or session id as `0x` followed by lower-case hex digits. */
-export const formatHex = (value: bigint): string => `0x${value.toString(16)}`;
+/** Formats a zxid or session id as `0x` followed by lower-case hex digits, without a sign. */
+export const formatHex = (value: bigint): string => `0x${BigInt.asUintN(64, value).toString(16)}`;

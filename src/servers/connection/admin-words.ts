@@ -19,7 +19,7 @@ function parse(text: string): Fields {
   return fields;
 }
 
-const toSessionId = (decimal: unknown): string => formatHex(BigInt.asUintN(64, BigInt(String(decimal))));
+const toSessionId = (decimal: unknown): string => formatHex(BigInt(String(decimal)));
 const entriesOf = (value: unknown): [string, unknown][] => Object.entries(value ?? {});
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
 const toCamelCase = (key: string): string => key.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());

@@ -143,7 +143,7 @@ function readNode(record: PacketReader): NodeRecord {
   const nextSequence = record.int();
   // Skip the version of the ACL.
   record.int();
-  const owner = BigInt.asUintN(64, record.long());
+  const owner = record.sessionId();
   const pzxid = record.long();
   return { data, aclId, owner, nextSequence, version, createdMs, modifiedMs, zxid: mzxid > pzxid ? mzxid : pzxid };
 }

@@ -194,7 +194,7 @@ export class LogReader {
 
   #parse(content: Buffer, end: number): Transaction {
     const body = new PacketReader(content);
-    const session = BigInt.asUintN(64, body.long());
+    const session = body.sessionId();
     body.int();
     this.#largestBytes = Math.max(this.#largestBytes, body.length);
     this.#hasBareClose ||= isBareClose(content);
@@ -311,7 +311,7 @@ export function formatRecord(transaction: Buffer): Buffer {
 /** Returns a log with these transactions, without preallocated zeros. */
 export function formatLog(transactions: readonly NewTransaction[]): Buffer {
   const records = transactions.map(({ session, zxid, timeMs, type, writeBody }) => {
-    const writer = new PacketWriter().long(BigInt.asIntN(64, session)).int(0).long(zxid).long(BigInt(timeMs)).int(type);
+    const writer = new PacketWriter().sessionId(session).int(0).long(zxid).long(BigInt(timeMs)).int(type);
     writeBody?.(writer);
     return formatRecord(writer.packet().subarray(4));
   });

@@ -31,6 +31,11 @@ export class PacketWriter {
     return this;
   }
 
+  /** Writes an unsigned session id. */
+  sessionId(value: bigint): this {
+    return this.long(BigInt.asIntN(64, value));
+  }
+
   bool(value: boolean): this {
     this.#reserve(1);
     this.#end = this.#bytes.writeUInt8(value ? 1 : 0, this.#end);
@@ -82,7 +87,8 @@ export function connectPacket(
   { id, password }: SessionKey = NO_SESSION,
   mayBeReadOnly = false,
 ): Buffer {
-  return new PacketWriter().int(0).long(lastZxid).int(timeoutMs).long(id).buffer(password).bool(mayBeReadOnly).packet();
+  const writer = new PacketWriter().int(0).long(lastZxid).int(timeoutMs);
+  return writer.sessionId(id).buffer(password).bool(mayBeReadOnly).packet();
 }
 
 /** The server's reply to a `ConnectRequest`. */
@@ -96,7 +102,7 @@ export function readConnectResponse(packet: Buffer): ConnectResponse {
   const reader = new PacketReader(packet);
   reader.int();
   const timeoutMs = reader.int();
-  const id = reader.long();
+  const id = reader.sessionId();
   const password = Buffer.from(reader.buffer());
   return { timeoutMs, id, password, isReadOnly: !reader.isAtEnd && reader.bool() };
 }

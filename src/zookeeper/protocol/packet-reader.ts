@@ -42,6 +42,12 @@ export class PacketReader {
     return this.#view.getBigInt64(this.#offset - 8);
   }
 
+  /** Reads a session id. Its first byte is the id of a server, up to 255, so zkd always treats it as unsigned. */
+  sessionId(): bigint {
+    this.#offset += 8;
+    return this.#view.getBigUint64(this.#offset - 8);
+  }
+
   /** Reads a long into a number, which is exact up to 2^53. */
   number(): number {
     this.#offset += 8;
@@ -149,8 +155,8 @@ export class PacketReader {
     const version = this.int();
     const cversion = this.int();
     const aversion = this.int();
-    const owner = this.long();
-    const ephemeralOwner = owner === 0n ? '0' : BigInt.asUintN(64, owner).toString(16);
+    const owner = this.sessionId();
+    const ephemeralOwner = owner === 0n ? '0' : owner.toString(16);
     const dataLength = this.int();
     const numChildren = this.int();
     const pzxid = this.long();

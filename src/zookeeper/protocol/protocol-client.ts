@@ -93,7 +93,7 @@ export class ProtocolClient implements Client {
   get resumeToken(): ResumeToken {
     const { grant, address } = this.#connection;
     return {
-      id: BigInt.asUintN(64, grant.id).toString(16),
+      id: grant.id.toString(16),
       password: grant.password,
       server: `${address.host}:${address.port}`,
       zxid: this.#zxid,

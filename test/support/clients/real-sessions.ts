@@ -1,5 +1,5 @@
 /** Runs the contract tests for sessions against real ZooKeeper servers. */
-import { afterAll, beforeAll, describe } from 'vitest';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSessionWith } from '../../../src/zookeeper/session/connect.js';
 import {
@@ -13,7 +13,8 @@ import {
 import { npmClient } from '../../../src/zookeeper/npm-client/index.js';
 import { describeSession } from '../contracts/session-contract.js';
 import { imageOf } from '../images.js';
-import { up, useEnsembles, WITHOUT_SYNC } from '../scenario.js';
+import { up, useEnsembles, WITHOUT_SYNC, type Ensembles } from '../scenario.js';
+import { runPlainServers } from '../scenarios/plain-servers.js';
 import { openServerProxy, type ServerProxy } from '../../integration/zookeeper/proxy.js';
 
 interface Client {
@@ -38,28 +39,41 @@ export interface RealSessions {
   /** The release of ZooKeeper. */
   readonly release: '3.8' | '3.9';
   readonly size: 1 | 3;
+  /** The id of a single server of release 3.9, which is then started without zkd. */
+  readonly myId?: number;
   readonly clients: readonly (keyof typeof CLIENTS)[];
 }
 
+async function startEnsemble(ensembles: Ensembles, release: RealSessions['release'], size: number): Promise<string> {
+  const settings = [...WITHOUT_SYNC, '--heap', '64m', '--tick-time', '500ms', '--set', 'extendedTypesEnabled=true'];
+  const members = ['--size', String(size), '--image', imageOf(release), '--client-port', 'auto'];
+  const { cluster } = await up(ensembles.name(), ...members, ...settings);
+  return cluster.connect;
+}
+
+async function startServer(ensembles: Ensembles, myId: number): Promise<string> {
+  const variables = [
+    `ZOO_MY_ID=${myId}`,
+    `ZOO_SERVERS=server.${myId}=localhost:2888:3888;2181`,
+    'ZOO_STANDALONE_ENABLED=false',
+    'ZOO_TICK_TIME=500',
+    'ZOO_CFG_EXTRA=forceSync=no extendedTypesEnabled=true',
+  ];
+  const server = await runPlainServers(ensembles, 1, ...variables.map((variable) => `--env=${variable}`));
+  const session = await server.open();
+  expect(BigInt(session.id) >> 56n).toBe(BigInt(myId));
+  return server.connect;
+}
+
 /** Runs the session contract for these clients against a dedicated ensemble. */
-export function describeRealSessions({ release, size, clients }: RealSessions): void {
+export function describeRealSessions({ release, size, myId, clients }: RealSessions): void {
   describe(`${size} of ZooKeeper ${release}`, () => {
     const ensembles = useEnsembles();
     let servers: readonly ServerAddress[];
     beforeAll(async () => {
-      const settings = [
-        ...WITHOUT_SYNC,
-        '--heap',
-        '64m',
-        '--tick-time',
-        '500ms',
-        '--set',
-        'extendedTypesEnabled=true',
-        '--client-port',
-        'auto',
-      ];
-      const { cluster } = await up(ensembles.name(), '--size', String(size), '--image', imageOf(release), ...settings);
-      servers = parseConnectString(cluster.connect).servers;
+      const connect =
+        myId === undefined ? await startEnsemble(ensembles, release, size) : await startServer(ensembles, myId);
+      servers = parseConnectString(connect).servers;
     });
     afterAll(() => ensembles.removeAll());
 

@@ -8,8 +8,5 @@ import { formatHex } from '../../../zookeeper/index.js';
 export function sessionIdCandidates(input: string): string[] {
   const hex = /^(?:0x)?0*([0-9a-f]{1,16})$/i.exec(input)?.[1];
   const isDecimal = /^-?\d{1,20}$/.test(input) && BigInt(input) < 2n ** 64n && BigInt(input) >= -(2n ** 63n);
-  return [
-    ...(hex ? [`0x${hex.toLowerCase()}`] : []),
-    ...(isDecimal ? [formatHex(BigInt.asUintN(64, BigInt(input)))] : []),
-  ];
+  return [...(hex ? [`0x${hex.toLowerCase()}`] : []), ...(isDecimal ? [formatHex(BigInt(input))] : [])];
 }

@@ -35,7 +35,7 @@ export class FileCheck implements CopyInspector {
    */
   constructor(session: bigint | undefined, { readsAllChanges }: { readonly readsAllChanges: boolean }) {
     this.#readsAllChanges = readsAllChanges;
-    this.#session = session && BigInt.asUintN(64, session);
+    this.#session = session;
   }
 
   get oldestCreations(): string[] {

@@ -30,5 +30,5 @@ export async function sendTestWrite(address: Address, options: WriteOptions): Pr
   if (status.mode === null) throw new ZkdError('zookeeper-unavailable', 'It is not part of a quorum');
   const { session } = await probe.roundTrip(address, { timeoutMs, signal });
   if (!session) throw new ZkdError('zookeeper-unavailable', 'It did not get a test write committed');
-  return { status, session: session.id, memberId: Number(BigInt.asUintN(64, session.id) >> 56n) };
+  return { status, session: session.id, memberId: Number(session.id >> 56n) };
 }

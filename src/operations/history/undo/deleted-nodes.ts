@@ -32,13 +32,16 @@ export const TRACKING_RULES: SortRules<TrackedNode> = {
     writer.bool(deleted !== undefined);
     if (deleted) writer.long(deleted.zxid).long(BigInt(deleted.timeMs));
     writer.int(recreations.length);
-    for (const { session, data } of recreations) writer.long(session).buffer(data);
+    for (const { session, data } of recreations) writer.sessionId(session).buffer(data);
     writer.int(maxCounterOf(node));
   },
   read(reader) {
     const change = REPLAY_RULES.read(reader);
     const deleted = reader.bool() ? { zxid: reader.long(), timeMs: reader.number() } : undefined;
-    const recreations = Array.from({ length: reader.int() }, () => ({ session: reader.long(), data: reader.buffer() }));
+    const recreations = Array.from({ length: reader.int() }, () => ({
+      session: reader.sessionId(),
+      data: reader.buffer(),
+    }));
     return { path: change.path, change, deleted, recreations, maxCounter: reader.int() };
   },
   combine(earlier, later) {
