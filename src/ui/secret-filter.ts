@@ -22,6 +22,7 @@ type HarmlessMember =
   | 'connectedAt'
   | 'state'
   | 'isReadOnly'
+  | 'isKeeper'
   | 'chroot'
   | 'hasCredentials'
   | 'isSuperUser'

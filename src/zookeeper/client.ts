@@ -124,6 +124,8 @@ export interface Client {
   readonly requestedAt: Timestamp;
   /** Whether the server allows only reads, because it has no quorum. */
   readonly isReadOnly: boolean;
+  /** Whether the handshake has shown that the server is ClickHouse Keeper. */
+  readonly isKeeper: boolean;
   readonly requests: ClientRequests;
   /** Runs a function as soon as requests may be sent and sockets opened. Functions run in the order of the calls. */
   defer(task: () => void): void;

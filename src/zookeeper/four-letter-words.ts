@@ -212,9 +212,9 @@ export interface ServerConfiguration extends ServerTicks {
   readonly folderSizes?: { readonly snapshots: number; readonly logs: number };
 }
 
-/** Parses the response to `conf`. A standalone server lists no servers. */
+/** Parses the response to `conf`. Neither a standalone server nor ClickHouse Keeper lists any servers. */
 export function parseServerConfiguration(text: string): ServerConfiguration {
-  const serverId = /^serverId=(\d+)/m.exec(text)?.[1];
+  const serverId = /^(?:serverId|server_id)=(\d+)/m.exec(text)?.[1];
   const servers = parseServerList(text);
   const tick = /^tickTime=(\d+)/m.exec(text)?.[1];
   const snapshots = /^dataDirSize=(\d+)/m.exec(text)?.[1];

@@ -22,7 +22,8 @@ export {
 export { countToleratedFailures, findIndispensable, isQuorum, quorumOf, type Membership } from './quorum.js';
 import { withDebugLog } from '../runtime/debug.js';
 import { formatServer } from './connect-string.js';
-import { sendFourLetterWord, type Address, type FourLetterProbe } from './four-letter-words.js';
+import type { Address, FourLetterProbe } from './four-letter-words.js';
+import { queryWord } from './unanswered-words.js';
 import type { OpenSession } from './port.js';
 import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 
@@ -39,7 +40,7 @@ export {
   type DataSize,
 } from './job-cost.js';
 export { measureInterval, Metrics, type MetricsInterval } from './metrics.js';
-export { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from './whitelist.js';
+export { adviseWhitelist, extendWhitelist, KEEPER_WHITELIST_KEY, WHITELIST_KEY } from './whitelist.js';
 export {
   findWalkObserver,
   observeWalks,
@@ -82,7 +83,6 @@ export {
   hasExhaustedCounter,
   isExhaustedSequence,
   LAST_SEQUENCE,
-  nextSequenceOf,
   SEQUENCE_NUMBER,
 } from './sequence-numbers.js';
 export {
@@ -92,7 +92,9 @@ export {
   type ClientConnection,
   type SessionDump,
 } from './session-reports.js';
-export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
+export { checkPath, joinPath, KEEPER_ROOT, nodeName, parentPath } from './paths.js';
+export { readNextSequence } from './next-sequence.js';
+export { isRejectedByKeeper } from './unanswered-words.js';
 
 export type { RoundTrip, RoundTripOptions };
 
@@ -102,7 +104,7 @@ export interface ServerProbe extends FourLetterProbe {
 }
 
 const sendLoggedWord: FourLetterProbe = (address, word, options) =>
-  withDebugLog('zookeeper', `${word} ${formatServer(address)}`, sendFourLetterWord(address, word, options));
+  withDebugLog('zookeeper', `${word} ${formatServer(address)}`, queryWord(address, word, options));
 
 async function runLoggedRoundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
   const { roundTrip } = await import('./round-trip.js');

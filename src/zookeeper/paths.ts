@@ -1,6 +1,9 @@
 /** Validates paths of znodes as ZooKeeper does (`PathUtils.validatePath` of 3.5-3.9), and splits them. Pure. */
 import { ZkdError } from '../errors.js';
 
+/** The tree in which ClickHouse Keeper keeps its own data. On ZooKeeper, it is an ordinary path. */
+export const KEEPER_ROOT = '/keeper';
+
 /**
  * The characters that the server rejects in a name: control characters, surrogates, and the Unicode blocks Private Use
  * and Specials. A NUL would silently truncate the path.

@@ -136,6 +136,8 @@ export interface ZooKeeperSession {
   readonly state: SessionState;
   /** Whether the server has no quorum, so that data may be stale and writes are impossible. */
   readonly isReadOnly: boolean;
+  /** Whether the server is ClickHouse Keeper, which reserves `/keeper`, and counts a parent's changes differently. */
+  readonly isKeeper: boolean;
   /** The prefix of all paths; null if the session sees the whole tree. */
   readonly chroot: string | null;
   /** Whether the session has an identity that the ACL scheme `auth` can refer to. */

@@ -21,7 +21,7 @@ import { isTunnelFailure, openSocket, setupMsOf, type ServerSocket } from './ser
 import { ignoreError } from '../runtime/ignore-error.js';
 
 export type RoundTrip =
-  /** A success. `session` is closed by now. `zxids` are from the first and last reply, if the writes were accepted. */
+  /** A success. `session` is closed by now. `zxids` are from the first and last reply, if all requests succeeded. */
   | {
       readonly outcome: 'done';
       readonly session: SessionKey;
@@ -43,6 +43,7 @@ export interface RoundTripOptions {
   /**
    * The closed session of an earlier round trip. If set, the round trip only tries to resume that session. This writes
    * nothing, but still tests the leader: a follower has to contact it before replying that the session has ended.
+   * ClickHouse Keeper grants a new session instead, which needs its leader too.
    */
   readonly after?: SessionKey;
   /** How many empty transactions are sent; one by default. */
@@ -56,6 +57,8 @@ export interface RoundTripOptions {
 const SESSION_TIMEOUT_MS = 10_000;
 /** The error code of a server that requires authentication. It then ends the session that it has granted. */
 const NOT_AUTHENTICATED = -124;
+/** The codes of a transaction that has passed the quorum: success, and no permission to read the root. */
+const COMMITTED_CODES: readonly number[] = [0, -102];
 const WRITE_XID = 1;
 const CLOSE_XID = 2;
 /**
@@ -91,6 +94,8 @@ class RoundTripConnection {
   #grantedAt = 0;
   #unsentWrites: number;
   #pendingReplies: number;
+  /** The result once the last write is acknowledged. ClickHouse Keeper does not reply to the end of the session. */
+  #acknowledged: RoundTrip | undefined;
   #success: RoundTrip | undefined;
   #cancelTimeout = (): void => undefined;
 
@@ -108,14 +113,14 @@ class RoundTripConnection {
     );
     this.#restartTimeout(options.timeoutMs + setupMsOf(address));
     this.socket.on('error', ignoreError('The round trip reports that the connection was closed'));
-    this.socket.on('close', () => this.#end({ outcome: 'closed' }));
+    this.socket.on('close', () => this.#end(this.#acknowledged ?? { outcome: 'closed' }));
   }
 
   #receiveChunk(chunk: Buffer): void {
     try {
       for (const packet of this.#splitter.split(chunk)) this.#receivePacket(packet);
     } catch (error) {
-      // A RangeError means that the server does not speak the protocol.
+      // A RangeError means that the server does not speak the protocol, or has rejected the handshake.
       if (!(error instanceof RangeError)) throw error;
       this.#end({ outcome: 'closed' });
     }
@@ -124,9 +129,15 @@ class RoundTripConnection {
   #receivePacket(packet: Buffer): void {
     if (this.#success) return;
     const { after } = this.#options;
-    if (after) this.#succeed({ outcome: 'done', session: after });
+    if (after) this.#receiveResumption(packet, after);
     else if (this.#session) this.#receiveReply(packet, this.#session);
     else this.#receiveSession(packet);
+  }
+
+  #receiveResumption(packet: Buffer, session: SessionKey): void {
+    const isGranted = readConnectResponse(packet).timeoutMs > 0;
+    if (isGranted) this.socket.write(closePacket(CLOSE_XID));
+    this.#succeed({ outcome: 'done', session });
   }
 
   #receiveSession(packet: Buffer): void {
@@ -148,6 +159,8 @@ class RoundTripConnection {
     if (code === 0) this.#firstZxid ??= zxid;
     this.#writeMs ??= performance.now() - this.#grantedAt;
     this.#pendingReplies -= 1;
+    if (this.#pendingReplies === 0 && COMMITTED_CODES.includes(code))
+      this.#acknowledged = { outcome: 'done', session, writeMs: this.#writeMs };
     this.#sendNext();
   }
 
@@ -174,10 +187,10 @@ class RoundTripConnection {
     this.#cancelTimeout = setLoopAwareTimeout(timeoutMs, () => this.#end({ outcome: 'silent' }));
   }
 
-  /** Ends the round trip. `failure` is its result unless it has already succeeded. */
-  #end(failure: RoundTrip): void {
+  /** Ends the round trip. `fallback` is its result unless it has already succeeded. */
+  #end(fallback: RoundTrip): void {
     this.#cancelTimeout();
     this.socket.destroy();
-    this.#onEnd(this.#success ?? failure);
+    this.#onEnd(this.#success ?? fallback);
   }
 }

@@ -23,6 +23,8 @@ export interface ListedServer {
 export type ServerList = ReadonlyMap<number, ListedServer>;
 
 const PEER_ADDRESS = /^(?:\[([^\]]+)\]|([^:]+)):(\d+):(\d+)/;
+/** ClickHouse Keeper writes `host:port;role;priority`, and calls an observer a learner. */
+const KEEPER_LINE = /^\[?(.+?)\]?:\d+;(participant|learner)\b/;
 const CLIENT_ADDRESS = /^(?:\[?(.+?)\]?:)?(\d+)$/;
 
 /** Returns whether a host stands for all addresses, as it may in a server's own line. */
@@ -35,11 +37,12 @@ export function parseServerLine(line: string): ListedServer {
   const [peerPart = '', clientPart = ''] = line.split(';');
   const [, ipv6Host, otherHost, quorumPort, electionPort] = PEER_ADDRESS.exec(peerPart) ?? [];
   const [, clientHost, clientPort] = CLIENT_ADDRESS.exec(clientPart) ?? [];
+  const [, keeperHost, keeperRole] = KEEPER_LINE.exec(line) ?? [];
   return {
-    host: ipv6Host ?? otherHost,
+    host: keeperHost ?? ipv6Host ?? otherHost,
     quorumPort: toPort(quorumPort),
     electionPort: toPort(electionPort),
-    role: /(^|:)observer$/.test(peerPart) ? 'observer' : 'participant',
+    role: /(^|:)observer$/.test(peerPart) || keeperRole === 'learner' ? 'observer' : 'participant',
     clientHost,
     clientPort: toPort(clientPort),
     peerPart,

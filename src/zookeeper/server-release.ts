@@ -3,7 +3,7 @@
  * ends the session. So the client queries the server's version before it first sends a request that is newer than
  * ZooKeeper 3.4.
  */
-import { sendFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
+import { sendFourLetterWord, parseServerStatus } from './four-letter-words.js';
 import type { TlsOptions } from './port.js';
 import type { SocketAddress } from './server-socket.js';
 import { ignoreError } from '../runtime/ignore-error.js';
@@ -12,19 +12,21 @@ import { ignoreError } from '../runtime/ignore-error.js';
 const INTRODUCED_IN_MINOR = {
   createWithStat: 5,
   createContainer: 5,
+  createTtl: 5,
   readGroup: 6,
   watchTree: 6,
   countBelow: 6,
   whoAmI: 7,
 } as const;
-/** Keeper is treated as 3.4, because its support for newer requests depends on its version and settings. */
-const KEEPER_MINOR = 4;
 const VERSION_QUERY_TIMEOUT_MS = 1000;
 
 export type NewerRequest = keyof typeof INTRODUCED_IN_MINOR;
 
 /** Resolves with whether the server supports a request, or undefined if its version is unknown. Never rejects. */
 export type SupportCheck = (request: NewerRequest) => Promise<boolean | undefined>;
+
+/** Keeper is treated as 3.4, because its support for newer requests depends on its version and settings. */
+export const KEEPER_SUPPORT: SupportCheck = async () => false;
 
 /** Creates a check that queries the server's version at its first call, and caches the result. */
 export function createSupportCheck(
@@ -45,7 +47,6 @@ export function createSupportCheck(
 }
 
 function parseMinorVersion(response: string): number | undefined {
-  if (KEEPER_VERSION.test(response)) return KEEPER_MINOR;
   const [major = 0, minor] = parseServerStatus(response).version?.split('.').map(Number) ?? [];
   return major > 3 ? Infinity : minor;
 }

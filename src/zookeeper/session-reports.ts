@@ -26,6 +26,8 @@ export interface ClientConnection {
  * Matches a line of `cons`. Java may print a host name before the address. Keeper omits the `[1]` after the address.
  */
 const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
+/** The id that Keeper lists for a connection without a session: -1. */
+const KEEPER_NO_SESSION = '0xffffffffffffffff';
 
 /** Parses the response to `cons`. Omits connections without a session, such as the one that sent `cons` itself. */
 export function parseConnections(text: string): ClientConnection[] {
@@ -35,7 +37,7 @@ export function parseConnections(text: string): ClientConnection[] {
       list.split(',').map((field) => [field.split('=', 1)[0], field.slice(field.indexOf('=') + 1)] as const),
     );
     const session = parseSessionId(fields.get('sid') ?? '');
-    if (address === '' || session === undefined) return [];
+    if (address === '' || session === undefined || session === KEEPER_NO_SESSION) return [];
     const operation = fields.get('lop');
     return {
       session,

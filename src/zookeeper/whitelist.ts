@@ -1,7 +1,7 @@
 /** Suggests how to allow more four-letter words. Words that are already allowed are kept, as probes need them. Pure. */
 
 export const WHITELIST_KEY = '4lw.commands.whitelist';
-const KEEPER_WHITELIST_KEY = 'four_letter_word_allow_list';
+export const KEEPER_WHITELIST_KEY = 'four_letter_word_allow_list';
 
 /** Returns the current whitelist with `words` added. */
 export function extendWhitelist(current: string, words: readonly string[]): string {

@@ -29,6 +29,7 @@ export type FakeMethod = Exclude<
   keyof port.ZooKeeperSession,
   | 'id'
   | 'isReadOnly'
+  | 'isKeeper'
   | 'timeoutMs'
   | 'connectedAt'
   | 'state'
@@ -252,6 +253,7 @@ class FakeSession implements port.ZooKeeperSession {
   connectedAt: Timestamp = currentTimestamp();
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
+  readonly isKeeper = false;
   readonly #server: FakeZooKeeper;
   #caller: Caller;
   readonly #chroot: string;

@@ -5,6 +5,7 @@ import { adminFlag } from '../../cli/flags/target/session.js';
 import { watchesFlag } from '../../cli/flags/sessions/watches.js';
 import { describeOwner } from '../../cli/render/owner.js';
 import { ZkdError } from '../../errors.js';
+import { adviseWhitelist } from '../../zookeeper/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { watchedPathsOf, type SessionEntry } from '../../servers/sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -56,7 +57,9 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
     if (!entry && !view.hasAllSessions)
       throw new ZkdError('partial', `Cannot determine whether session ${id} exists: no server lists all sessions`, {
         details: { session: id },
-        suggestions: ['Add dump to 4lw.commands.whitelist, or pass the --admin-url of the leader'],
+        suggestions: [
+          adviseWhitelist(['dump'], view) + (view.isKeeper ? '' : ', or pass the --admin-url of the leader'),
+        ],
       });
     if (!entry) {
       throw new ZkdError('not-found', `Session ${id} does not exist`, {

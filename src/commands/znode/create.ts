@@ -124,7 +124,7 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     };
     return this.inSession(flags, async (session) => {
       const creating = createNode(session, request).catch((error: unknown) => {
-        throw flags.ttl === undefined ? error : explainTtlError(error);
+        throw flags.ttl === undefined || session.isKeeper ? error : explainTtlError(error);
       });
       // Nothing is asked here, so the check need not cost a round trip of its own.
       const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path, request.data);

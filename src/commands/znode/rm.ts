@@ -75,7 +75,7 @@ Paths have no wildcards. To remove by name or age, use "znode find --delete".`;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', '--version cannot be used with --recursive: a version applies to a single znode');
     // The plan checks this too, but the exit code must not depend on a connection or a terminal.
-    checkRemovable(path, this.targets.selection.chroot);
+    checkRemovable(path, this.targets.selection);
     const result = await this.inSession(flags, (session, signal, connection) =>
       this.allowMissingIn({ session, connection }, { reason: 'no-node', path }, () =>
         recursive ? this.#removeTree(session, path, flags, signal) : this.#removeNode(session, path, version),

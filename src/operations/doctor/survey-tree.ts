@@ -1,6 +1,6 @@
 /** Walks the whole tree for `--deep`. */
 import { isReserved, walk } from '../../znodes/index.js';
-import { hasExhaustedCounter, nextSequenceOf, nodeName, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { hasExhaustedCounter, nodeName, readNextSequence, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Peak, TreeFacts } from './facts.js';
 
 /** Returns the size of a string in ZooKeeper's protocol, which includes a length prefix. */
@@ -35,12 +35,13 @@ export async function surveyTree(session: ZooKeeperSession, signal: AbortSignal)
       facts.largestSubtree = maxPeak(facts.largestSubtree, topLevel.path, topLevel.nodes);
     }
     facts.isComplete &&= !isDenied;
-    if (!stat || isReserved(path, null)) continue;
+    if (!stat || isReserved(path, { chroot: null, isKeeper: session.isKeeper })) continue;
     const { dataLength, version, ephemeralOwner: owner } = stat;
     facts.bytes += dataLength;
     facts.largestData = maxPeak(facts.largestData, path, dataLength);
     if (hasExhaustedCounter(stat)) facts.exhaustedParents.push(path);
-    facts.highestCounter = maxPeak(facts.highestCounter, path, Math.max(version >>> 0, nextSequenceOf(stat)));
+    const nextSequence = await readNextSequence(session, path, stat);
+    facts.highestCounter = maxPeak(facts.highestCounter, path, Math.max(version >>> 0, nextSequence));
     if (owner) facts.ephemeralBytes.set(owner, (facts.ephemeralBytes.get(owner) ?? 0) + wireBytes(path));
   }
   return facts;

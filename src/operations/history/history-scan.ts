@@ -192,7 +192,7 @@ export class HistoryScan {
     const relevant = changes.filter(
       ({ type, path }, index) =>
         isUndoable(root, path, this.#chroot) &&
-        !isReserved(path, null) &&
+        !isReserved(path) &&
         (!this.#owners.has(path) || (type === 'acl' && this.#owners.get(path) !== transaction.session)) &&
         !isTransient(changes, index),
     );

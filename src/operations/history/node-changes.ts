@@ -59,7 +59,7 @@ export function parentCounterChange(change: LoggedChange): NodeChange | undefine
 
 /** Returns whether a restore of the tree at `root` needs a znode, because it is in that tree or above it. */
 export const isRelated = (root: string, path: string): boolean =>
-  (isWithin(root, path) || isWithin(path, root)) && !isReserved(path, null);
+  (isWithin(root, path) || isWithin(path, root)) && !isReserved(path);
 
 function partialChange(
   type: NodeChange['type'],

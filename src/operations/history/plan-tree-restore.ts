@@ -51,7 +51,7 @@ export async function planTreeRestore(
 
 /** Throws `refused` for ZooKeeper's own znodes. */
 export function checkRestorable(path: string, chroot: string | null): void {
-  if (isReserved(path, chroot))
+  if (isReserved(path, { chroot }))
     throw new ZkdError('refused', `Znode "${path}" cannot be restored: ZooKeeper keeps its own data there`);
 }
 

@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import {
+  KEEPER_ROOT,
   parseServerConfiguration,
   type Address,
   type FourLetterProbe,
@@ -34,7 +35,7 @@ export interface IdentityQuery {
   /** Selects the servers that are not worth a query. They stay unidentified. */
   readonly isSkipped?: (server: DistinctServer) => boolean;
   /**
-   * Allows a session on each member that does not respond to `conf`, and is the timeout for opening it. Without this
+   * Allows a session on each member that lists no members in `conf`, and is the timeout for opening it. Without this
    * value, no session is opened, and so nothing is written.
    */
   readonly sessionTimeoutMs?: number;
@@ -72,10 +73,10 @@ export async function identifyServers(
     if (isStandalone(server)) return STANDALONE;
     if (query.isSkipped?.(server)) return UNKNOWN;
     const configured = await readConfiguration(server.address, query);
-    if (!configured.error || !mayBeServingMember(server)) return configured;
+    if (configured.members || !mayBeServingMember(server)) return configured;
     const earlier = query.earlier?.find((other) => other.name === server.name && mayBeServingMember(other));
     const { id, members } = earlier ?? (await readBySession(server.address));
-    return { id, members, error: configured.error };
+    return { id: configured.id ?? id, members, error: configured.error };
   };
   const identify = async (server: DistinctServer): Promise<IdentifiedServer> => {
     const { id, members, error } = await readIdentity(server);
@@ -87,7 +88,10 @@ export async function identifyServers(
 
 async function readConfiguration(address: Address, { probe, timeoutMs, signal }: IdentityQuery): Promise<Identity> {
   try {
-    const { serverId, servers } = parseServerConfiguration(await probe(address, 'conf', { timeoutMs, signal }));
+    const response = await probe(address, 'conf', { timeoutMs, signal });
+    const { serverId, servers } = parseServerConfiguration(response);
+    // ClickHouse Keeper lists its members only in a znode.
+    if (/^server_id=/m.test(response)) return { id: serverId, members: null };
     // A standalone server reports the id 0.
     return serverId === 0 && servers.size === 0 ? STANDALONE : { id: serverId, members: servers };
   } catch (error) {
@@ -116,15 +120,15 @@ function createSessionReader(
     });
 }
 
-/** Reads the list of members, and the server's id, which is the first byte of the ids of its sessions. */
+/** Reads the list of members, and the server's id, which ZooKeeper puts into the first byte of a session id. */
 async function readSessionIdentity(session: ZooKeeperSession): Promise<Identity> {
-  const config = await session.get('/zookeeper/config').catch(ignoreError('The id is known without the members'));
+  const path = session.isKeeper ? `${KEEPER_ROOT}/config` : '/zookeeper/config';
+  const config = await session.get(path).catch(ignoreError('The id is known without the members'));
   const { servers } = parseServerConfiguration(config?.data.toString() ?? '');
+  const members = servers.size > 0 ? servers : null;
+  if (session.isKeeper) return { id: null, members };
   const byte = Number(BigInt(session.id) >> 56n);
-  return {
-    id: [...servers.keys()].find((id) => id % 256 === byte) ?? byte,
-    members: servers.size > 0 ? servers : null,
-  };
+  return { id: [...servers.keys()].find((id) => id % 256 === byte) ?? byte, members };
 }
 
 /**

@@ -7,7 +7,14 @@ import {
   type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../../errors.js';
-import { canDumpBeSlow, findListingWarning, Metrics, type FourLetterProbe } from '../../zookeeper/index.js';
+import {
+  canDumpBeSlow,
+  findListingWarning,
+  KEEPER_WHITELIST_KEY,
+  Metrics,
+  WHITELIST_KEY,
+  type FourLetterProbe,
+} from '../../zookeeper/index.js';
 import { findClients, type Clients } from './clients.js';
 import { hostOf, identifyOwner } from './identify-owner.js';
 import { listSessions, type SessionEntry } from './list-sessions.js';
@@ -65,9 +72,10 @@ export async function readOwners(
   if (areSeveralEnsembles(servers))
     warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
   const rejecting = view.failures.filter(({ isRejected }) => isRejected).map(({ server }) => server);
+  const remedy = view.isKeeper ? KEEPER_WHITELIST_KEY : `${WHITELIST_KEY}, or pass --admin-url`;
   if (rejecting.length > 0)
     warn(
-      `The addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or pass --admin-url`,
+      `The addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to ${remedy}`,
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
   const ids = new Set(declared.map((owner) => owner?.container));

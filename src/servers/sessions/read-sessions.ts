@@ -2,6 +2,7 @@
 import type { DistinctServer, ServerInspector, Connection, IdentifiedServer } from '../connection/index.js';
 import { hasReason, messageOf } from '../../errors.js';
 import {
+  isRejectedByKeeper,
   parseConnections,
   parseDump,
   parseWatches,
@@ -28,6 +29,8 @@ export interface SessionsView {
   readonly watches: ReadonlyMap<string, readonly string[]> | null;
   /** Whether a member rejects `wchc`, the four-letter word that lists watches. */
   readonly rejectsWatches?: true;
+  /** Whether a member that rejects `cons` or `dump` is ClickHouse Keeper. */
+  readonly isKeeper?: true;
   /** The servers that did not list their connections, with the cause. */
   readonly failures: readonly { readonly server: string; readonly cause: string; readonly isRejected?: true }[];
   /** The addresses that reach a different server with each connection. */
@@ -127,6 +130,7 @@ export async function readSessions(
         ? new Map(watches.flatMap((text) => [...parseWatches(text)]))
         : null,
     ...(watches.some((response) => hasReason(response, 'not-whitelisted')) && { rejectsWatches: true }),
+    ...(responses.some(({ cons, dump }) => [cons, dump].some(isRejectedByKeeper)) && { isKeeper: true }),
     failures,
     ...(balancers.length > 0 && { balancers }),
     ...(hasAllSessions && { hasAllSessions }),

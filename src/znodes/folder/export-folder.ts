@@ -97,7 +97,7 @@ async function writeFolder(
     files[action] += 1;
   };
   const writer = new FolderWriter(folder, { ...options, onFile });
-  const skip = (path: string): boolean => isReserved(path, session.chroot) && !isReserved(root, session.chroot);
+  const skip = (path: string): boolean => isReserved(path, session) && !isReserved(root, session);
   let lastFailed: string | undefined;
   for await (const node of walk(session, root, { withData: true, skip, signal })) {
     const { path } = node;

@@ -45,7 +45,7 @@ export async function checkFolderFits(
   const files: SizedFile[] = [];
   for (const { path, file } of entries) {
     const targetPath = absolutePath(target, path);
-    if (isReserved(targetPath, session.chroot)) throw reservedPathError(targetPath);
+    if (isReserved(targetPath, session)) throw reservedPathError(targetPath);
     const overhead = requestSize(joinPath(session.chroot ?? '/', targetPath), NULL_DATA);
     if (file) files.push({ file, requestBytes: overhead + file.size });
   }

@@ -5,7 +5,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import {
   joinPath,
   MAX_TRANSACTION_BYTES,
-  nextSequenceOf,
+  readNextSequence,
   nodeName,
   OPEN_ACL,
   parentPath,
@@ -83,7 +83,7 @@ export async function planMove(
   request: MoveRequest,
 ): Promise<MovePlan> {
   const { from, to, keepCounters, signal } = request;
-  checkMovable(request, session.chroot);
+  checkMovable(request, session);
   await session.sync('/');
   const isUnfinished = await hasMarker(session, request);
   if (isUnfinished) await resumeImporterIdentity(session);
@@ -143,14 +143,14 @@ function findLosses(counters: readonly string[], quotas: MovePreview['quotas']):
 }
 
 /** Throws `refused` for paths that can never be moved. */
-function checkMovable({ from, to }: MovePaths, chroot: string | null): void {
+function checkMovable({ from, to }: MovePaths, session: ZooKeeperSession): void {
   const refuse = (reason: string): never => {
     throw new ZkdError('refused', `Cannot move "${from}" to "${to}": ${reason}`, {
       details: { from, to, override: null },
     });
   };
   if (from === '/' || to === '/') refuse('the root cannot be moved or replaced');
-  if (isReserved(from, chroot) || isReserved(to, chroot)) refuse('ZooKeeper keeps its own data there');
+  if (isReserved(from, session) || isReserved(to, session)) refuse('ZooKeeper keeps its own data there');
   if (isWithin(from, to)) refuse('a tree cannot be moved into itself');
   if (isWithin(to, from)) refuse('the target must be the new path of the tree, not one of its parents');
 }
@@ -197,9 +197,13 @@ async function findLowerCounters(
   const lower: string[] = [];
   for (const path of parents) {
     const source = await readStat(session, path);
-    const copy = await readStat(session, absolutePath(to, relativePath(from, path)));
+    const copyPath = absolutePath(to, relativePath(from, path));
+    const copy = await readStat(session, copyPath);
     const isComparable = source !== null && source !== 'denied' && copy !== null && copy !== 'denied';
-    if (!isComparable || nextSequenceOf(copy) < nextSequenceOf(source)) lower.push(path);
+    const isKept =
+      isComparable &&
+      (await readNextSequence(session, copyPath, copy)) >= (await readNextSequence(session, path, source));
+    if (!isKept) lower.push(path);
   }
   return lower;
 }

@@ -4,7 +4,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import {
   isUnmaskedAcl,
   MAX_TRANSACTION_BYTES,
-  nextSequenceOf,
+  readNextSequence,
   parentPath,
   SEQUENCE_NUMBER,
   stepSize,
@@ -61,9 +61,10 @@ export async function readSource(
       hasRestrictedParent ||= !(await permissions.allows('create', path, finalAclOf(acl)));
     }
     revisions.set(path, revisionOf(stat));
-    if (nextSequenceOf(stat) > stat.numChildren) usedCounters.push(path);
+    const nextSequence = await readNextSequence(session, path, stat);
+    if (nextSequence > stat.numChildren) usedCounters.push(path);
     if (NUMBERED_NAME.test(path)) sequenceParents.add(parentPath(path) ?? '/');
-    if (stat.numChildren === 0 && nextSequenceOf(stat) >= MIN_FORMER_CHILDREN) sequenceParents.add(path);
+    if (stat.numChildren === 0 && nextSequence >= MIN_FORMER_CHILDREN) sequenceParents.add(path);
     bytes += data.length;
     if (stepBytes > MAX_TRANSACTION_BYTES) continue;
     const target = absolutePath(to, relativePath(from, path));

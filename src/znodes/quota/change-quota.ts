@@ -116,7 +116,7 @@ function checkQuotaPath(path: string, serverPath: string): void {
 
 function findPathProblem(serverPath: string): string | undefined {
   if (serverPath === '/') return 'ZooKeeper does not support one on the root';
-  if (isReserved(serverPath, null)) return 'ZooKeeper keeps its own data there';
+  if (isReserved(serverPath)) return 'ZooKeeper keeps its own data there';
   const reservedName = [LIMITS_NAME, USAGE_NAME].find((name) => serverPath.includes(`/${name}`));
   return reservedName && `ZooKeeper would mistake "${reservedName}" in its path for a part of a quota`;
 }

@@ -31,9 +31,9 @@ interface CopyPlan extends CheckedPlan {
 /** Rejects paths that can never be copied. The plan does not read the tree, which may be large. */
 export async function planCopy(from: TreeLocation, to: TreeLocation, request: CopyRequest): Promise<CopyPlan> {
   await rejectOverlap(from, to, request.mode === 'mirror');
-  if (isReserved(from.path, from.session.chroot))
+  if (isReserved(from.path, from.session))
     throw copyRefusedError(`Znode "${from.path}" cannot be copied: ZooKeeper keeps its own data there`, from, to);
-  if (isReserved(to.path, to.session.chroot)) throw reservedPathError(to.path);
+  if (isReserved(to.path, to.session)) throw reservedPathError(to.path);
   // A caller may hold the tree as it was at the first call, so later calls check only the ACLs of the parents again.
   let reading: Promise<CopyFacts> | undefined;
   const check = request.ignoreAcl === true ? new ExposureCheck(to, true) : undefined;
@@ -171,7 +171,7 @@ async function findCommonNode(from: TreeLocation, to: TreeLocation): Promise<str
   const deepest = paths.reduce((longest, path) => (path.length > longest.length ? path : longest));
   if (deepest !== '/') return deepest;
   const { children } = await from.session.children('/');
-  return children.map((name) => `/${name}`).find((path) => !isReserved(path, null));
+  return children.map((name) => `/${name}`).find((path) => !isReserved(path, from.session));
 }
 
 /** Returns the error for a chroot that does not exist yet, so that the ensembles cannot be compared. */

@@ -7,7 +7,7 @@ import { hasReason, mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import {
   joinPath,
-  nextSequenceOf,
+  readNextSequence,
   stepSize,
   type AclEntry,
   type TransactionStep,
@@ -156,7 +156,8 @@ export class Counters {
     const stat = await readStat(this.#session, path);
     if (stat === null) return undefined;
     if (stat === 'denied') return origin === 'created' ? createdChildren : undefined;
-    return nextSequenceOf(stat) + (dryRun ? createdChildren : 0);
+    const counter = await readNextSequence(this.#session, path, stat);
+    return counter + (dryRun ? createdChildren : 0);
   }
 
   /** Raises the counter to `expected`. Returns false if another client may have created children meanwhile. */
@@ -177,8 +178,9 @@ export class Counters {
       }
       const stat = await this.#session.exists(path);
       if (stat === null) break;
-      isUndisturbed &&= nextSequenceOf(stat) <= current + count;
-      current = nextSequenceOf(stat);
+      const raised = await readNextSequence(this.#session, path, stat);
+      isUndisturbed &&= raised <= current + count;
+      current = raised;
       if (current < expected) this.#options.onCounter?.(path, current, expected);
     }
     return isUndisturbed;

@@ -36,7 +36,7 @@ async function* readExisting({
   excluded,
   signal,
 }: MirrorContext): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
-  const skip = (path: string): boolean => isReserved(path, session.chroot) || excluded?.has(path) === true;
+  const skip = (path: string): boolean => isReserved(path, session) || excluded?.has(path) === true;
   try {
     for await (const { path, stat } of walk(session, target, { skip, signal }))
       yield { path: relativePath(target, path), kind: stat?.kind ?? null };

@@ -1,6 +1,6 @@
 /** Reads one znode, in order to compare it with an earlier state. */
 import { hasReason } from '../../errors.js';
-import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, readNextSequence, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { asPersistent } from './compare-past.js';
 import { readAcl } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
@@ -18,7 +18,7 @@ export async function readCurrentNode(session: ZooKeeperSession, path: string): 
       kind: stat.kind,
       ttlMs: stat.ttlMs,
       stat,
-      nextSequence: nextSequenceOf(stat),
+      nextSequence: await readNextSequence(session, path, stat),
     });
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;

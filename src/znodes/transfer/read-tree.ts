@@ -1,5 +1,5 @@
 /** Reads a tree as records, which can be exported, copied and compared. */
-import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, readNextSequence, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { TreeRecord } from './record-format.js';
 import { isReserved, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
@@ -19,15 +19,14 @@ export async function* readTree(
   root: string,
   { ephemerals = false, signal }: ReadTreeOptions = {},
 ): AsyncGenerator<TreeRecord, void, undefined> {
-  const { chroot } = session;
-  const skip = isReserved(root, chroot) ? undefined : (path: string) => isReserved(path, chroot);
+  const skip = isReserved(root, session) ? undefined : (path: string) => isReserved(path, session);
   const walkOptions = { withData: true, withAcl: true, skip, signal };
   for await (const { path, stat, data, acl } of walk(session, root, walkOptions)) {
     if (stat?.kind === 'ephemeral' && !ephemerals) continue;
     const { kind, ttlMs } = stat ?? { kind: null, ttlMs: null };
     const unmaskedAcl = acl && isUnmaskedAcl(acl) ? acl : null;
     const record = { path: relativePath(root, path), data, acl: unmaskedAcl, kind, ttlMs, stat };
-    const nextSequence = stat ? nextSequenceOf(stat) : 0;
+    const nextSequence = stat ? await readNextSequence(session, path, stat) : 0;
     yield nextSequence === 0 ? record : { ...record, nextSequence };
   }
 }

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { newerFormatError } from '../../runtime/stored-format.js';
-import { checkPath, NULL_DATA, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
+import { checkPath, NULL_DATA, OPEN_ACL, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
 
 /** One node of a tree, from a session or an export. */
 export interface TreeRecord {
@@ -177,7 +177,9 @@ function parseData({ data, base64, isNull }: Fields, fail: Fail): Buffer | null 
 }
 
 function parseAcl(acl: unknown, fail: Fail): readonly AclEntry[] {
-  if (!Array.isArray(acl) || acl.length === 0) return fail('has no "acl"');
+  if (!Array.isArray(acl)) return fail('has no "acl"');
+  // Earlier releases exported the open znodes of ClickHouse Keeper like this.
+  if (acl.length === 0) return OPEN_ACL;
   return acl.map((entry: unknown) => {
     if (!isObject(entry)) return fail('has an invalid "acl"');
     const { scheme, id, permissions } = entry;

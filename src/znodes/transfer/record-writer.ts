@@ -2,7 +2,7 @@
  * Writes the records of a tree one at a time. It remembers the nodes that failed, so that their children are skipped.
  */
 import { hasReason } from '../../errors.js';
-import { isWorldReadable, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWorldReadable, KEEPER_ROOT, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
@@ -56,7 +56,12 @@ export class RecordWriter {
     const { data, acl, kind, ttlMs, planned, work } = record;
     const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
     try {
-      if (isReserved(path, session.chroot)) throw reservedPathError(path);
+      if (session.isKeeper && path === KEEPER_ROOT && session.chroot === null && data?.length === 0) {
+        // Earlier releases exported this empty znode, which every Keeper has.
+        count(path, 'unchanged');
+        return { outcome: 'unchanged', exists: true };
+      }
+      if (isReserved(path, session)) throw reservedPathError(path);
       if (!data || !acl || !kind) throw unreadableSourceError(path, { data, kind });
       if (dryRun && planned === null) {
         // The plan has just found that the node is missing.

@@ -46,7 +46,7 @@ export async function writeTree(
   source: AsyncGenerator<PlannedRecord, void, undefined>,
   options: WriteTreeOptions,
 ): Promise<WriteTreeResult> {
-  if (isReserved(target, session.chroot)) throw reservedPathError(target);
+  if (isReserved(target, session)) throw reservedPathError(target);
   const { onDangers } = options;
   const records = onDangers
     ? holdBackVitalZnodes(source, { session, path: target }, { ...options, onDangers })
@@ -131,7 +131,7 @@ class TreeWriter {
     this.#writer = new RecordWriter({ ...context, branches: this.#branches, count: this.#count.bind(this) }, options);
   }
 
-  readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
+  readonly #isReserved = (path: string): boolean => isReserved(path, this.#session);
 
   /** A plan has a record for each znode in the tree whose counter is too low. */
   #describeParent(path: string): Branch['source'] | undefined {

@@ -71,7 +71,7 @@ export async function planMatchRemoval(
   options: MatchRemovalOptions,
 ): Promise<MatchRemovalPlan> {
   const { signal, onVisit } = options;
-  const skip = (path: string): boolean => isReserved(path, session.chroot);
+  const skip = (path: string): boolean => isReserved(path, session);
   if (skip(root)) {
     throw new ZkdError('refused', `Znodes below "${root}" cannot be removed: ZooKeeper keeps its own data there`, {
       details: { path: root, override: null },

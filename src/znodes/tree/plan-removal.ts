@@ -5,6 +5,7 @@ import { ApplicationCheck, findRemovalDangers } from './application-check.js';
 import { readStat, type PlannedRemovals } from './removal-guard.js';
 import { checkVersion, revisionOf, type Revision } from './revision.js';
 import type { CheckedPlan, Risk } from './risk.js';
+import { isReserved, type PathScope } from './tree-path.js';
 import { walk } from './walk.js';
 
 export interface RemovalPlan {
@@ -21,8 +22,10 @@ interface TreeRemovalPlan extends RemovalPlan, CheckedPlan {
 }
 
 /** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */
-export function checkRemovable(path: string, chroot: string | null): void {
-  if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
+export function checkRemovable(path: string, scope: PathScope): void {
+  // Below its own root, ZooKeeper lets clients remove quotas. Keeper rejects every change.
+  const isProtected = scope.isKeeper ? isReserved(path, scope) : joinPath(scope.chroot ?? '/', path) === '/zookeeper';
+  if (path !== '/' && !isProtected) return;
   const reason = path === '/' ? 'it is the root of the tree' : 'ZooKeeper keeps its own data there';
   throw new ZkdError('refused', `Znode "${path}" cannot be removed: ${reason}`, { details: { path, override: null } });
 }
@@ -31,7 +34,7 @@ const risksOf = (hasEphemerals: boolean): Risk[] => (hasEphemerals ? [{ kind: 'e
 
 /** Plans the removal of one znode, which need not exist or be readable. */
 export function planNodeRemoval(session: ZooKeeperSession, path: string): CheckedPlan {
-  checkRemovable(path, session.chroot);
+  checkRemovable(path, session);
   return {
     async findRisks() {
       const stat = await readStat(session, path);
@@ -49,7 +52,7 @@ export async function planTreeRemoval(
   root: string,
   { signal, withRevisions = false }: { readonly signal?: AbortSignal; readonly withRevisions?: boolean } = {},
 ): Promise<TreeRemovalPlan> {
-  checkRemovable(root, session.chroot);
+  checkRemovable(root, session);
   const revisions = withRevisions ? new Map<string, Revision | null>() : undefined;
   const applications = new ApplicationCheck(session);
   let nodes = 0;

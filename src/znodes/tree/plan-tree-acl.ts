@@ -12,7 +12,7 @@ import {
 import { QUOTA_ROOT } from '../quota/quota-store.js';
 import { findAclRisks, keyOfAcl } from './plan-node-acl.js';
 import type { CheckedPlan, Risk } from './risk.js';
-import { isReserved, isWithin } from './tree-path.js';
+import { isReserved, isWithin, type PathScope } from './tree-path.js';
 import { walk } from './walk.js';
 
 export interface PlannedAcl {
@@ -49,8 +49,8 @@ export interface TreeAclPlan extends CheckedPlan {
  * Whether a change of a tree omits this znode. Of ZooKeeper's own znodes, only the quotas can be changed, and only by a
  * change that starts there. Whoever may write `/zookeeper/config` can reconfigure the ensemble.
  */
-export function keepsAcl(path: string, chroot: string | null): boolean {
-  return isReserved(path, chroot) && !isWithin(QUOTA_ROOT, joinPath(chroot ?? '/', path));
+export function keepsAcl(path: string, scope: PathScope): boolean {
+  return isReserved(path, scope) && !isWithin(QUOTA_ROOT, joinPath(scope.chroot ?? '/', path));
 }
 
 /** Returns the commands that set an ACL on `/zookeeper` and on the quotas. A placeholder stands for a secret ACL. */
@@ -71,7 +71,7 @@ export async function planTreeAcl(
   { signal }: { readonly signal: AbortSignal },
 ): Promise<TreeAclPlan> {
   checkAcl({ verb: 'set the ACL of', path: root }, acl, session);
-  const skip = (path: string): boolean => keepsAcl(path, session.chroot);
+  const skip = (path: string): boolean => keepsAcl(path, session);
   if (skip(root))
     throw new ZkdError('refused', `The ACLs below "${root}" cannot be replaced: ZooKeeper keeps its own data there`, {
       suggestions: root === '/zookeeper' ? reservedAclCommands(acl) : [],
@@ -95,7 +95,7 @@ export async function planTreeAcl(
   }
   const replaced = [...groups.values()].sort((a, b) => b.nodes - a.nodes);
   const findRisks = async (): Promise<Risk[]> => [
-    ...findOmissions(nodes, acl, root === '/' && session.chroot === null),
+    ...findOmissions(nodes, acl, root === '/' && session.chroot === null && !session.isKeeper),
     ...(await findAclRisks(session, { root, rootAcl, acl, replaced: replaced.map((group) => group.acl) })),
   ];
   return { acl, nodes, changes, replaced, findRisks };

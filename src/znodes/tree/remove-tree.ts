@@ -25,7 +25,7 @@ export async function removeTree(
   root: string,
   options: RemoveTreeOptions = {},
 ): Promise<{ readonly removed: number }> {
-  checkRemovable(root, session.chroot);
+  checkRemovable(root, session);
   await checkExists(session, root);
   return removeRoots(session, [root], options);
 }

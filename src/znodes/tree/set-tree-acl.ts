@@ -88,7 +88,7 @@ class TreeAclChange {
   async #reportNewChildren(path: string): Promise<void> {
     const { children } = await this.#session.children(path);
     for (const child of children.map((name) => joinPath(path, name)))
-      if (!this.#plannedPaths.has(child) && !keepsAcl(child, this.#session.chroot)) this.#skip(child, 'created');
+      if (!this.#plannedPaths.has(child) && !keepsAcl(child, this.#session)) this.#skip(child, 'created');
   }
 
   async #write({ path, revision, isUnchanged, isDenied }: PlannedAcl): Promise<void> {

@@ -2,7 +2,7 @@
  * Functions for paths in a tree: relative paths ("/" is the root of the tree), tree order, and ZooKeeper's own nodes.
  * Pure.
  */
-import { joinPath, parentPath } from '../../zookeeper/index.js';
+import { joinPath, KEEPER_ROOT, parentPath } from '../../zookeeper/index.js';
 
 /** Returns a path within the tree relative to its root. For example, `/app/a` relative to `/app` is `/a`. */
 export function relativePath(root: string, path: string): string {
@@ -27,12 +27,19 @@ export function commonAncestor(first: string, second: string): string {
   return ancestor;
 }
 
+/** What decides which paths are reserved. A session has these fields. */
+export interface PathScope {
+  readonly chroot: string | null;
+  readonly isKeeper?: boolean;
+}
+
 /**
- * Whether the path is one of ZooKeeper's own nodes (quotas and configuration) for a session with this chroot. These are
- * not exported, copied or compared.
+ * Whether the path is one of the server's own nodes (quotas and configuration). These are not exported, copied or
+ * compared. By default, the path is an absolute one on ZooKeeper.
  */
-export function isReserved(path: string, chroot: string | null): boolean {
-  return isWithin('/zookeeper', joinPath(chroot ?? '/', path));
+export function isReserved(path: string, { chroot, isKeeper }: PathScope = { chroot: null }): boolean {
+  const serverPath = joinPath(chroot ?? '/', path);
+  return isWithin('/zookeeper', serverPath) || (isKeeper === true && isWithin(KEEPER_ROOT, serverPath));
 }
 
 /** Compares two paths in tree order, the order of a walk: parents before children, and names by code point. */

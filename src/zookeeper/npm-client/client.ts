@@ -46,6 +46,7 @@ export class NpmClient implements Client, ClientRequests {
   readonly resumeToken: ResumeToken;
   readonly timeoutMs: number;
   readonly requestedAt: Timestamp;
+  readonly isKeeper: boolean;
   readonly #client: NativeClient;
   readonly #protocol: ProtocolSession;
   #events: ClientEvents | undefined;
@@ -63,6 +64,7 @@ export class NpmClient implements Client, ClientRequests {
     const { client_id, client_password, timeout } = client.native;
     // A new library instance cannot tell the server which zxid the session has seen.
     this.resumeToken = { id: client_id, password: Buffer.from(client_password), server: undefined, zxid: 0n };
+    this.isKeeper = /^0+$/.test(client_password);
     this.timeoutMs = timeout;
     this.requestedAt = requestedAt;
     this.#client = client;

@@ -90,7 +90,7 @@ class Handshake {
         else this.#receiveConnectResponse(packet);
       }
     } catch (error) {
-      // A RangeError means that the server does not speak the protocol.
+      // A RangeError means that the server does not speak the protocol, or has rejected the handshake.
       if (!(error instanceof RangeError)) throw error;
       this.#handleLoss();
     }

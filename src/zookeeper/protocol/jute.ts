@@ -78,6 +78,7 @@ export interface SessionKey {
   readonly password: Buffer;
 }
 
+const PROTOCOL_VERSION = 0;
 const NO_SESSION: SessionKey = { id: 0n, password: Buffer.alloc(16) };
 
 /** Encodes a `ConnectRequest`, by default for a new session. A server that has not reached `lastZxid` rejects it. */
@@ -87,7 +88,7 @@ export function connectPacket(
   { id, password }: SessionKey = NO_SESSION,
   mayBeReadOnly = false,
 ): Buffer {
-  const writer = new PacketWriter().int(0).long(lastZxid).int(timeoutMs);
+  const writer = new PacketWriter().int(PROTOCOL_VERSION).long(lastZxid).int(timeoutMs);
   return writer.sessionId(id).buffer(password).bool(mayBeReadOnly).packet();
 }
 
@@ -96,15 +97,22 @@ export interface ConnectResponse extends SessionKey {
   /** The granted session timeout. It is 0 or less if the session does not exist. */
   readonly timeoutMs: number;
   readonly isReadOnly: boolean;
+  readonly isKeeper: boolean;
 }
 
+/**
+ * Reads a `ConnectResponse`. Throws a RangeError if it is malformed or has another version of the protocol, which is
+ * how ClickHouse Keeper rejects clients while it has no leader.
+ */
 export function readConnectResponse(packet: Buffer): ConnectResponse {
   const reader = new PacketReader(packet);
-  reader.int();
+  if (reader.int() !== PROTOCOL_VERSION) throw new RangeError('The server has rejected the handshake');
   const timeoutMs = reader.int();
   const id = reader.sessionId();
   const password = Buffer.from(reader.buffer());
-  return { timeoutMs, id, password, isReadOnly: !reader.isAtEnd && reader.bool() };
+  // Keeper never resumes a session, so it has no use for a password. ZooKeeper's passwords are random.
+  const isKeeper = password.equals(NO_SESSION.password);
+  return { timeoutMs, id, password, isKeeper, isReadOnly: !reader.isAtEnd && reader.bool() };
 }
 
 export function authPacket(scheme: string, credential: string): Buffer {

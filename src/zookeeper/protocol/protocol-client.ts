@@ -15,7 +15,7 @@ import type { NodeChange } from '../port.js';
 import { ProtocolRequests } from './protocol-requests.js';
 import { ReadGroups } from './read-groups.js';
 import { RequestQueue } from './request-queue.js';
-import type { SupportCheck } from '../server-release.js';
+import { KEEPER_SUPPORT, type SupportCheck } from '../server-release.js';
 import type { Watches, WatchKind } from '../watches.js';
 
 /** The error codes for a session that has moved to another server, and for one that must authenticate first. */
@@ -68,6 +68,7 @@ export class ProtocolClient implements Client {
   /** The number of pending `SetWatches` requests, whose events have not arrived yet. */
   #pendingRestores = 0;
   #lastReceivedAt = performance.now();
+  #lastPingAt = performance.now();
   #isLoggingIn = false;
 
   constructor(connection: EstablishedConnection, chroot: string | undefined) {
@@ -77,7 +78,7 @@ export class ProtocolClient implements Client {
     this.#zxid = connection.zxid;
     this.timeoutMs = connection.grant.timeoutMs;
     this.requestedAt = connection.requestedAt;
-    const supports = connection.supportCheckFor(this.#closed.signal);
+    const supports = this.isKeeper ? KEEPER_SUPPORT : connection.supportCheckFor(this.#closed.signal);
     this.#queue = new RequestQueue(this.#socket, new ReadGroups(supports));
     this.#authentication = new Authentication(this.#queue, () => this.#handleAuthFailure());
     this.requests = new ProtocolRequests({
@@ -98,6 +99,10 @@ export class ProtocolClient implements Client {
       server: `${address.host}:${address.port}`,
       zxid: this.#zxid,
     };
+  }
+
+  get isKeeper(): boolean {
+    return this.#connection.grant.isKeeper;
   }
 
   get isReadOnly(): boolean {
@@ -238,11 +243,14 @@ export class ProtocolClient implements Client {
     const idleMs = (): number => performance.now() - this.#lastReceivedAt;
     const maxIdleMs = (2 / 3) * this.timeoutMs;
     const pingIntervalMs = this.timeoutMs / 3 - this.timeoutMs / 12;
+    const isLoggingIn = this.#isLoggingIn || this.#queue.isHeld;
     if (idleMs() > maxIdleMs) {
       setImmediate(() => {
         if (idleMs() > maxIdleMs) this.handleLoss();
       });
-    } else if (!this.#isLoggingIn && performance.now() - this.#queue.sentAt >= pingIntervalMs) {
+    } else if (!isLoggingIn && performance.now() - this.#lastPingAt >= pingIntervalMs) {
+      // Other requests do not replace a ping: reads on a follower of ClickHouse Keeper keep no session alive.
+      this.#lastPingAt = performance.now();
       this.#queue.write(PING);
     }
   }

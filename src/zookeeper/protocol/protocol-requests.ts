@@ -103,6 +103,7 @@ export class ProtocolRequests implements ClientRequests {
         (reader) => stripChroot(this.#chroot, reader.string()),
       );
     if (creation.flags === CONTAINER_FLAG) this.#sendIfSupported('createContainer', done, send);
+    else if (creation.ttlMs !== undefined) this.#sendIfSupported('createTtl', done, send);
     else send();
   }
 

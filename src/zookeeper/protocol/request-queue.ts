@@ -40,16 +40,15 @@ export class RequestQueue {
   #held: (() => void)[] | undefined;
   #xid = 0;
   #isStopped = false;
-  #sentAt = performance.now();
 
   constructor(socket: ServerSocket, groups: ReadGroups) {
     this.#socket = socket;
     this.#groups = groups;
   }
 
-  /** When something was last sent, by `performance.now()`. */
-  get sentAt(): number {
-    return this.#sentAt;
+  /** Whether requests are waiting for the end of a SASL handshake. */
+  get isHeld(): boolean {
+    return this.#held !== undefined;
   }
 
   get isStopped(): boolean {
@@ -104,7 +103,6 @@ export class RequestQueue {
     const packets = this.#unsent;
     this.#unsent = [];
     if (this.#isStopped || packets.length === 0) return;
-    this.#sentAt = performance.now();
     const size = packets.reduce((sum, { length }) => sum + length, 0);
     if (size <= MAX_CONCAT_BYTES)
       this.#socket.write(packets.length === 1 && packets[0] ? packets[0] : Buffer.concat(packets, size));

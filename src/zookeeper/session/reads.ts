@@ -1,7 +1,8 @@
 /** The read requests of a session. */
-import { toAcl } from '../acl.js';
+import { OPEN_ACL, toAcl } from '../acl.js';
 import type { RawAcl, RawChildren, RawNode, WithStat } from '../client.js';
 import { codeError, type ZnodeOperation } from '../errors.js';
+import { joinPath, KEEPER_ROOT } from '../paths.js';
 import type { Identity, NodeAcl, NodeChange, NodeChildren, NodeData, Stat, TreeWatch, Watch } from '../port.js';
 import type { Send, SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
@@ -15,25 +16,46 @@ const NO_TREE_WATCHES: readonly number[] = [-6, -5];
 export class Reads {
   readonly #connection: SessionConnection;
   readonly #requests: SessionRequests;
+  readonly #chroot: string;
 
-  constructor(connection: SessionConnection, requests: SessionRequests) {
+  constructor(connection: SessionConnection, requests: SessionRequests, chroot: string | null) {
     this.#connection = connection;
     this.#requests = requests;
+    this.#chroot = chroot ?? '/';
   }
 
   get(operation: ZnodeOperation, deadline: number): Promise<NodeData> {
     const { verb, path } = operation;
-    return this.#requests.requireResponse<RawNode, NodeData>(
+    const reading = this.#requests.requireResponse<RawNode, NodeData>(
       { verb, path, deadline, send: (client, done) => client.get(path, false, done) },
       ({ data, stat }) => ({ data, stat: toStat(stat) }),
     );
+    if (!this.#hidesChildren(path)) return reading;
+    return reading.then(async ({ data, stat }) => ({
+      data,
+      stat: await this.#countChildren(stat, operation, deadline),
+    }));
   }
 
   exists(operation: ZnodeOperation, deadline: number): Promise<Stat | null> {
     const { verb, path } = operation;
     const send: Send<Partial<WithStat>> = (client, done) =>
       client.exists(path, false, (code, response) => (code === NO_NODE ? done(0, {}) : done(code, response)));
-    return this.#requests.requireResponse({ verb, path, deadline, send }, ({ stat }) => (stat ? toStat(stat) : null));
+    const reading = this.#requests.requireResponse({ verb, path, deadline, send }, ({ stat }) =>
+      stat ? toStat(stat) : null,
+    );
+    if (!this.#hidesChildren(path)) return reading;
+    return reading.then((stat) => stat && this.#countChildren(stat, operation, deadline));
+  }
+
+  /** Whether the server reports 0 children for this znode although it has some, so that a walk would skip them. */
+  #hidesChildren(path: string): boolean {
+    return this.#connection.isKeeper && joinPath(this.#chroot, path) === KEEPER_ROOT;
+  }
+
+  async #countChildren(stat: Stat, operation: ZnodeOperation, deadline: number): Promise<Stat> {
+    const { children } = await this.children(operation, deadline);
+    return { ...stat, numChildren: children.length };
   }
 
   children(operation: ZnodeOperation, deadline: number): Promise<NodeChildren> {
@@ -49,7 +71,8 @@ export class Reads {
     return this.#requests.requireResponse<RawAcl, NodeAcl>(
       { verb, path, deadline, send: (client, done) => client.getAcl(path, done) },
       ({ acl, stat }) => ({
-        acl: toAcl(acl),
+        // ClickHouse Keeper stores no entry for an open znode. ZooKeeper, too, lets an empty ACL allow everything.
+        acl: acl.length === 0 ? OPEN_ACL : toAcl(acl),
         stat: toStat(stat),
       }),
     );

@@ -82,6 +82,10 @@ export class SessionConnection {
     return this.#client.requestedAt;
   }
 
+  get isKeeper(): boolean {
+    return this.#client.isKeeper;
+  }
+
   get isReadOnly(): boolean {
     return this.#client.isReadOnly;
   }

@@ -59,13 +59,17 @@ export class Session implements ZooKeeperSession {
     this.chroot = options.chroot;
     this.#limit = options.limit;
     this.#requests = new SessionRequests(connection, options.timeoutMs);
-    this.#reads = new Reads(connection, this.#requests);
+    this.#reads = new Reads(connection, this.#requests, options.chroot);
     this.#writes = new Writes(connection, this.#requests, this.#reads, options);
     this.id = `0x${connection.id}`;
   }
 
   get state(): SessionState {
     return this.#closing ? 'closed' : this.#connection.state;
+  }
+
+  get isKeeper(): boolean {
+    return this.#connection.isKeeper;
   }
 
   get isReadOnly(): boolean {

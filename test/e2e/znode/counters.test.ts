@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { waitUntil } from '../../../src/runtime/async/retry-until.js';
 import {
-  nextSequenceOf,
   NULL_DATA,
   OPEN_ACL,
   openSession,
@@ -15,6 +14,7 @@ import {
   type TransactionStep,
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
+import { nextSequenceOf } from '../../../src/zookeeper/sequence-numbers.js';
 import { openKazoo, type KazooClient } from '../../support/clients/external-clients.js';
 import { succeed, useEnsembles, type Cluster } from '../../support/scenario.js';
 import { startZkd, zkd } from '../../support/zkd.js';

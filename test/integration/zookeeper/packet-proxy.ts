@@ -41,11 +41,8 @@ export function replyHeader(xid: number, code: number, length = 16): Buffer {
 export interface Impersonation {
   /** The response to `srvr`. */
   readonly srvr: string;
-  /** The request types that close the connection, either after the reply "unimplemented" or without a reply. */
+  /** The request types that close the connection after the reply "unimplemented". */
   readonly unknown: readonly number[];
-  readonly answersUnknown: boolean;
-  /** Whether the server resumes sessions. If not, it grants a new session instead. */
-  readonly resumesSessions: boolean;
 }
 
 /** Prefixes a packet with its length. */
@@ -67,11 +64,9 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Imperson
       for (const packet of isSession ? asked.split(chunk) : []) {
         const request = { xid: packet.readInt32BE(), type: packet.readInt32BE(4) };
         requests.set(request.xid, request);
-        // This is the session id in the connect request.
-        if (isFirst && disguise?.resumesSessions === false) packet.fill(0, 16, 24);
         if (!client.writable) return;
         if (isFirst || !disguise?.unknown.includes(request.type)) upstream.write(withLengthPrefix(packet));
-        else client.end(disguise.answersUnknown ? replyHeader(request.xid, -6) : '');
+        else client.end(replyHeader(request.xid, -6));
       }
       if (disguise && chunk.toString() === 'srvr') client.end(disguise.srvr);
       else if (!isSession) upstream.write(chunk);

@@ -1,7 +1,8 @@
 /** A tree on fakes with the files from which `znode restore` reads its past. */
 import { expect } from 'vitest';
 import { formatLog, type NewTransaction } from '../../../src/zookeeper/files/transaction-log.js';
-import { formatHex, nextSequenceOf, parentPath, type AclEntry } from '../../../src/zookeeper/index.js';
+import { formatHex, parentPath, type AclEntry } from '../../../src/zookeeper/index.js';
+import { nextSequenceOf } from '../../../src/zookeeper/sequence-numbers.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { snapshotOf, stepsOf, writeFolder, type Step } from '../data-files.js';
 import type { RunOptions } from '../run-command.js';

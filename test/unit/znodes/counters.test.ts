@@ -16,14 +16,8 @@ import {
   type WriteTreeResult,
 } from '../../../src/znodes/index.js';
 import { copyTree } from '../../../src/znodes/transfer/copy.js';
-import {
-  digestId,
-  formatAclEntry,
-  nextSequenceOf,
-  NULL_DATA,
-  parseAcl,
-  type ZooKeeperSession,
-} from '../../../src/zookeeper/index.js';
+import { digestId, formatAclEntry, NULL_DATA, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { nextSequenceOf } from '../../../src/zookeeper/sequence-numbers.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 

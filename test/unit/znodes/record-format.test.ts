@@ -149,7 +149,7 @@ describe('an invalid file', () => {
     ['"data":""', '"base64":"@@"', /invalid "base64"/],
     ['"kind":"persistent"', '"kind":"odd"', /invalid "kind"/],
     ['"ttlMs":null', '"ttlMs":5', /"ttlMs"/],
-    ['"acl":null', '"acl":[]', /no "acl"/],
+    ['"acl":null', '"acl":{}', /no "acl"/],
     ['"acl":null', '"acl":[{"scheme":"world","id":"anyone","permissions":["fly"]}]', /invalid "acl"/],
     ['"czxid":"0x1"', '"czxid":1', /incomplete "stat"/],
   ])('is rejected if %s is replaced with %s', async (was, is, message) => {

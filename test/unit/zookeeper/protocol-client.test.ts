@@ -22,7 +22,7 @@ function connected({ timeoutMs = 6000, takesReadGroups = false } = {}) {
     },
   }) as Socket;
   socket.unref = () => socket;
-  const grant = { id: 1n, password: Buffer.alloc(16), timeoutMs, isReadOnly: false };
+  const grant = { id: 1n, password: Buffer.alloc(16), timeoutMs, isReadOnly: false, isKeeper: false };
   const requestedAt = { monotonicMs: 0, wallMs: 0 };
   const client = new ProtocolClient(
     {

@@ -69,7 +69,9 @@ function findSinglePointsOfFailure({ servers, membership, identity }: Facts): Fi
 
 /** Checks that all voting members serve requests, and that there are enough of them to tolerate a failure. */
 function checkVoterCount({ servers, voters, identity, membership }: Facts): Finding {
+  // ClickHouse Keeper's count confirms nothing, because it can include observers and members that are down.
   const synced = servers
+    .filter(({ isKeeper }) => !isKeeper)
     .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
     .map((followers) => followers + 1);
   const committing = servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted);

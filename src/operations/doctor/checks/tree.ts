@@ -90,8 +90,9 @@ export const checkCounters: Check = (facts) => {
       RESET_COUNTER,
     );
   const percent = Math.floor((100 * Number(BigInt.asUintN(32, zxid))) / 2 ** 32);
-  const message = `${percent} % of the epoch's zxids are used`;
-  if (percent >= 90 && servers[0]?.status?.mode !== 'standalone')
+  const hasEpochs = !servers.some(({ isKeeper }) => isKeeper);
+  const message = hasEpochs ? `${percent} % of the epoch's zxids are used` : 'Keeper does not run out of zxids';
+  if (hasEpochs && percent >= 90 && servers[0]?.status?.mode !== 'standalone')
     return warn(`${message}; running out of them forces an election`, 'Restart the leader at a quiet time');
   return tree?.isComplete
     ? pass(`${message}, and no counter of a znode is near its maximum`)

@@ -74,7 +74,7 @@ class ChangeReader implements PastWrites {
   #selectChanges(transaction: Transaction): LoggedChange[] {
     const { root, chroot } = this.request;
     return changesOf(transaction).filter(
-      ({ path }, index, all) => isUndoable(root, path, chroot) && !isReserved(path, null) && !isTransient(all, index),
+      ({ path }, index, all) => isUndoable(root, path, chroot) && !isReserved(path) && !isTransient(all, index),
     );
   }
 

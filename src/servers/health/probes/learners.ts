@@ -16,6 +16,8 @@ export interface LearnerCounts {
  * includes connections that have not identified themselves.
  */
 export function readLearnerCounts(monitor: ReadonlyMap<string, string>): LearnerCounts | undefined {
+  // ClickHouse Keeper, whose versions start with "v", counts its observers as followers, and serves only members.
+  if (monitor.get('zk_version')?.startsWith('v')) return undefined;
   const countOf = (key: string): number => Number(monitor.get(`zk_synced_${key}`)) || 0;
   const counts = {
     followers: countOf('followers'),
