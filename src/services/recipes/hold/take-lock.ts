@@ -48,8 +48,7 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
         ? 'The session expired while waiting: rejoining the queue at the end'
         : `Waiting for ZooKeeper to respond before rejoining the queue: ${messageOf(error)}`,
     );
-  const onWait = (hold: MinimumHold): void =>
-    holder.info(`Waiting for "${path}": held ${describeMinimumHold(hold)}`);
+  const onWait = (hold: MinimumHold): void => holder.info(`Waiting for "${path}": held ${describeMinimumHold(hold)}`);
   const attempts = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();

@@ -54,8 +54,7 @@ export class FreeLockCondition implements Condition<null> {
     const before = await readQueueRevisions(session, path);
     if (await hasSemaphoreWaiters(session, path)) return handover;
     const { held, minimumHold } = await this.#inspect(session);
-    if (minimumHold)
-      return { state: `"${path}" is held ${describeMinimumHold(minimumHold)}` };
+    if (minimumHold) return { state: `"${path}" is held ${describeMinimumHold(minimumHold)}` };
     if (held) return { state: `"${path}" is held` };
     const after = await readQueueRevisions(session, path);
     return isDeepStrictEqual(before, after) ? { value: null } : handover;
