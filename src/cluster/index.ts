@@ -135,3 +135,9 @@ export { listMemberVolumes, type EnsembleVolumes, type MemberVolumes } from './a
 export { suggestRenewal } from './model/renewal.js';
 export { imageOf } from './model/container-image.js';
 export { suggestImageUpdate } from './gather/image.js';
+export {
+  describeLeftBehind,
+  isLeftBehind,
+  readDependentLabels,
+  removeLeftBehind,
+} from './actions/lifecycle/run-dependents.js';

@@ -78,3 +78,4 @@ function thisMachine(): Machine {
 export type { ContainerDetails, ContainerSpec, ContainerSummary, PortBinding } from './containers.js';
 export type { ExecResult, FileEntry } from './container-io.js';
 export { hasLostNetwork, startOnNetwork } from './reconnect.js';
+export { shutDownContainer } from './shut-down.js';

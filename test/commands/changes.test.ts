@@ -132,6 +132,15 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
   'containers:deregister': { line: 'web-1', rejected: 'missing', prepare: withService },
   'containers:drain': { line: 'web-1', rejected: 'missing', prepare: withService },
   'containers:register': { line: `web-1 ${WEB} --persistent`, rejected: `missing ${WEB}`, prepare: withContainer },
+  'containers:rm': {
+    line: 'web --force',
+    rejected: 'web',
+    async prepare(world) {
+      await withService(world);
+      // This container belongs to the remote of the tests below.
+      await world.prepare('containers:run', `${WEB} --name remote --connect 127.0.0.1:2181 --network zkd-zk web:1`);
+    },
+  },
   'containers:rollout': {
     line: 'web --image web:2 --timeout 100ms',
     rejected: 'web --image web:3 --pull never',

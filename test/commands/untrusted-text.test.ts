@@ -212,6 +212,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'containers:drain': { argv: ['worker-1'] },
     'containers:undrain': { argv: ['worker-1', '--timeout', '100ms'] },
     'containers:rollout': { argv: [text, '--image', 'api:1', '--dry-run'] },
+    'containers:rm': { argv: [text, '--dry-run'] },
     'containers:deregister': { argv: ['worker-1'] },
     'containers:run': { argv: ['--service', text, '--port', '8080', '--name', 'api', '--network', 'zkd-zk', 'api:1'] },
     'lb:up': { argv: ['web', '--network', 'zkd-zk'], file: () => fileIn('zkd-lb-web', '/zkd/haproxy.cfg') },

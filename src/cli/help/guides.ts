@@ -7,7 +7,7 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   'configuration.md': ['config'],
   'connecting.md': ['remote'],
   'copy.md': ['znode cp', 'znode diff', 'znode export', 'znode import', 'znode mv'],
-  'deploy.md': ['containers drain', 'containers rollout', 'containers run', 'containers undrain'],
+  'deploy.md': ['containers drain', 'containers rm', 'containers rollout', 'containers run', 'containers undrain'],
   'disk.md': ['cluster df', 'cluster purge'],
   'doctor.md': ['doctor'],
   'drills.md': ['cluster drill', 'cluster fault', 'cluster heal', 'cluster trace'],

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
+import { readDependentLabels, readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
 import {
   appSettings,
   connectEnvFlag,
@@ -26,6 +26,7 @@ import {
   checkRun,
   CONNECT_VARIABLE,
   fullNetworkName,
+  parseIdentity,
   planContainers,
   servicePath,
   springPayloadWarning,
@@ -78,7 +79,7 @@ export default class ContainersRun extends SessionCommand<ContainersRunResult | 
   static override summary = "Start containers of a service on an ensemble's network.";
   static override usage = 'containers run --service NAME --port PORT IMAGE [-- COMMAND...]';
   static override description = `The containers are named SERVICE-1, SERVICE-2 and so on. They get the connection string in ${CONNECT_VARIABLE}, and labels that make "zkd containers agent" register them. A command for the image follows "--".
-Running the command again creates missing containers, and starts or reconnects existing ones, but never replaces one. To change settings, use "zkd containers rollout".`;
+Running the command again creates missing containers, and starts or reconnects existing ones. It replaces only those that a temporary ensemble has left behind. To change settings, use "zkd containers rollout".`;
   static override examples = [
     {
       description: 'Start three replicas, and wait until the agent has registered them',
@@ -211,11 +212,18 @@ Running the command again creates missing containers, and starts or reconnects e
       }
       if (target.connect.servers.some(({ host }) => isLoopback(host)))
         this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root } };
+      const { cluster: servingCluster } = await this.registryIdentity(engine);
+      const dependentLabels = await readDependentLabels(engine, parseIdentity(servingCluster, connect).cluster);
+      return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root, dependentLabels } };
     }
     const { cluster } = target;
     const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
-    const owner = { cluster, ensembleId, root: flags.root };
+    const owner = {
+      cluster,
+      ensembleId,
+      root: flags.root,
+      dependentLabels: await readDependentLabels(engine, cluster),
+    };
     if (explicitNetwork === undefined || explicitNetwork === access.network)
       return { ...access, ensemble: cluster, owner };
     throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${access.network}", not on "${explicitNetwork}"`);

@@ -1,5 +1,13 @@
 /** Creates, starts and replaces the container of a balancer. A failed operation restores the previous state. */
-import { hasLostNetwork, isUp, startOnNetwork, type Engine, type Labels } from '../../engine/index.js';
+import { removeLeftBehind } from '../../cluster/index.js';
+import {
+  hasLostNetwork,
+  isUp,
+  startOnNetwork,
+  type ContainerSummary,
+  type Engine,
+  type Labels,
+} from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { chooseImage, type ImageRequest } from '../../engine/images/index.js';
 import { rollBack } from '../../runtime/rollback.js';
@@ -19,18 +27,21 @@ const STOP_TIMEOUT_MS = 5000;
 export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;
   readonly creation: CreationSettings;
-  /** Labels of the old container that were set by a newer zkd, and are unknown to this one. They are copied. */
+  /** The labels of a temporary ensemble or of a newer zkd. A replacement copies them from the old container. */
   readonly retainedLabels?: Labels;
+  /** The container of a removed temporary ensemble that still has the name. */
+  readonly leftBehind?: ContainerSummary;
 }
 
 /** Creates and starts the container, and returns its id. Removes it again on failure or interruption. */
 export async function createBalancer(
-  desired: DesiredBalancer,
+  { leftBehind, ...desired }: DesiredBalancer,
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
   const imageId = await chooseImageId(desired.creation.image, request, context);
-  return createFromImage(imageId, desired, request, context);
+  if (leftBehind) await removeLeftBehind(leftBehind, context);
+  return createFromImage(imageId, { ...desired, retainedLabels: request.dependentLabels }, request, context);
 }
 
 async function createFromImage(

@@ -11,6 +11,7 @@ export {
   MAX_SLOTS,
   MODES,
   describeRegistry,
+  follows,
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,

@@ -1,5 +1,5 @@
 /** Turns the options of `lb up` into a request, by looking up the networks on the engine. */
-import { readInternalAccess } from '../../cluster/index.js';
+import { readDependentLabels, readInternalAccess } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { fullNetworkName } from '../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -41,6 +41,7 @@ export async function resolveRequest(
     },
     certificate: certificate ?? undefined,
     network: ensemble?.network,
+    dependentLabels: await readDependentLabels(engine, cluster ?? undefined),
     windowMs: session.timeoutMs,
   };
 }

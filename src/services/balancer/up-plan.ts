@@ -1,4 +1,5 @@
 /** Plans `lb up`: validates the request and predicts the changes, without making any. */
+import { describeLeftBehind } from '../../cluster/index.js';
 import { describeState, type Engine } from '../../engine/index.js';
 import { previewImage } from '../../engine/images/index.js';
 import {
@@ -29,10 +30,9 @@ import {
   keepsRunning,
   pickLiveSettings,
   describeSettingsChange,
-  requireMatchingBalancer,
 } from './up-decisions.js';
 import type { UpContext, UpPreview, UpRequest, UpResult } from './up-request.js';
-import { bringUpBalancer, buildInitialFiles } from './up.js';
+import { bringUpBalancer, buildInitialFiles, identifyNameHolder } from './up.js';
 
 interface PlanContext extends Omit<UpContext, 'instances'> {
   readonly session: ZooKeeperSession;
@@ -71,7 +71,7 @@ export async function planBalancer(
   const named = await engine.findContainer(name);
   const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');
   const container = named ?? successor?.container;
-  const existing = container && requireMatchingBalancer(container, request);
+  const { existing, leftBehind } = await identifyNameHolder(engine, container, request);
   const creation = resolveCreationSettings(request, existing);
   const step = chooseContainerStep(name, existing, creation);
   const needsImage = step.action === 'create' || step.action === 'replace';
@@ -84,6 +84,7 @@ export async function planBalancer(
       const plan: string[] = [];
       if (successor) plan.push(named ? `remove container ${successor.name}` : `rename ${successor.name} to ${name}`);
       plan.push(...(image?.steps ?? []));
+      if (leftBehind) plan.push(describeLeftBehind(leftBehind));
       if (step.action !== 'keep') plan.push(step.text);
       if (existing && keepsRunning(step)) plan.push(...(await previewUpdate(existing, request, context)));
       else plan.push(...(await previewStart(existing, creation.network, request, context)));

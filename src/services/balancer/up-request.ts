@@ -1,4 +1,5 @@
 /** The request, context and result of `lb up`. */
+import type { Labels } from '../../engine/index.js';
 import type { AddressedRegistration } from '../registry/index.js';
 import type { Certificate } from './model/certificate.js';
 import type { BalancerSummary } from './describe.js';
@@ -11,6 +12,8 @@ export interface UpRequest {
   /** Name of the container; derived from the service's name if absent. */
   readonly name?: string;
   readonly registry: FollowedRegistry;
+  /** The labels that mark a balancer of a temporary ensemble. */
+  readonly dependentLabels?: Labels;
   /**
    * The settings that the user has passed. The others keep their current value, or get the default in a new balancer.
    */

@@ -2,7 +2,8 @@
  * `lb up`: creates a balancer, or brings an existing one to the requested settings with the smallest sufficient change:
  * through HAProxy's socket, by a reload, or by a new container.
  */
-import type { Engine } from '../../engine/index.js';
+import { describeLeftBehind, isLeftBehind } from '../../cluster/index.js';
+import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { waitForHaproxy } from './wait-for-haproxy.js';
 import { parseServers } from './haproxy/configuration.js';
@@ -47,14 +48,14 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   const { engine, signal } = context;
   const name = request.name ?? containerNameOf(request.service);
   await finishInterruptedReplacement(engine, name, request.service);
-  const existing = await findMatchingBalancer(engine, name, request);
+  const { existing, leftBehind } = await identifyNameHolder(engine, await engine.findContainer(name), request);
   const before = existing ? await readSettings(engine, existing) : DEFAULTS;
   const settings = { ...before, ...pickLiveSettings(request.explicit) };
   const creation = resolveCreationSettings(request, existing);
   const { network } = creation;
   const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
   const { certificate } = request;
-  const desired = { name, creation, ...files, certificate };
+  const desired = { name, creation, ...files, certificate, leftBehind };
   const containerStep = chooseContainerStep(name, existing, creation);
   const id = await ensureContainer(containerStep, desired, request, context);
   signal.throwIfAborted();
@@ -69,6 +70,7 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
     windowMs: request.windowMs,
   });
   const lines = [
+    ...(leftBehind ? [describeLeftBehind(leftBehind)] : []),
     ...(containerStep.action === 'keep' ? [] : [containerStep.text]),
     ...describeServerChanges(servers),
     ...(keepsRunning(containerStep) ? describeSettingsChange(before, settings, servers) : []),
@@ -82,9 +84,29 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   return { balancer: await describeBalancer(engine, balancer), changed: lines.length > 0, plan: lines, servers };
 }
 
-async function findMatchingBalancer(engine: Engine, name: string, request: UpRequest): Promise<Balancer | undefined> {
-  const container = await engine.findContainer(name);
-  return container && requireMatchingBalancer(container, request);
+interface NameHolder {
+  readonly existing?: Balancer;
+  readonly leftBehind?: ContainerSummary;
+}
+
+/**
+ * Decides whether the container with the balancer's name is that balancer, or was left behind by a temporary ensemble.
+ * Rejects with `conflict` if it is neither.
+ */
+export async function identifyNameHolder(
+  engine: Engine,
+  container: ContainerSummary | undefined,
+  request: UpRequest,
+): Promise<NameHolder> {
+  if (!container) return {};
+  try {
+    return { existing: requireMatchingBalancer(container, request) };
+  } catch (error) {
+    const isReplaceable =
+      hasReason(error, 'name-taken') && (await isLeftBehind(engine, container, request.dependentLabels));
+    if (!isReplaceable) throw error;
+    return { leftBehind: container };
+  }
 }
 
 interface InitialFilesRequest {
@@ -149,8 +171,9 @@ async function changeContainer(
   if (containerStep.action === 'create') {
     return createBalancer(desired, request, context).catch(async (error: unknown) => {
       // Another zkd process, which uses another registry, may have created the container first. In that case,
-      // `findMatchingBalancer` throws a more precise error.
-      if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
+      // `requireMatchingBalancer` throws a more precise error.
+      const other = hasReason(error, 'name-taken') && (await context.engine.findContainer(desired.name));
+      if (other) requireMatchingBalancer(other, request);
       throw error;
     });
   }

@@ -1,5 +1,5 @@
 /** Takes a container out of service and stops it, as a step of a rollout. */
-import { isUp, type Engine } from '../../engine/index.js';
+import { isUp, shutDownContainer, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { executeChange, type ChangeOptions } from '../../runtime/change.js';
@@ -32,9 +32,7 @@ export async function drainAndStop(
     observer.warn(`${messageOf(error)}; stopping it anyway`);
   });
   await beforeStop?.();
-  // Podman does not stop a paused container.
-  if (container.state === 'paused') await engine.unpauseContainer(id);
-  await stopWithTimeout(id, stopTimeoutMs, engine);
+  await shutDownContainer(engine, container, stopTimeoutMs);
   for (const { path } of fixedRecords) await awaitRemoval(path, context);
 }
 

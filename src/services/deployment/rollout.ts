@@ -2,7 +2,7 @@
 import { listInheritedPaths } from '../configuration/index.js';
 import { hasCode, hasReason, ZkdError } from '../../errors.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../engine/images/index.js';
-import { acquireLease, bindToLease, encodeName, runUnderLease } from '../registry/index.js';
+import { runUnderLease } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -10,6 +10,7 @@ import { adviseOnBrokenBalancers } from './balancer-guards.js';
 import { isAgentRunning } from './condition.js';
 import { writeHistory, type History } from './history.js';
 import type { DeploymentContext } from './instance.js';
+import { acquireServiceLease } from './lease.js';
 import { describeLeftContainers } from './left-state.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
@@ -37,8 +38,7 @@ export async function planRollout(
   context: DeploymentContext,
 ): Promise<ChangePlan<RolloutResult>> {
   const { service, image, pull } = request;
-  const { engine, session, observer, signal } = context;
-  const { id: engineId } = await engine.identify();
+  const { engine, observer, signal } = context;
   const { skipped } = await findServiceContainers(service, context);
   for (const reason of skipped) observer.warn(`${reason}, so it is not changed`);
   for (const warning of await adviseOnBrokenBalancers([service], context)) observer.warn(warning);
@@ -61,11 +61,7 @@ export async function planRollout(
     steps: [...(imagePreview?.steps ?? []), ...stepsOf(planned).map(({ text }) => text)],
     preview: () => report(planned),
     async apply() {
-      const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
-      const onWait = (holder: string): void => observer.warn(`Waiting for another rollout: ${holder}`);
-      const lease = await acquireLease(session, leasePath, signal, onWait);
-      const onDelay = (warning: string): void => observer.warn(warning);
-      const clients = bindToLease(context, lease, { timeoutMs: context.timeoutMs, signal, onDelay });
+      const clients = await acquireServiceLease(service, context);
       const leased: DeploymentContext = { ...context, ...clients, drainedIds: new Set() };
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.

@@ -41,12 +41,12 @@ function findOtherOwner(container: ContainerDetails, scope: Scope): string | und
   return ownRoot === DEFAULT_ROOT || ownRoot === scope.root ? undefined : `root ${ownRoot}`;
 }
 
-function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
+export function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
   const root = container.labels[OWNER_LABEL.root] ?? scope.root;
   return root === scope.root && ownershipOf(ownerOf(container), scope) === 'own';
 }
 
-async function inspectContainers(service: string, engine: Engine): Promise<ContainerDetails[]> {
+export async function inspectContainers(service: string, engine: Engine): Promise<ContainerDetails[]> {
   const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
   const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
   return inspected.filter((container) => container !== undefined);
@@ -85,7 +85,7 @@ export async function findServiceContainers(service: string, context: ScopeConte
   });
 }
 
-function explainSkip(container: ContainerDetails, scope: Scope): string {
+export function explainSkip(container: ContainerDetails, scope: Scope): string {
   const owner = findOtherOwner(container, scope);
   if (owner !== undefined) return `${container.name} belongs to ${owner}`;
   if (wasCreatedFor(container, scope)) return `${container.name} is not registered below ${scope.root}`;

@@ -62,7 +62,7 @@ export {
   type SettingChanges,
 } from './run/app-settings.js';
 export { describeReservedChanges } from './run/reserved-settings.js';
-export { planContainers, type RunPreview, type RunResult } from './run/run-containers.js';
+export { planContainers, type FailedContainer, type RunPreview, type RunResult } from './run/run-containers.js';
 export {
   checkRun,
   containerNames,
@@ -81,7 +81,7 @@ export {
 } from './agent/leader-lease.js';
 export { bindToLease, runUnderLease, waitAgainIfDelayed, type Clients } from './agent/leased-engine.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
-export { fullNetworkName } from './records/compose.js';
+export { composeProjectOf, fullNetworkName } from './records/compose.js';
 export { describeSuccessor, type Successor } from './run/successor.js';
 export type { Marks } from './records/marks.js';
 export { changeRestartMark, planDrainMark } from './records/drain-records.js';

@@ -291,7 +291,11 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   hintsFor('containers')('create', RUN_SERVICE),
   hintsFor('containers')('scale', 'zkd containers rollout SERVICE --replicas N'),
   hintsFor('containers')('deploy upgrade', 'zkd containers rollout SERVICE --image REFERENCE'),
-  hintsFor('containers')('delete remove rm', 'To remove a registration: zkd containers deregister SERVICE/ID'),
+  hintsFor('containers')(
+    'delete down remove',
+    'To remove the containers of a service: zkd containers rm SERVICE',
+    'To remove a registration: zkd containers deregister SERVICE/ID',
+  ),
   hintsFor('containers')(
     'cleanup gc prune',
     'To find the records of containers that are gone: zkd containers diff',

@@ -15,6 +15,7 @@ import { findImage } from '../../gather/image.js';
 import type { UpContext } from '../../gather/up-context.js';
 import type { UpRequest } from '../../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from '../users/run-user.js';
+import { stopDependents } from './run-dependents.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { ActionContext } from '../../../action-context.js';
 
@@ -94,10 +95,13 @@ async function tryExportLogs(name: string, directory: string, context: ActionCon
  * next run tries the removal again.
  */
 async function tryRemoveEnsemble(name: string, context: ActionContext): Promise<void> {
-  await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
+  try {
+    await stopDependents(name, context);
+    await takeDown({ name, volumes: true, force: true }, context);
+  } catch (error) {
     context.signal.throwIfAborted();
     context.observer.warn(`Ensemble "${name}" could not be removed: ${messageOf(error)}`);
-  });
+  }
 }
 
 /** Returns the process that owns the ensemble, or undefined if there is none or the ensemble cannot be read. */

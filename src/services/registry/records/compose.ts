@@ -5,6 +5,8 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 
 const PROJECT_LABEL = 'com.docker.compose.project';
 
+export const composeProjectOf = (labels: Labels): string | undefined => labels[PROJECT_LABEL];
+
 /** Returns whether `compose run` created the container, which then has a service's labels but runs another command. */
 export const isOneOff = (labels: Labels): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
 

@@ -32,10 +32,13 @@ export interface Owner {
   readonly cluster?: string;
   readonly ensembleId?: string;
   readonly root?: string;
+  /** The labels that mark a container of a temporary ensemble. */
+  readonly dependentLabels?: Labels;
 }
 
-export function ownerLabels({ cluster, ensembleId, root }: Owner): Labels {
+export function ownerLabels({ cluster, ensembleId, root, dependentLabels }: Owner): Labels {
   return {
+    ...dependentLabels,
     ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }),
     ...(ensembleId !== undefined && { [OWNER_LABEL.ensemble]: ensembleId }),
     ...(root !== undefined && { [OWNER_LABEL.root]: root }),

@@ -2,6 +2,7 @@
  * `containers run`: runs app containers on an ensemble's network, with its connection string and labels for the
  * registry.
  */
+import { describeLeftBehind, isLeftBehind, removeLeftBehind } from '../../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import { startOnNetwork, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../../engine/images/index.js';
@@ -25,7 +26,7 @@ import {
 import { checkNoneReplaced } from './stop-first.js';
 import type { ActionContext } from '../../../action-context.js';
 
-interface FailedContainer {
+export interface FailedContainer {
   readonly name: string;
   readonly error: string;
 }
@@ -65,17 +66,18 @@ interface FailedStep {
 }
 
 /**
- * Plans to create missing containers and to start stopped ones. Safe to repeat. No container is ever replaced: if a
- * container with other settings has one of the names, this rejects with `conflict`. Rejects with `engine-unavailable`
- * if the image is missing, and with `not-found` if the network is missing.
+ * Plans to create missing containers and to start stopped ones. Safe to repeat. If a container with other settings has
+ * one of the names, this rejects with `conflict`, unless a temporary ensemble has left that container behind. Rejects
+ * with `engine-unavailable` if the image is missing, and with `not-found` if the network is missing.
  */
 export async function planContainers(
   request: RunRequest,
   context: RunContext,
 ): Promise<ChangePlan<RunResult | RunPreview>> {
   const { engine } = context;
-  const existing = await engine.listContainers({});
-  const conflicts = await findConflicts(request, existing, engine);
+  const all = await engine.listContainers({});
+  const { conflicts, leftBehind } = await findConflicts(request, all, engine);
+  const existing = all.filter(({ id }) => !leftBehind.some((container) => container.id === id));
   if (conflicts.length > 0)
     throw nameConflictError(conflicts, await adviseOnConflicts(request, conflicts, existing, engine));
   const plan = planRun(request, existing);
@@ -93,13 +95,23 @@ export async function planContainers(
   for (const warning of overrides) context.observer.warn(warning);
   await checkNetwork(request, plan, engine);
   const pulls = createsContainer(plan) ? await planPull(request, context) : [];
-  const steps = [...pulls, ...plan.steps.flatMap((step) => describeStep(step, request))];
+  const steps = [
+    ...pulls,
+    ...leftBehind.map(describeLeftBehind),
+    ...plan.steps.flatMap((step) => describeStep(step, request)),
+  ];
   const changed = plan.steps.some(({ action }) => action !== 'kept');
   return {
     steps,
     preview: () => ({ service: request.service, changed, plan: steps }),
-    apply: () => applyRun(request, plan, context),
+    apply: () => applyRun(request, plan, leftBehind, context),
   };
+}
+
+interface NameConflicts {
+  readonly conflicts: readonly Conflict[];
+  /** The containers that are replaced instead of being reported. */
+  readonly leftBehind: readonly ContainerSummary[];
 }
 
 /** Returns the existing containers that have one of the desired names, but other settings. */
@@ -107,10 +119,18 @@ async function findConflicts(
   request: RunRequest,
   existing: readonly ContainerSummary[],
   engine: Engine,
-): Promise<Conflict[]> {
+): Promise<NameConflicts> {
   const named = containerNames(request).flatMap((name) => existing.filter((container) => container.name === name));
   const inspected = await Promise.all(named.map(({ id }) => engine.findContainer(id)));
-  return inspected.flatMap((container) => (container ? conflictOf(request, container) : []));
+  const conflicts: Conflict[] = [];
+  const leftBehind: ContainerSummary[] = [];
+  for (const container of inspected.filter((found) => found !== undefined)) {
+    const [conflict] = conflictOf(request, container);
+    if (!conflict) continue;
+    if (await isLeftBehind(engine, container, request.owner?.dependentLabels)) leftBehind.push(container);
+    else conflicts.push(conflict);
+  }
+  return { conflicts, leftBehind };
 }
 
 const createsContainer = ({ steps }: RunPlan): boolean => steps.some(({ action }) => action === 'created');
@@ -126,11 +146,17 @@ function describeStep({ name, action }: RunStep, { files, network }: RunRequest)
  * Applies the plan. A new container that cannot be started is removed again. If all containers fail, rejects with the
  * cause. If only some fail, rejects with `partial`.
  */
-async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext): Promise<RunResult> {
+async function applyRun(
+  request: RunRequest,
+  plan: RunPlan,
+  leftBehind: readonly ContainerSummary[],
+  context: RunContext,
+): Promise<RunResult> {
   const { engine, signal } = context;
   if (createsContainer(plan)) {
     await chooseImage(engine, imageRequest(request, context));
   }
+  await Promise.all(leftBehind.map((container) => removeLeftBehind(container, context)));
   const outcomes = await Promise.all(
     plan.steps.map((step) =>
       runStep(step, request, context).catch((error: unknown): FailedStep => ({ name: step.name, error })),

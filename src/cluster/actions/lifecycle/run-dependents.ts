@@ -1,0 +1,74 @@
+/** Labels, stops and replaces the containers and balancers that zkd creates for the ensemble of a `cluster run`. */
+import type { ActionContext } from '../../../action-context.js';
+import { isUp, shutDownContainer, type ContainerSummary, type Engine, type Labels } from '../../../engine/index.js';
+import { hasReason, messageOf } from '../../../errors.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { step } from '../../../runtime/step-observer.js';
+import { LABEL, networkName } from '../../model/names.js';
+
+/** The temporary ensemble for which a container was created, as `NAME/ID`. */
+const DEPENDENT_LABEL = 'zkd.temporary-ensemble';
+
+const ensembleNameOf = (labels: Labels): string | undefined =>
+  /^([^/]+)\/[^/]+$/.exec(labels[DEPENDENT_LABEL] ?? '')?.[1];
+
+/** Returns the labels of a new container for this ensemble. There are none unless the ensemble is temporary. */
+export async function readDependentLabels(engine: Engine, name: string | undefined): Promise<Labels> {
+  if (name === undefined) return {};
+  const [member] = await engine.listContainers({ [LABEL.cluster]: name, [LABEL.run]: true });
+  return member ? { [DEPENDENT_LABEL]: `${name}/${member.labels[LABEL.ensemble]}` } : {};
+}
+
+/**
+ * Stops the containers that were created for this ensemble, and have no other network. They are kept, because scripts
+ * may read their logs. The ensemble's id is ignored, because a later run with the same name starts them again.
+ */
+export async function stopDependents(name: string, context: ActionContext): Promise<void> {
+  const { engine, observer } = context;
+  const hasOtherNetwork = ({ networks, networkMode }: ContainerSummary): boolean =>
+    networkMode === 'host' || networks.some((network) => network.name !== networkName(name));
+  const stop = async (container: ContainerSummary): Promise<void> => {
+    try {
+      await step(context, `stop container ${container.name}`, () => shutDownContainer(engine, container));
+    } catch (error) {
+      if (hasReason(error, 'no-such-container')) return;
+      observer.warn(`Container "${container.name}" could not be stopped: ${messageOf(error)}`);
+    }
+  };
+  const labelled = await engine.listContainers({ [DEPENDENT_LABEL]: true });
+  const dependents = labelled.filter(({ labels }) => ensembleNameOf(labels) === name);
+  await Promise.all(dependents.filter((container) => isUp(container) && !hasOtherNetwork(container)).map(stop));
+}
+
+/**
+ * Returns whether a container is stopped, and was created for a temporary ensemble that is gone. `newLabels` are the
+ * result of {@link readDependentLabels} for its replacement. Any other ensemble with the old name may be using the
+ * container, because containers belong to an ensemble by name.
+ */
+export async function isLeftBehind(
+  engine: Engine,
+  container: ContainerSummary,
+  newLabels: Labels = {},
+): Promise<boolean> {
+  const name = ensembleNameOf(container.labels);
+  if (name === undefined || isUp(container)) return false;
+  if (name === ensembleNameOf(newLabels)) return container.labels[DEPENDENT_LABEL] !== newLabels[DEPENDENT_LABEL];
+  const labels = { [LABEL.cluster]: name };
+  const resources = await Promise.all([engine.listContainers(labels), engine.listVolumes({ labels })]);
+  return resources.flat().length === 0;
+}
+
+/** Returns the line of a plan for {@link removeLeftBehind}. */
+export const describeLeftBehind = ({ name, labels }: ContainerSummary): string =>
+  `remove container ${name} (left behind by ensemble "${ensembleNameOf(labels)}")`;
+
+/** Removes such a container, and keeps its volumes. Rejects if it has been started in the meantime. */
+export async function removeLeftBehind(
+  { id, name, labels }: ContainerSummary,
+  { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
+): Promise<void> {
+  observer.warn(`Replacing container "${name}", which the temporary ensemble "${ensembleNameOf(labels)}" left behind`);
+  await engine
+    .removeContainer(id)
+    .catch(ignoreError('Another process has removed it', { only: (error) => hasReason(error, 'no-such-container') }));
+}

@@ -1,0 +1,102 @@
+import { string as stringArg } from '@oclif/core/args';
+import { boolean } from '@oclif/core/flags';
+import { DeploymentCommand } from '../../cli/base/deployment-command.js';
+import type { Flags } from '../../cli/base/session-command.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
+import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import {
+  describeServiceRemoval,
+  namesInstance,
+  planServiceRemoval,
+  suggestOwners,
+  type ServiceRemoval,
+  type ServiceRemovalContext,
+} from '../../services/deployment/index.js';
+
+interface ContainersRmResult extends ServiceRemoval {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersRm extends DeploymentCommand<ContainersRmResult> {
+  static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict', 'partial'];
+  static override changes = true;
+  static override summary = 'Remove the containers of a service.';
+  static override description = `Removes the containers that "zkd containers run" has created for this service, ensemble and root. Running containers require --force or a confirmation, and get their stop signal first. Volumes and load balancers are kept.
+The command waits for a rollout of the service to end. If the ensemble no longer exists, pass its name with --cluster.`;
+  static override examples = [
+    { description: 'Stop and remove the service web', command: '<%= config.bin %> containers rm web --force' },
+    { description: 'Show what would be removed', command: '<%= config.bin %> containers rm web --dry-run' },
+    {
+      description: 'Clean up after a job that may not have started the service',
+      command: '<%= config.bin %> containers rm web --force --missing-ok',
+    },
+  ];
+  static override args = {
+    service: stringArg({ description: 'Name of the service.', required: true, ignoreStdin: true }),
+  };
+  static override flags = {
+    force: boolean({ summary: 'Stop and remove running containers without a prompt.' }),
+    ...missingOkFlag('the service'),
+    ...dryRunFlag,
+    ...yesFlag,
+    ...DeploymentCommand.flags,
+  };
+
+  async run(): Promise<ContainersRmResult> {
+    const { args, flags } = await this.parse(ContainersRm);
+    const { service } = args;
+    if (service === '') throw new ZkdError('usage', 'The name of a service cannot be empty');
+    if (await namesInstance(service, await this.engine(flags))) this.#suggestDeregister(service, flags['missing-ok']);
+    const context = await this.#removalContext(service, flags);
+    const request = { service, force: flags.force || flags.yes };
+    const plan = await this.allowMissing({ service }, () => planServiceRemoval(request, context));
+    const result = plan ? await this.execute(plan) : await describeServiceRemoval(service, [], context);
+    this.#printResult(result);
+    return { ...result, dryRun: this.isDryRun };
+  }
+
+  /** Rejects `SERVICE/ID`. With `--missing-ok` it only warns, because a removed service may have had that name. */
+  #suggestDeregister(argument: string, isMissingOk: boolean): void {
+    const hint = advice`To remove a registration: ${cmd`zkd containers deregister ${argument}`}`;
+    if (!isMissingOk)
+      throw new ZkdError('usage', `"${argument}" is not a service of "zkd containers run"`, { suggestions: [hint] });
+    this.output.printWarning(hint);
+  }
+
+  /** Connects to ZooKeeper, unless the user has named an ensemble that no longer exists. */
+  async #removalContext(service: string, flags: Flags & { readonly root: string }): Promise<ServiceRemovalContext> {
+    const engine = await this.engine(flags);
+    const target = await this.targets.first().catch(async (error: unknown) => {
+      if (!(error instanceof ZkdError) || !('clusters' in error.details)) throw error;
+      const owners = await suggestOwners(service, engine);
+      throw owners.length > 0 ? error.suggesting(owners) : error;
+    });
+    try {
+      return await this.deploymentContext(flags);
+    } catch (error) {
+      if (target.kind !== 'ensemble' || !hasReason(error, 'no-such-ensemble')) throw error;
+      const { root, timeout: timeoutMs } = flags;
+      const observer = await this.output.observer();
+      return {
+        engine,
+        session: undefined,
+        observer,
+        signal: this.interruption(),
+        cluster: target.cluster,
+        root,
+        timeoutMs,
+      };
+    }
+  }
+
+  #printResult({ containers, keptVolumes, keptBalancers }: ServiceRemoval): void {
+    const outcome = this.isDryRun ? 'would be removed' : 'removed';
+    for (const name of containers) this.output.summarize(`${this.output.style.stdout.strong(name)}: ${outcome}`);
+    for (const volume of keptVolumes) this.output.print(`volume ${volume}: kept`);
+    for (const name of keptBalancers)
+      this.output.printWarning(advice`Balancer "${name}" remains. To remove it: ${cmd`zkd lb rm ${name} --force`}`);
+  }
+}

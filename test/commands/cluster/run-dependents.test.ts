@@ -1,0 +1,171 @@
+/** What happens to the containers and balancers of a temporary ensemble. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { removeAbandoned } from '../../../src/cluster/index.js';
+import type { Engine } from '../../../src/engine/index.js';
+import { FakeHaproxy } from '../../fakes/fake-haproxy.js';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { FakeZooKeeper } from '../../fakes/fake-session.js';
+import { interceptEngine } from '../../fakes/intercepted-engine.js';
+import { runJson } from '../../support/run-command.js';
+import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
+
+useFakeHostPorts();
+
+let world: World & { readonly znodes: FakeZooKeeper };
+beforeEach(() => {
+  world = { ...createWorld(), znodes: new FakeZooKeeper() };
+  for (const image of ['web:1', 'web:2', 'haproxy:2.6']) world.engine.addImage(image);
+  new FakeHaproxy(world.engine);
+});
+
+function zkd(line: string) {
+  const [id = '', ...argv] = line.split(' ');
+  return runJson(id, argv, world);
+}
+
+async function succeed(line: string): Promise<void> {
+  const { exitCode, stdout } = await zkd(line);
+  expect(exitCode, stdout).toBe(0);
+}
+
+const explicitSettings = { size: 1, clientPort: 'auto' } as const;
+const startRun = (name: string) => world.up({ name, explicitSettings, owner: '{}' });
+const find = (name: string) => world.engine.findContainer(name);
+
+/** Removes the ensemble as the watchdog does, and returns the warnings. */
+async function endRun(name: string, engine: Engine = world.engine): Promise<string[]> {
+  const warnings: string[] = [];
+  const observer = { start() {}, end() {}, update() {}, warn: (text: unknown) => void warnings.push(String(text)) };
+  await removeAbandoned([name], {
+    engine,
+    probe: world.zooKeeper.probe,
+    observer,
+    signal: new AbortController().signal,
+  });
+  return warnings;
+}
+
+const RUN = 'containers:run --service web --port 80';
+
+describe.each([
+  ['a container', 'web-1', `${RUN} web:1`, `${RUN} missing:1`],
+  ['a balancer', 'zkd-lb-web', 'lb:up web', 'lb:up web --image missing:1'],
+])('%s of a temporary ensemble', (_, name, create, createWithoutImage) => {
+  let id: string;
+  beforeEach(async () => {
+    await startRun('first');
+    await succeed(create);
+    ({ id } = world.engine.container(name));
+    await startRun('second');
+  });
+
+  async function expectConflict(): Promise<void> {
+    const before = await find(name);
+    expect(await zkd(`${create} --cluster second`)).toMatchObject({ exitCode: 4 });
+    expect(await find(name)).toEqual(before);
+  }
+
+  it('is stopped and kept, until the next run replaces it', async () => {
+    await endRun('first');
+    expect(await find(name)).toMatchObject({ id, state: 'exited' });
+    await succeed(create);
+    expect(await find(id)).toBeUndefined();
+    expect(await find(name)).toMatchObject({ state: 'running', networks: [{ name: 'zkd-second' }] });
+  });
+
+  it('is not removed by a dry run, or if the new image is missing', async () => {
+    await endRun('first');
+    const { document } = await zkd(`${create} --dry-run`);
+    expect(document['plan']).toEqual([expect.stringContaining(`remove container ${name}`), `create container ${name}`]);
+    expect(await zkd(createWithoutImage)).toMatchObject({ exitCode: 5 });
+    expect(await find(name)).toMatchObject({ id });
+  });
+
+  it('is not stopped with another ensemble, even on the network of that ensemble', async () => {
+    await world.engine.connectNetwork('zkd-second', id);
+    await world.engine.disconnectNetwork('zkd-first', id);
+    await endRun('second');
+    expect(await find(name)).toMatchObject({ state: 'running' });
+  });
+
+  it('is neither stopped nor replaced if it has another network', async () => {
+    await world.engine.createNetwork({ name: 'app' });
+    await world.engine.connectNetwork('app', id);
+    await endRun('first');
+    expect(await find(name)).toMatchObject({ state: 'running' });
+    await expectConflict();
+  });
+
+  it('is not replaced while its ensemble or the data of that ensemble exists', async () => {
+    await world.engine.stopContainer(id);
+    await expectConflict();
+    await succeed('cluster:down first');
+    await expectConflict();
+  });
+
+  it('is started and stopped again by a run with the same name', async () => {
+    await endRun('first');
+    await startRun('first');
+    await succeed(`${create} --cluster first`);
+    expect(await find(name)).toMatchObject({ id, state: 'running' });
+    await endRun('first');
+    expect(await find(name)).toMatchObject({ id, state: 'exited' });
+  });
+
+  it('does not keep the ensemble from being removed if it cannot be stopped', async () => {
+    const engine = interceptEngine(world.engine, ({ method, args }) => {
+      if (method === 'stopContainer' && args[0] === id) throw new Error('The device is busy');
+    });
+    expect(await endRun('first', engine)).toContainEqual(expect.stringContaining(`"${name}" could not be stopped`));
+    expect(await find('zkd-first-1')).toBeUndefined();
+  });
+
+  it('is replaced by that of a permanent ensemble, which is never replaced itself', async () => {
+    await endRun('first');
+    await world.up({ name: 'live', explicitSettings });
+    await succeed(`${create} --cluster live`);
+    await world.engine.stopContainer(name);
+    await succeed('cluster:down live --volumes');
+    await expectConflict();
+  });
+});
+
+describe('a temporary ensemble', () => {
+  beforeEach(async () => {
+    await startRun('ci');
+  });
+
+  it("does not stop the user's own containers", async () => {
+    const spec = { name: 'own', image: 'web:1', network: 'zkd-ci', labels: { 'zkd.service': 'web' } };
+    await world.engine.startContainer(await world.engine.createContainer(spec));
+    await endRun('ci');
+    expect(await find('own')).toMatchObject({ state: 'running' });
+  });
+
+  it('stops a container that was created with its address, and a balancer that was replaced', async () => {
+    await succeed(`${RUN} --connect zkd-ci-1:2181 --network zkd-ci web:1`);
+    await succeed('lb:up web');
+    await succeed('lb:up web --publish 8080');
+    await endRun('ci');
+    for (const name of ['web-1', 'zkd-lb-web']) expect(await find(name)).toMatchObject({ state: 'exited' });
+  });
+
+  it('replaces a container with other settings only if an earlier run with its name has created it', async () => {
+    await succeed(`${RUN} web:1`);
+    await world.engine.stopContainer('web-1');
+    expect(await zkd(`${RUN} web:2`)).toMatchObject({ exitCode: 4 });
+    await endRun('ci');
+    await startRun('ci');
+    await succeed(`${RUN} web:2`);
+    expect(await find('web-1')).toMatchObject({ image: 'web:2' });
+  });
+
+  it('replaces nothing if the name of another replica is taken', async () => {
+    await succeed(`${RUN} web:1`);
+    await endRun('ci');
+    await startRun('next');
+    await world.engine.createContainer({ name: 'web-2', image: 'web:1' });
+    expect(await zkd(`${RUN} --replicas 2 web:1`)).toMatchObject({ exitCode: 4 });
+    expect(await find('web-1')).toMatchObject({ state: 'exited' });
+  });
+});

@@ -1,0 +1,220 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Engine, Labels } from '../../../src/engine/index.js';
+import { ZkdError } from '../../../src/errors.js';
+import { encodeName } from '../../../src/services/registry/index.js';
+import { FakeHaproxy } from '../../fakes/fake-haproxy.js';
+import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
+import { FakeZooKeeper } from '../../fakes/fake-session.js';
+import { interceptEngine } from '../../fakes/intercepted-engine.js';
+import { runCommand, type RunOptions } from '../../support/run-command.js';
+import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
+
+useFakeHostPorts();
+
+const RUN = 'containers:run --service web --port 80 web:1';
+const REPLICAS = ['web-1', 'web-2'];
+
+let world: World & { readonly znodes: FakeZooKeeper };
+beforeEach(async () => {
+  world = { ...createWorld(), znodes: new FakeZooKeeper() };
+  world.engine.addImage('web:1');
+  await succeed('cluster:up --size 1 --no-wait');
+  await succeed(`${RUN} --replicas 2 --volume data:/data`);
+});
+
+function zkd(line: string, options: RunOptions = {}, engine: Engine = world.engine) {
+  const [id = '', ...argv] = line.split(' ');
+  return runCommand(id, argv, { ...world, engine }, options);
+}
+
+async function succeed(line: string): Promise<unknown> {
+  const { exitCode, stdout } = await zkd(`${line} --json`);
+  expect(exitCode, stdout).toBe(0);
+  return JSON.parse(stdout);
+}
+
+async function listRemaining(): Promise<string[]> {
+  const containers = await world.engine.listContainers({ 'zkd.service': true });
+  return containers.map(({ name }) => name).sort();
+}
+
+async function copyReplica(name: string, labels: Labels = {}): Promise<void> {
+  const { spec } = world.engine.container('web-1');
+  await world.engine.createContainer({ ...spec, name, labels: { ...spec.labels, ...labels } });
+}
+
+const containing = (text: string) => expect.stringContaining(text) as string;
+
+describe('containers rm', () => {
+  it('stops each container before it removes it, and keeps the volumes', async () => {
+    const { id } = world.engine.container('web-1');
+    await world.engine.pauseContainer(id);
+    const calls: string[] = [];
+    const engine = interceptEngine(world.engine, ({ method, args }) => {
+      if (args[0] === id && method !== 'findContainer') calls.push(method);
+    });
+    expect(await zkd('containers:rm web --force', {}, engine)).toMatchObject({
+      exitCode: 0,
+      stdout: containing('volume data: kept'),
+    });
+    expect(calls).toEqual(['unpauseContainer', 'stopContainer', 'removeContainer']);
+    expect(await listRemaining()).toEqual([]);
+    expect(await world.engine.listVolumes({})).toContainEqual(expect.objectContaining({ name: 'data' }));
+  });
+
+  it('needs no --force for a dry run, or for stopped containers', async () => {
+    const result = { service: 'web', changed: true, containers: REPLICAS, keptVolumes: ['data'], keptBalancers: [] };
+    expect(await succeed('containers:rm web --dry-run')).toEqual({ ...result, dryRun: true });
+    for (const name of REPLICAS) await world.engine.stopContainer(name);
+    expect(await succeed('containers:rm web')).toEqual({ ...result, dryRun: false });
+  });
+
+  it.each<[string, string, RunOptions, number, string[]]>([
+    ['no terminal', 'web', {}, 12, REPLICAS],
+    ['the answer no', 'web', { tty: true, answer: () => false }, 12, REPLICAS],
+    ['the answer yes', 'web', { tty: true, answer: () => true }, 0, []],
+    ['--yes', 'web --yes', {}, 0, []],
+  ])('removes a running service only with a confirmation: %s', async (_, line, options, exitCode, remaining) => {
+    await world.engine.stopContainer('web-2');
+    expect(await zkd(`containers:rm ${line}`, options)).toMatchObject({ exitCode });
+    expect(await listRemaining()).toEqual(remaining);
+  });
+
+  it.each([
+    ['created', () => copyReplica('web-3')],
+    ['started', () => world.engine.startContainer('web-2')],
+  ])('removes nothing if a container is %s during the prompt', async (_, change) => {
+    await world.engine.stopContainer('web-2');
+    const answer = () => change().then(() => true);
+    expect(await zkd('containers:rm web', { tty: true, answer })).toMatchObject({ exitCode: 4 });
+    expect(await listRemaining()).toEqual(expect.arrayContaining(REPLICAS));
+  });
+
+  it('names the balancer that remains, also when the containers are gone', async () => {
+    world.engine.addImage('haproxy:2.6');
+    new FakeHaproxy(world.engine);
+    for (const line of ['web', 'blog', 'web --name special --root /special']) await succeed(`lb:up ${line}`);
+    expect((await zkd('containers:rm web --force')).stderr).toContain('zkd lb rm zkd-lb-web --force');
+    expect(await zkd('containers:rm web')).toMatchObject({ exitCode: 3, stderr: containing('--missing-ok') });
+    expect(await succeed('containers:rm web --missing-ok')).toMatchObject({
+      changed: false,
+      keptBalancers: ['zkd-lb-web'],
+    });
+    expect(await succeed('containers:rm web --missing-ok --cluster other')).toMatchObject({ keptBalancers: [] });
+  });
+
+  it('removes the records of delivered files', async () => {
+    await succeed('config:set web/color blue');
+    await succeed('config:sync web --target web-1:/app.env');
+    expect((await zkd('config:status')).stdout).toContain('web-1');
+    await succeed('containers:rm web --force');
+    expect((await zkd('config:status')).stdout).not.toContain('web-1');
+  });
+
+  it('reports a partial failure, and finishes when it is repeated', async () => {
+    const { id } = world.engine.container('web-1');
+    const engine = interceptEngine(world.engine, ({ method, args }) => {
+      if (method === 'removeContainer' && args[0] === id) throw new Error('The device is busy');
+    });
+    expect(await zkd('containers:rm web --force', {}, engine)).toMatchObject({ exitCode: 9 });
+    expect(await succeed('containers:rm web')).toMatchObject({ containers: ['web-1'] });
+  });
+});
+
+describe('the scope of containers rm', () => {
+  it('excludes the containers of other owners even if they are registered, and names each owner', async () => {
+    await succeed(`${RUN} --name special --root /special`);
+    await succeed(`${RUN} --name outside --connect outside:2181 --network zkd-zk`);
+    await succeed('containers:run --service blog --port 80 web:1');
+    await succeed('containers:agent --once --explicit');
+    await copyReplica('live', { 'zkd.run.cluster': 'live' });
+    const create = (name: string, labels: Labels) =>
+      world.engine.createContainer({ name, image: 'web:1', labels: { 'zkd.service': 'web', ...labels } });
+    await create('composed', { 'com.docker.compose.project': 'store' });
+    await create('task', { 'com.docker.swarm.service.name': 'stack_web' });
+    await create('manual', {});
+    const owners = ['root /special', 'outside:2181', 'ensemble "live"', 'project "store"', '"stack_web"', 'manual was'];
+    for (const exitCode of [0, 3]) {
+      const result = await zkd('containers:rm web --force');
+      for (const owner of owners) expect(result).toMatchObject({ exitCode, stderr: containing(owner) });
+      expect(await listRemaining()).toEqual(['blog-1', 'composed', 'live', 'manual', 'outside', 'special', 'task']);
+    }
+    expect(await succeed('containers:rm web --force --root /special')).toMatchObject({ containers: ['special'] });
+    expect(await succeed('containers:rm web --force --connect outside:2181')).toMatchObject({
+      containers: ['outside'],
+    });
+  });
+
+  it('includes the container of an earlier release only for the default root', async () => {
+    const { spec } = world.engine.container('web-1');
+    const labels = Object.entries(spec.labels ?? {}).filter(([key]) => !key.startsWith('zkd.run.'));
+    await world.engine.createContainer({ ...spec, name: 'old', labels: Object.fromEntries(labels) });
+    expect(await zkd('containers:rm web --force --root /other')).toMatchObject({ exitCode: 3 });
+    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
+  });
+
+  it('excludes a service with a container of a newer zkd', async () => {
+    await copyReplica('web-3', { 'zkd.run': '{"version":2}' });
+    expect(await zkd('containers:rm web --force')).toMatchObject({ exitCode: 12 });
+    expect(await listRemaining()).toHaveLength(3);
+  });
+
+  it.each([
+    ['web/abc', 2, 'zkd containers deregister web/abc'],
+    ['web-1', 3, 'zkd containers rm web'],
+    ['', 2, 'empty'],
+  ])('excludes "%s", which is no service', async (argument, exitCode, hint) => {
+    expect(await zkd(`containers:rm ${argument} --force`)).toMatchObject({ exitCode, stderr: containing(hint) });
+    expect(await listRemaining()).toEqual(REPLICAS);
+  });
+
+  it('includes a service with a slash in its name', async () => {
+    await succeed('containers:run --service team/api --name api --port 80 web:1');
+    expect(await succeed('containers:rm team/api --force')).toMatchObject({ containers: ['api'] });
+    await succeed('containers:rm team/api --missing-ok');
+  });
+});
+
+describe('the lease of containers rm', () => {
+  it('makes it wait for a rollout, and remove what that rollout has left', async () => {
+    const { id } = await world.engine.identify();
+    const lease = `/zkd/rollouts/${encodeName(id)}/web/turn-`;
+    await succeed(`znode:create ${lease} --sequential --parents`);
+    let messages = '';
+    const removal = zkd('containers:rm web --force', {
+      onOutput({ stderr }) {
+        messages = stderr;
+      },
+    });
+    await expect.poll(() => messages).toContain('Waiting for another rollout');
+    expect(await listRemaining()).toEqual(REPLICAS);
+    await copyReplica('web-1.next', { 'zkd.replaces': 'web-1' });
+    world.znodes.remove(`${lease}0000000000`);
+    expect(await removal).toMatchObject({ exitCode: 0 });
+    expect(await listRemaining()).toEqual([]);
+  });
+
+  it('ends the removal when it is lost', async () => {
+    const engine = interceptEngine(world.engine, ({ method }) => {
+      if (method === 'stopContainer') for (const client of world.znodes.clients) world.znodes.expire(client);
+    });
+    expect(await zkd('containers:rm web --force', {}, engine)).toMatchObject({ exitCode: 6 });
+    expect(await listRemaining()).toEqual(REPLICAS);
+  });
+
+  it('is required during an outage, and while the data of the ensemble exists', async () => {
+    const openError = new ZkdError('zookeeper-unavailable', 'There is no quorum');
+    expect(await zkd('containers:rm web --force --missing-ok', { openError })).toMatchObject({ exitCode: 6 });
+    await succeed('cluster:down zk --force');
+    expect(await zkd('containers:rm web --force --cluster zk', { openError })).toMatchObject({ exitCode: 6 });
+    expect(await listRemaining()).toEqual(REPLICAS);
+  });
+
+  it('is not required if the named ensemble is gone', async () => {
+    await succeed('cluster:down zk --volumes --force');
+    expect(await zkd('containers:rm web --force')).toMatchObject({ exitCode: 2, stderr: containing('--cluster zk') });
+    expect(await zkd('containers:rm web --force --cluster typo')).toMatchObject({ exitCode: 3 });
+    expect(await succeed('containers:rm web --force --cluster zk')).toMatchObject({ containers: REPLICAS });
+    await succeed('containers:rm web --cluster zk --missing-ok');
+  });
+});
