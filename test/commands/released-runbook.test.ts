@@ -48,7 +48,7 @@ const CALLERS_OF_V6 = ['check_with_zkd', 'prepare_data', 'verify'];
 
 /**
  * Sends each call of zkd to the test, which leaves the output in files and replies with the exit code. The script
- * starts with an empty work folder, and gets no shell on its servers.
+ * starts with an empty work folder, has found no serving server, and gets no shell on its servers.
  */
 const BRIDGE = `
 call_test() {
@@ -62,6 +62,7 @@ call_test() {
 }
 ZKD=(call_test)
 WORK=$BASE/work
+serving=''
 server_shell() { false; }
 cd "$BASE"
 mkdir -p "$WORK"`;
@@ -252,6 +253,25 @@ describe.each(releasesSince('v7'))('a runbook of %s', (release) => {
       advise_on_old_files`;
     const { exitCode, stdout, stderr } = await evaluate(readScript(), code, respond);
     expect(exitCode, stderr).toBe(0);
-    expect(stdout).toMatch(/^Keep .*\n.*\nloss: .*\nto list them: zkd /m);
+    const advice =
+      release === 'v7' ? /^Keep .*\n.*\nloss: .*\nto list them: zkd /m : /^Keep .*\n.*\n {2}zkd znode history /m;
+    expect(stdout).toMatch(advice);
   });
 });
+
+it.each(releasesSince('v8'))(
+  'status explains the StatefulSet that a killed runbook of %s has left',
+  async (release) => {
+    const [, id] = /^ID=(\w+)$/m.exec(readRunbook(release, 'kubernetes-rescue', servers.folder)) ?? [];
+    const { env } = await createFakeKubectl({
+      'statefulsets.apps': readSample(`${release}/interrupted-statefulset.json`),
+    });
+    const { exitCode, stderr } = await runCommand('cluster:status', ['--kube', 'prod/zk-zookeeper'], NO_ENGINE, {
+      env,
+    });
+    expect(exitCode).toBe(6);
+    expect(stderr).toContain('from 3 to 0');
+    expect(stderr).toContain(`zkd-recovery-${id}`);
+    expect(stderr).toContain('"spec":{"replicas":3,"ordinals":null}');
+  },
+);

@@ -473,6 +473,18 @@ it('a restart corrects the private value that ZooKeeper has garbled in a member 
   expect(properties).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
 });
 
+it.each(since('v8'))('a change replaces the value that %s has stored in zkd-properties', async (release) => {
+  const { name } = await recreate(`${release}/non-ascii-ensemble.json`, 'oldaccent', [28252]);
+  const { container } = at((await up(name)).cluster.members, 0);
+  const readProperties = (): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-properties');
+  expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=not-a-sécret-key"');
+  const member = at((await up(name, '--set', 'ssl.keyStore.password=anöther-key', '--yes')).cluster.members, 0);
+  expect(await readProperties()).toBe('"-Dzookeeper.ssl.keyStore.password=anöther-key"');
+  const commandLine = await docker('exec', container, 'cat', '/proc/1/cmdline');
+  expect(commandLine.match(/@\/conf\/zkd-properties/g)).toHaveLength(1);
+  expect(await readFrom(member, '/kept')).toBe('with an accent');
+});
+
 // The short form is in test/commands/released-leftovers.test.ts.
 it.each(inSoakSince('v7'))('a backup of %s is restored with a warning about its omitted settings', async (release) => {
   const name = ensembles.name();

@@ -92,19 +92,20 @@ async function causeOutage() {
   await until(async () => (await readStatus()).includes('not currently serving'), 'the quorum is lost');
 }
 
-/** Runs a runbook, and kills it with its programs as soon as it announces step 4. */
-async function killAfterStep3(name) {
-  const child = execa('bash', [name], { cwd: files, env: CLEAN, input: 'yes\n', detached: true, reject: false });
+/** Runs a runbook, and kills it with its programs as soon as it announces this step. */
+async function killAtStep(step, name, env = {}) {
+  const options = { cwd: files, env: { ...CLEAN, ...env }, input: 'yes\n', detached: true, reject: false };
+  const child = execa('bash', [name], options);
   let output = '';
   const killIfDue = (chunk) => {
     output += chunk;
-    if (!output.includes('== 4.')) return;
+    if (!output.includes(`== ${step}.`)) return;
     child.stdout.off('data', killIfDue);
     process.kill(-child.pid, 'SIGKILL');
   };
   child.stdout.on('data', killIfDue);
   const { signal, stderr } = await child;
-  if (signal !== 'SIGKILL') throw new Error(`${name} has ended before step 4\n${output}\n${stderr}`);
+  if (signal !== 'SIGKILL') throw new Error(`${name} has ended before step ${step}\n${output}\n${stderr}`);
 }
 
 /** Returns everything in the work folder of the killed runbook. Its lock is a link to the id of the process. */
@@ -165,7 +166,7 @@ export async function captureContainerRunbooks(defer) {
   ]);
   await captureScript('containers-rescue.sh', ['rescue', ...CONNECT]);
   await captureRemoteScript();
-  await killAfterStep3('containers-rescue.sh');
+  await killAtStep(4, 'containers-rescue.sh');
   write('interrupted-runbook.json', toJson({ ledger, work: describeWorkFolder(), ...(await describePlainServers()) }));
 }
 
@@ -176,12 +177,15 @@ export async function captureHostRunbooks(defer) {
   for (const [index, { address }] of site.hosts.entries()) replaced.set(address, `host-${index + 1}.example`);
   replaced.set(dirname(/-F (\S+)/.exec(site.execVia)[1]), '/folder-of-ssh');
   const target = ['--connect', site.connect, '--exec-via', site.execVia];
+  // A rescue rejects a member whose tree is empty.
+  await zkd(['znode', 'create', '/kept', '--connect', site.connect, ...SLOW]);
   await captureScript('hosts-rescue.sh', ['rescue', '--from-member', '3', ...target]);
   const work = readdirSync(files).find((name) => name.startsWith('zkd-recovery-'));
   await execa('cp', ['-r', join(work, 'stopped', SERVERS[2]), 'copy'], { cwd: files });
   await captureScript('hosts-restore.sh', ['restore', '--from-dir', 'copy', ...target]);
 }
 
+/** Records both runbooks for Kubernetes, and the StatefulSet after the rescue was killed with all pods stopped. */
 export async function captureKubernetesRunbooks(defer) {
   const { deployZooKeeper, startKubernetes } = await loadTypeScript('kubernetes/index');
   const node = await startKubernetes({ name: () => 'oldkube', defer });
@@ -199,4 +203,6 @@ export async function captureKubernetesRunbooks(defer) {
     await kubectl('wait', `pod/${pod}`, '--for=condition=Ready=false', '--timeout=100s');
   }
   await captureScript('kubernetes-rescue.sh', ['rescue', ...target], node.env);
+  await killAtStep(3, 'kubernetes-rescue.sh', node.env);
+  write('interrupted-statefulset.json', await kubectl('get', 'statefulset', name, '--output=json'));
 }
