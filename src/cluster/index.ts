@@ -80,6 +80,8 @@ export {
   type HelpTier,
   type Settings,
 } from './model/settings.js';
+export { findAlternative } from './model/custom-settings.js';
+export { isValidInput } from './model/valid-input.js';
 export { findInvalidSetting } from './model/stored-settings.js';
 export { isClusterName } from './model/names.js';
 export { concealStoredSecrets, omitReferences, revealSecrets, type PrivateValues } from './model/private-values.js';

@@ -105,7 +105,7 @@ describe('a rejected flag or argument', () => {
     const result = await run(line);
     expect(result.stderr).toBe(`Error: Unknown flags: -p, -e, --obsrevers
 Try:   Instead of -p, use --client-port PORT, and --bind ADDRESS for another address
-       -e does not accept this variable: use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java
+       Instead of TZ, use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java
        Pass an image with --image REFERENCE; the argument is the name of the ensemble
        Did you mean --observers?
        zkd cluster run --help

@@ -6,6 +6,8 @@ import { pluralize } from '../../runtime/text/plural.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
 import { ARGUMENT_HINTS, EXTRA_PATH_HINTS } from './table/arguments.js';
 import { FLAG_ALIASES, FLAG_HINTS, hintForAlias, type FlagHint } from './table/flags.js';
+import { parseImageVariable, type ImageVariable } from './table/image-variables.js';
+import { explainVariables } from './table/variable-advice.js';
 import { takesEnsembleSettings, type CommandSummary } from './table/scope.js';
 import { findCommandFacts } from '../command-table/find.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
@@ -19,6 +21,9 @@ const ENV_FLAG = /^(-e|--env)$/;
 export function findHints(error: unknown, command: CommandSummary, argv: readonly string[]): Hints {
   const hints = new Map<string, string>();
   for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
+    const variables = ENV_FLAG.test(flag) && takesEnsembleSettings(command) ? listRejectedVariables(argv) : [];
+    for (const text of explainVariables(variables)) hints.set(text, text);
+    if (variables.length > 0) continue;
     const hint = findFlagHint(flag, command) ?? findPrefixHint(flag, command);
     const sibling = findSiblingCommand(flag, command);
     if (hint) hints.set(flag, hint.suggest(flag));
@@ -39,13 +44,18 @@ export function nameUnsupportedVariables(error: Error, command: CommandSummary, 
   const unknown = unknownFlagsOf(error);
   if (!takesEnsembleSettings(command) || unknown.length === 0 || !unknown.every((flag) => ENV_FLAG.test(flag)))
     return error;
-  const assignments = argv.flatMap((word, index) =>
-    ENV_FLAG.test(word) ? [argv[index + 1] ?? ''] : (/^(?:-e=?|--env=)(.+)/s.exec(word)?.slice(1) ?? []),
-  );
-  const names = assignments.flatMap((assignment) => /^\w+(?==|$)/.exec(assignment) ?? []);
+  const names = listRejectedVariables(argv).map(({ name }) => name);
   if (names.length === 0) return error;
   const subject = pluralize(names.length, 'variable');
   return new ZkdError('usage', `Unsupported ${subject}: ${names.join(', ')}`);
+}
+
+/** Returns the variables of `-e` that are still on the command line, because they have no translation. */
+function listRejectedVariables(argv: readonly string[]): ImageVariable[] {
+  const assignments = argv.flatMap((word, index) =>
+    ENV_FLAG.test(word) ? [argv[index + 1] ?? ''] : (/^(?:-e=?|--env=)(.+)/s.exec(word)?.slice(1) ?? []),
+  );
+  return assignments.flatMap((assignment) => parseImageVariable(assignment) ?? []);
 }
 
 function findFlagHint(flag: string, command: CommandSummary): FlagHint | undefined {

@@ -101,6 +101,10 @@ function findJavaOptionWarnings(javaOptions: string | null): string[] {
   return listZooKeeperProperties(javaOptions).flatMap(([key, value]) => {
     const subject = `Java option -Dzookeeper.${key}`;
     if (key === 'skipACL' && value === 'yes') return [`${subject} lets every client read and change all znodes`];
+    if (key === '4lw.commands.whitelist')
+      return [
+        `${subject} has no effect, because zkd sets that list itself, with ruok and the other common words. To add words, use --set 4lw.commands.whitelist=WORDS`,
+      ];
     if (key !== 'DigestAuthenticationProvider.superDigest') return [];
     return [`${subject} has no effect, because zkd's own super user overrides it. To ignore ACLs, use --super-user`];
   });

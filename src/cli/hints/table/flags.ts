@@ -80,7 +80,7 @@ const printsWithout =
   (command) =>
     !command.flags.includes(flag) && !writesFile(command);
 
-const USE_SETTINGS = 'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java';
+export const USE_SETTINGS = 'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java';
 const SERVER_FLAGS = '-server --server --servers --zookeeper --endpoints -z --zk-host';
 const LOGIN_FLAGS = '--auth-file --client-config -client-configuration';
 
@@ -169,12 +169,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
     takesEnsembleSettings,
     'use --client-port PORT, and --bind ADDRESS for another address',
   ),
-  {
-    flags: ['-e', '--env'],
-    appliesTo: takesEnsembleSettings,
-    suggest: (flag) => `${flag} does not accept this variable: ${USE_SETTINGS}`,
-  },
-  instead('--env-file', takesEnsembleSettings, USE_SETTINGS),
+  instead('-e --env --env-file', takesEnsembleSettings, USE_SETTINGS),
   instead(
     '--mount',
     takesEnsembleSettings,
