@@ -19,8 +19,8 @@ describe('the examples for CI', () => {
   });
 
   it('pass actionlint', { tags: ['actionlint'] }, () => {
-    const workflow = join(ROOT, EXAMPLES, 'github-actions.yml');
-    expect(spawnSync(ACTIONLINT, [workflow], { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
+    const workflows = ['github-actions.yml', 'github-service.yml'].map((name) => join(ROOT, EXAMPLES, name));
+    expect(spawnSync(ACTIONLINT, workflows, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
   });
 
   it.each(['github-actions.yml', 'gitlab-ci.yml'])('use only flags that exist: %s', async (name) => {

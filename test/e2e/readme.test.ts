@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { removeContainers } from '../support/app-containers.js';
-import { expectNothingLeft, IMAGE, useEnsembles } from '../support/scenario.js';
+import { docker, expectNothingLeft, IMAGE, useEnsembles } from '../support/scenario.js';
 import { sectionOf } from '../support/scenarios/manual-section.js';
 import { followSteps, readSteps } from '../support/scenarios/manual-steps.js';
 
@@ -15,16 +15,16 @@ const readPage = (path: string): Promise<string> => readFile(new URL(`../../${pa
 
 /** Creates the containers and the lock that the README shows, as the tutorial does. */
 const PREPARATION = `\`\`\`sh
-zkd containers agent --explicit >/dev/null 2>&1 &
+zkd containers agent --explicit --detach
 zkd containers run --service shop --port 8080 --replicas 2 --wait ${IMAGE} -- sleep 3600
 zkd lock run /locks/migrate --quiet -- sleep 3600 </dev/null &
 zkd lock run /locks/migrate --quiet -- sleep 3600 </dev/null &
 zkd znode wait /locks/migrate --children 2
 \`\`\``;
 const CLEAN_UP = `\`\`\`sh
-kill %1 %2 %3
+kill %1 %2
 wait
-docker rm --force shop-1 shop-2
+docker rm --force --volumes shop-1 shop-2
 zkd cluster down zk --volumes
 \`\`\``;
 
@@ -46,7 +46,20 @@ it('the tutorial works as written, and prints what it shows', async () => {
   ensembles.defer(() => removeContainers(`${service}-`));
   const page = await readPage('docs/getting-started.md');
   const steps = readSteps(page.replaceAll(/\btutorial\b/g, name).replaceAll(/\bshop\b/g, service));
-  const failures = await followSteps(steps, SETTINGS);
+  const removeVolumesLater = async (): Promise<void> => {
+    const mounted = await docker(
+      'inspect',
+      '--format',
+      '{{range .Mounts}}{{.Name}} {{end}}',
+      `${service}-1`,
+      `${service}-2`,
+    );
+    ensembles.defer(() => docker('volume', 'rm', ...mounted.trim().split(/\s+/)));
+  };
+  const withCleanUp = steps.map((step) =>
+    step.command.startsWith('zkd containers rm') ? { ...step, before: removeVolumesLater } : step,
+  );
+  const failures = await followSteps(withCleanUp, SETTINGS);
   // This is the status while the leader is dead.
   expect(failures).toEqual([expect.stringMatching(/^zkd cluster status: exit 10\n/)]);
   await expectNothingLeft(name);

@@ -38,5 +38,5 @@ it('the service of the guide serves again after a power loss, and the rest of th
   await see('zkd containers diff --explicit && echo consistent', 'consistent');
 
   for (const command of commands.slice(firstRollout)) await succeed(command);
-  expect(await succeed('docker ps --all --format "{{.Names}}"')).not.toMatch(/shop|agent/);
+  expect(await succeed('docker ps --all --format "{{.Names}}"')).not.toMatch(/shop/);
 });

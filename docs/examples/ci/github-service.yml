@@ -1,0 +1,26 @@
+# Save as .github/workflows/service.yml
+name: service
+on: [push, pull_request]
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    env:
+      ZKD_CLUSTER: ci-${{ github.run_id }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm install --no-save ./vendor/zkd.tgz
+      - run: npx --no zkd cluster up --size 1 --client-port auto
+      - run: npx --no zkd containers agent --explicit --detach
+      - run: >-
+          npx --no zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
+          --port 80 --replicas 2 --wait nginx:1.28
+      - run: npx --no zkd containers ls
+      - run: make test
+      - if: always()
+        run: npx --no zkd containers rm shop --force --missing-ok
+      - if: always()
+        run: npx --no zkd cluster down "$ZKD_CLUSTER" --volumes

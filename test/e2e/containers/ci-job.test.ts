@@ -1,0 +1,104 @@
+/** A CI job that starts a service passes twice on the same engine. Each of its steps is a separate process. */
+// @module-tag gcc
+import { readFile } from 'node:fs/promises';
+import { execa } from 'execa';
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { removeContainers } from '../../support/app-containers.js';
+import { httpServerImage } from '../../support/http-server.js';
+import { ZKD } from '../../support/machines/machine.js';
+import { docker, expectNothingLeft, IMAGE, useEnsembles } from '../../support/scenario.js';
+import { HAPROXY } from '../../support/scenarios/balanced-services.js';
+
+const ensembles = useEnsembles();
+const WORKFLOW = new URL('../../../docs/examples/ci/github-service.yml', import.meta.url);
+
+let image: string;
+let name: string;
+let service: string;
+beforeAll(async () => {
+  image = await httpServerImage();
+});
+beforeEach(() => {
+  name = ensembles.name();
+  service = `${name}-shop`;
+  const prefix = service;
+  ensembles.defer(() => removeContainers(prefix));
+});
+
+/** Runs a step in its own shell, and returns its stdout. Like a runner, it waits until the step's pipes are closed. */
+async function runStep(line: string): Promise<string> {
+  const env = { ZKD_CLUSTER: name, ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_SIZE: '1' };
+  const { stdout } = await execa('sh', ['-ec', line.replaceAll(/(npx --no )?\bzkd /g, `${ZKD} `)], {
+    env,
+    stdin: 'ignore',
+  });
+  return stdout;
+}
+
+const listContainers = (format: string): Promise<string> =>
+  docker('ps', '--all', '--filter', `name=^${service}`, '--format', format);
+
+/** A process that has exited may remain as a zombie if nothing reaps it. */
+async function isRunning(pid: number): Promise<boolean> {
+  const { stdout } = await execa('ps', ['-o', 'stat=', '-p', String(pid)], { reject: false });
+  return /^[^Z]/.test(stdout.trim());
+}
+
+describe('a job with a service', () => {
+  it.each([
+    ['plain', ''],
+    ['secure', '--secure'],
+  ])('passes twice on a %s ensemble, and leaves no container or process', async (_, flag) => {
+    for (const round of ['first job', 'second job']) {
+      await runStep(`zkd cluster up ${flag}`);
+      const { pid } = JSON.parse(await runStep('zkd containers agent --explicit --detach --json')) as { pid: number };
+      await runStep(`zkd containers run --service ${service} --port 80 --replicas 2 --wait ${image}`);
+      const list = await runStep('zkd containers ls');
+      for (const replica of [1, 2]) expect(list, round).toMatch(new RegExp(`${service}-${replica} .* running`));
+      await runStep(`zkd containers rm ${service} --force`);
+      expect(await isRunning(pid), round).toBe(true);
+      await runStep(`zkd cluster down ${name} --volumes`);
+      expect(await isRunning(pid), round).toBe(false);
+      expect(await listContainers('{{.Names}}'), round).toBe('');
+      await expectNothingLeft(name);
+    }
+  });
+
+  it('works as the CI guide shows, and its clean-up also succeeds if nothing exists', async () => {
+    const workflow = parse(await readFile(WORKFLOW, 'utf8')) as {
+      jobs: { test: { steps: { run?: string; if?: string }[] } };
+    };
+    const { steps } = workflow.jobs.test;
+    const cleanUp = steps.filter((step) => step.if === 'always()');
+    let output = '';
+    for (const { run = '' } of [...steps, ...cleanUp])
+      if (run.startsWith('npx')) output += await runStep(run.replace('nginx:1.28', image));
+    expect(output).toContain(`${service}-2: removed`);
+    expect(await listContainers('{{.Names}}')).toBe('');
+    await expectNothingLeft(name);
+  });
+
+  it('passes twice under cluster run, which keeps the stopped containers and their volumes', async () => {
+    const program = String.raw`trap \"echo stopped; exit\" TERM; sleep 600 & wait`;
+    const script = [
+      `zkd containers run --service ${service} --port 80 ${IMAGE} -- sh -c "${program}"`,
+      `zkd lb up ${service} --name ${service}-lb --image ${HAPROXY}`,
+    ].join('\n');
+    const volumes: string[] = [];
+    ensembles.defer(() => removeContainers(service).then(() => docker('volume', 'rm', '--force', ...volumes)));
+    for (const round of ['first job', 'second job']) {
+      await runStep(`zkd cluster run -- sh -ec '${script}'`);
+      expect(await listContainers('{{.State}}'), round).toBe('exited\nexited');
+      expect(await docker('logs', `${service}-1`), round).toBe('stopped');
+      const mounted = await docker('inspect', '--format', '{{range .Mounts}}{{.Name}} {{end}}', `${service}-1`);
+      volumes.push(...mounted.trim().split(' '));
+    }
+    const owner = await docker('inspect', '--format', '{{index .Config.Labels "zkd.run.cluster"}}', `${service}-1`);
+    expect(await runStep(`zkd containers rm ${service} --cluster ${owner}`)).toContain(
+      `volume ${volumes.at(-1)}: kept`,
+    );
+    expect(await listContainers('{{.Names}}')).toBe(`${service}-lb`);
+    expect((await docker('volume', 'ls', '--quiet')).split('\n')).toEqual(expect.arrayContaining(volumes));
+  });
+});
