@@ -50,7 +50,7 @@ const LAYERS = {
     'client-log|health|remotes|sessions',
     'copies',
     'connection',
-    'kubernetes',
+    'containers|kubernetes',
     'server-log',
     'access',
   ],

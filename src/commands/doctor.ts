@@ -45,7 +45,7 @@ export default class Doctor extends SessionCommand<DoctorResult> {
   ];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
   static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and reports the state, the cause and the next step. It changes no znode. Through a tunnel or --kube, it also finds the members that you have not named. Exits with 10 if a check fails.
-A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect, --cluster or --kube.`;
+A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect, --cluster, --docker or --kube.`;
   static override examples = [
     {
       description: 'Check the only ensemble on this engine, or the one in ZKD_CONNECT',
@@ -88,7 +88,8 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin, flags.since);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
-    const queriesServers = flags.log === undefined || ['connect', 'cluster', 'kube'].some(this.invocation.isExplicit);
+    const queriesServers =
+      flags.log === undefined || ['connect', 'cluster', 'docker', 'kube'].some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
     const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));
@@ -123,7 +124,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
 
   #rejectServerFlags(): void {
     const name = ['deep', 'admin-url'].find((flag) => this.invocation.isExplicit(flag));
-    if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect, --cluster or --kube`);
+    if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect, --cluster, --docker or --kube`);
   }
 
   async #examineServers(flags: DoctorFlags): Promise<Examination> {

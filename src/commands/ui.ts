@@ -6,7 +6,7 @@ import { showSecretsFlag } from '../cli/flags/config/keys.js';
 import { registryFlag } from '../cli/flags/services/registry.js';
 import { withoutVariable } from '../cli/flags/common/without-variable.js';
 import { liveOrigin } from '../cli/target/live-origin.js';
-import type { Target } from '../cli/target/target.js';
+import { discoveredRouteOf, type Target } from '../cli/target/target.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -21,7 +21,7 @@ import type { Streamed } from '../cli/output/output.js';
 function shortNameOf(target: Target): string {
   if (target.kind === 'ensemble') return target.cluster;
   if (target.kind === 'remote') return target.remote.name;
-  return target.route?.kind === 'kube' ? target.name : formatConnectString(target.connect);
+  return discoveredRouteOf(target) ? target.name : formatConnectString(target.connect);
 }
 
 export default class Ui extends SessionCommand<Streamed> {

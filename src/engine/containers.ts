@@ -193,6 +193,7 @@ export interface ContainerDetails extends ContainerSummary {
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
   readonly tmpfsMounts?: readonly string[];
+  readonly entrypoint?: readonly string[];
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */
   readonly configuredPorts: readonly PortBinding[];

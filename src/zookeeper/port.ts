@@ -260,10 +260,12 @@ export interface Tunnel {
    * tunnel also reports the end of a response without an end of the request, but later.
    */
   readonly cutoffMs?: number;
-  /** Whether each address is a pod, and so neither a load balancer nor a second name of another server. */
-  readonly leadsToPods?: boolean;
-  /** Returns whether a host is the name of one of the pods, which may not exist. */
-  isPod?(host: string): boolean;
+  /** Set if each address is one server, and so neither a load balancer nor a second name of another server. */
+  readonly leadsTo?: 'pods' | 'containers';
+  /** Returns the names by which other members know a container, or undefined if the host is not a selected one. */
+  aliasesOf?(host: string): readonly string[] | undefined;
+  /** Returns whether a host is the name of one of the selected pods or services, which may not exist. */
+  isOwnHost?(host: string): boolean;
   /** Set if the pods' client port is only a guess. `reason` says why their configuration did not provide it. */
   readonly portGuess?: { readonly reason: string; readonly flagPrefix: string };
   /** Returns the name in the certificate of a host, if that differs from the host. */

@@ -4,6 +4,7 @@ import { backupBenches } from './backup.js';
 import { configBenches } from './config.js';
 import { deliveryBenches } from './delivery.js';
 import { distantBenches } from './distant.js';
+import { dockerFlagBenches } from './docker-flag.js';
 import { doctorBenches } from './doctor.js';
 import { drillBenches } from './drills.js';
 import { ensembleBenches } from './ensembles.js';
@@ -50,6 +51,7 @@ export function allBenches({ image, ...options }) {
     doctorBenches,
     drillBenches,
     znodeBenches,
+    dockerFlagBenches,
     distantBenches,
     explorationBenches,
     registryBenches,

@@ -92,6 +92,7 @@ export function createFakeClient(tree: FakeTree, id: string): FakeClient {
     timeoutMs: 10_000,
     requestedAt: currentTimestamp(),
     isReadOnly: false,
+    isKeeper: false,
     requests: createRequests(tree, { sessionId, identities: [] }, losses),
     loseNext: (loss = () => undefined) => void losses.push(loss),
     defer: (task) => task(),

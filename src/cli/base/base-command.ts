@@ -84,6 +84,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       else output.printInfo(text);
     }
     this.#targets = this.#createTargets(parsed);
+    await this.#targets.selectEnsemblesOfMembers();
     await this.#setUpConfirmations(parsed.args);
     return parsed;
   }

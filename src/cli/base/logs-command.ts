@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
-import type { Target } from '../target/target.js';
+import { isBeyondEngine, type Target } from '../target/target.js';
 import { ClusterCommand } from './cluster-command.js';
 
 export abstract class LogsCommand<Result extends object> extends ClusterCommand<Result> {
@@ -22,7 +22,7 @@ export abstract class LogsCommand<Result extends object> extends ClusterCommand<
       signal: this.interruption(),
       warn: (text) => this.output.printWarning(text),
       // Behind a tunnel, the addresses say nothing about the containers of this engine.
-      queryEngine: async (query) => (target.route ? undefined : this.#queryEngine(flags, query)),
+      queryEngine: async (query) => (isBeyondEngine(target) ? undefined : this.#queryEngine(flags, query)),
     });
     this.output.printInfo(logs.sources.map(({ member, name }) => `member-${member} is ${name}`).join(', '));
     await work(logs);

@@ -9,6 +9,7 @@ import { withImplied } from '../output/suggestion.js';
 import { ACCESS_FLAGS, type TargetFlags } from '../output/target-flags.js';
 import { remoteDocument } from '../render/remotes.js';
 import type { Target } from '../target/target.js';
+import { isExternal } from '../target/selection.js';
 import { ClusterCommand } from './cluster-command.js';
 
 function routeOf({ route, execVia }: Target, { 'docker-host': host, context }: TargetFlags): RunbookRoute {
@@ -35,7 +36,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
 
   /** Whether a flag on the command line is about servers that zkd does not manage. */
   protected get hasExternalFlags(): boolean {
-    return ['runbook', 'connect', 'kube', ...ACCESS_FLAGS].some(this.invocation.isExplicit);
+    return ['runbook', 'connect', 'docker', 'kube', ...ACCESS_FLAGS].some(this.targets.selection.isExplicit);
   }
 
   protected async writeRunbook(
@@ -68,11 +69,15 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
   }
 
   #checkFlags(file: string | undefined): string {
-    const { remote, connect, access, chroot } = this.targets.selection;
-    if ((remote ?? connect ?? access.kube) === undefined)
-      throw new ZkdError('usage', '--runbook and the connection flags require --kube, --connect or --cluster REMOTE', {
-        suggestions: ['For an ensemble that zkd manages, run the same command without them'],
-      });
+    const { remote, chroot } = this.targets.selection;
+    if (!isExternal(this.targets.selection))
+      throw new ZkdError(
+        'usage',
+        '--runbook and the connection flags require --docker, --kube, --connect or --cluster REMOTE',
+        {
+          suggestions: ['For an ensemble that zkd manages, run the same command without them'],
+        },
+      );
     if (chroot !== null)
       throw new ZkdError(
         'usage',

@@ -32,7 +32,7 @@ import type { ShellContext } from '../shell/shell-context.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { findNamedEnsemble, findServingEnsemble, identifyTarget } from '../target/find-ensemble.js';
 import { FIRST_SIDE } from '../target/side.js';
-import { mayBeOnEngine, type Target } from '../target/target.js';
+import { isBeyondEngine, mayBeOnEngine, type Target } from '../target/target.js';
 import { WalkProgress } from '../terminal/walk-progress.js';
 import { ZkdCommand } from './base-command.js';
 import { connectionWaitMsOf, connectWithin } from './first-connection.js';
@@ -146,8 +146,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       },
       // Behind a tunnel, the addresses of servers and clients say nothing about the containers of this engine.
       queryEngine: async (query) => {
-        const { route } = await this.targets.first();
-        return route ? undefined : this.queryEngine(flags, consequence, query);
+        const target = await this.targets.first();
+        return isBeyondEngine(target) ? undefined : this.queryEngine(flags, consequence, query);
       },
     };
   }

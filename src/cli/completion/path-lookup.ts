@@ -97,8 +97,8 @@ class PathLookup extends SessionCommand<string[]> {
   }
 }
 
-const usesTunnel = ({ access }: Selection): boolean =>
-  (access.via ?? access['via-command'] ?? access.kube) !== undefined;
+const usesTunnel = ({ access, docker }: Selection): boolean =>
+  (access.via ?? access['via-command'] ?? access.kube ?? docker) !== undefined;
 
 /** Returns the optional flags that the command on the line has. The variables of other flags must have no effect. */
 function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagDefinitions {

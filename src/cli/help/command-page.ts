@@ -17,7 +17,7 @@ const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
 ];
 
 /** The shared flags that the short help names, because they select the target. */
-const TARGET_FLAGS = ['cluster', 'connect', 'kube', 'to-cluster', 'to-connect'];
+const TARGET_FLAGS = ['cluster', 'connect', 'docker', 'kube', 'to-cluster', 'to-connect'];
 
 const namesOf = (flags: readonly FlagHelp[]): string => flags.map(({ name }) => `--${name}`).join(', ');
 /** Returns the names for use in a sentence, with "and" before the last one. */

@@ -9,7 +9,16 @@ interface HelpTopic extends TopicHelp {
   readonly page: (catalogue: Catalogue) => Page;
 }
 
-const TARGET_FLAGS = ['cluster', 'connect', 'via', 'via-command', 'exec-via', 'server-config', ...KUBE_SETTINGS];
+const TARGET_FLAGS = [
+  'cluster',
+  'connect',
+  'docker',
+  'via',
+  'via-command',
+  'exec-via',
+  'server-config',
+  ...KUBE_SETTINGS,
+];
 const LOGIN_FLAGS = ['auth-file', 'client-config', 'server-principal', 'super-user'];
 
 function sectionOf({ name, group }: FlagHelp): string {
@@ -25,7 +34,7 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
     return { title, rows: flagRows(flags, { showsVariables: true }) };
   };
   return [
-    { text: 'A command works on one ZooKeeper, its target. You can select it in four ways.' },
+    { text: 'A command works on one ZooKeeper, its target. You can select it in five ways.' },
     {
       title: 'EXAMPLES',
       lines: [
@@ -33,6 +42,8 @@ function connectionPage({ sharedFlags }: Catalogue): Page {
         'zkd znode ls / --cluster zk',
         '# Any ZooKeeper, by its addresses',
         'zkd znode ls / --connect zk1:2181,zk2:2181/app',
+        '# A compose project, one of its services, or a container',
+        'zkd znode ls / --docker shop',
         '# A StatefulSet or Service on Kubernetes',
         'zkd znode ls / --kube prod/zk',
         '# A remote, which saves addresses, credentials and a tunnel under a name',

@@ -27,10 +27,12 @@ export async function explainFailure(error: Error, call: FailedCall): Promise<Fa
 }
 
 async function explainMissingEnsemble(error: Error, call: FailedCall): Promise<Error> {
-  if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
+  if (!(error instanceof ZkdError) || !('cluster' in error.details || 'clusters' in error.details)) return error;
   const engine = await call.peekEngine();
   if (!engine) return error;
   const { explainContainerName } = await import('./member-container.js');
   const { explainCopiedVolumes } = await import('./copied-volumes.js');
-  return explainCopiedVolumes(await explainContainerName(error, call, engine), engine);
+  const { suggestUnmanagedServers } = await import('./unmanaged-servers.js');
+  const explained = await explainCopiedVolumes(await explainContainerName(error, call, engine), engine);
+  return suggestUnmanagedServers(explained, call, engine);
 }

@@ -24,6 +24,12 @@ export class SuggestionRenderer {
     this.target = { ...this.target, implied: { ...this.target.implied, [flag]: value } };
   }
 
+  /** Records that `--docker` has selected a managed ensemble, so that suggested commands name that instead. */
+  useEnsemble(side: Side, cluster: string): void {
+    const others = Object.entries(this.target.explicit).filter(([flag]) => flag !== `${side}docker`);
+    this.target = { ...this.target, explicit: { ...Object.fromEntries(others), [`${side}cluster`]: cluster } };
+  }
+
   /** Records that one side is a remote, so that suggested commands name it, and use only its own credentials. */
   useRemote(side: Side, remote: Remote): void {
     this.target = withRemote(this.target, side, remote);

@@ -94,7 +94,7 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   const targetFlags = flagsFor(suggested, target);
   const sides = takesTwoSides(suggested) ? [targetFlags] : sidesOf(targetFlags);
   const ofRemote = adaptToRemote(suggested, sides[side] ?? sides[0] ?? targetFlags, target);
-  const { command, flags } = adaptToKubernetes(suggested, ofRemote);
+  const { command, flags } = adaptToDiscovery(suggested, ofRemote);
   const { nameWords, args, child } = command;
   const isByName = selectsByName(command, flags);
   const name = isByName ? nameFor(command, flags) : [];
@@ -106,9 +106,10 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
 }
 
 /** Whether the command gets no more than an engine and the name of an ensemble on it. */
-function selectsByName(command: ZkdCommandLine, { cluster, connect, kube }: TargetFlags): boolean {
-  if (kube !== undefined && command.flags.includes('kube') && !namesEnsemble(command)) return false;
-  if (readsConnectVariable(command) || command.args.includes('--connect')) return false;
+function selectsByName(command: ZkdCommandLine, { cluster, connect, docker, kube }: TargetFlags): boolean {
+  if ((docker ?? kube) !== undefined && command.flags.includes('kube') && !namesEnsemble(command)) return false;
+  if (readsConnectVariable(command) || ['--connect', '--docker'].some((flag) => command.args.includes(flag)))
+    return false;
   const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
   return !getsAddresses;
 }
@@ -124,17 +125,17 @@ function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: Comm
 }
 
 /**
- * Only the tunnel can resolve the addresses of pods, so `--kube` replaces a suggested connection string. Its companions
- * must not be added to a command that has another target.
+ * Only the tunnel can resolve the addresses of pods and containers, so `--kube` or `--docker` replaces a suggested
+ * connection string. Their companions must not be added to a command that has another target.
  */
-function adaptToKubernetes(
+function adaptToDiscovery(
   command: ZkdCommandLine,
   flags: TargetFlags,
 ): { readonly command: ZkdCommandLine; readonly flags: TargetFlags } {
-  if (flags['kube'] === undefined) return { command, flags };
+  if ((flags['docker'] ?? flags['kube']) === undefined) return { command, flags };
   const index = command.args.indexOf('--connect');
   if (index === -1) {
-    const others = Object.entries(flags).filter(([name]) => !KUBE_SETTINGS.some((setting) => setting === name));
+    const others = Object.entries(flags).filter(([name]) => !['docker', ...KUBE_SETTINGS].includes(name));
     return { command, flags: namesEnsemble(command) ? Object.fromEntries(others) : flags };
   }
   const chroot = /\/.*/.exec(command.args[index + 1] ?? '')?.[0];
@@ -154,7 +155,8 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const targetFlags = withImplied(target);
   if (isChanging(command)) return targetFlags;
   const needsAddresses =
-    takesAddressesForName(command) && (targetFlags['cluster'] ?? targetFlags['kube']) === undefined;
+    takesAddressesForName(command) &&
+    (targetFlags['cluster'] ?? targetFlags['docker'] ?? targetFlags['kube']) === undefined;
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
@@ -174,9 +176,9 @@ export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
  */
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
-  if (!(flags['to-connect'] ?? flags['to-cluster'] ?? flags['to-kube'])) return [first];
+  if (!ENSEMBLE_FLAGS.some((name) => flags[`to-${name}`])) return [first];
   const hasOwnTls = flags['to-tls-ca'] ?? flags['to-client-config'] ?? flags['to-plain'];
-  const sharesTls = (flags['to-connect'] ?? flags['to-kube']) && !hasOwnTls;
+  const sharesTls = (flags['to-connect'] ?? flags['to-docker'] ?? flags['to-kube']) && !hasOwnTls;
   const isTlsFlag = (name: string): boolean => name.startsWith('tls') || name === 'client-config';
   const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !isTlsFlag(name)) : ACCESS_FLAGS;
   const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...accessFlags];
@@ -196,10 +198,13 @@ function formatFirstFlag(command: ZkdCommandLine, names: readonly string[], flag
 }
 
 /** Returns the arguments that name the ensemble of a `cluster` command. */
-function nameFor({ flags, args, namePosition }: ZkdCommandLine, { cluster, connect, kube }: TargetFlags): string[] {
+function nameFor(
+  { flags, args, namePosition }: ZkdCommandLine,
+  { cluster, connect, docker, kube }: TargetFlags,
+): string[] {
   if (!flags.includes('cluster') || args.includes('--cluster')) return [];
   // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
-  const name = cluster ?? ((connect ?? kube) && 'NAME');
+  const name = cluster ?? ((connect ?? docker ?? kube) && 'NAME');
   if (!name) return [];
   if (namePosition === undefined) return ['--cluster', name];
   // A name after another argument, as in `cluster restore FILE NAME`, is left to the suggestion.

@@ -7,7 +7,7 @@ import type { Invocation } from '../input/invocation.js';
 import type { Side } from '../target/side.js';
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
-export const ENSEMBLE_FLAGS = ['kube', 'connect', 'cluster'];
+export const ENSEMBLE_FLAGS = ['docker', 'kube', 'connect', 'cluster'];
 export const ACCESS_FLAGS: readonly string[] = ACCESS_SETTINGS.filter((name) => name !== 'kube');
 export const OTHER_SIDE_FLAGS = [...ENSEMBLE_FLAGS, 'plain', ...ACCESS_FLAGS].map((name) => `to-${name}`);
 

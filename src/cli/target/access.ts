@@ -8,7 +8,7 @@ import { loadCredentials, loadTls } from './credentials.js';
 import { findServingEnsemble } from './find-ensemble.js';
 import { createPlatform } from './platform.js';
 import type { TargetContext } from './resolve-target.js';
-import { connectStringOf, type AddressTarget, type RemoteTarget, type Target } from './target.js';
+import { connectStringOf, discoveredRouteOf, type AddressTarget, type RemoteTarget, type Target } from './target.js';
 
 export interface AccessContext extends TargetContext {
   openTunnel(route: Route, servers: readonly ServerAddress[]): Promise<Tunnel>;
@@ -31,7 +31,7 @@ export async function readTargetAccess(
     ...access,
     ...(credentials.length > 0 && { auth: [...credentials, ...(access.auth ?? [])] }),
     platform: target.kind === 'ensemble' ? undefined : await createPlatform(target, context.env),
-    name: target.route?.kind === 'kube' ? target.route.text : undefined,
+    name: discoveredRouteOf(target)?.text,
     chroot: connectStringOf(target)?.chroot ?? undefined,
     origin: { flagPrefix: target.side, addressFixes: suggestAddressFixes(target) },
   };
@@ -73,8 +73,8 @@ async function readEnsembleAccess({ tls }: Target, cluster: string, context: Acc
 /** A connection string only selects the ensemble and the chroot. The addresses always come from the engine. */
 async function readAsSuperUser(target: Target, context: AccessContext): Promise<Access> {
   if (target.route) {
-    const way = target.route.kind === 'kube' ? '--kube' : 'a tunnel';
-    throw new ZkdError('usage', `--super-user cannot be used with ${way}: it needs an ensemble on this engine`);
+    const way = discoveredRouteOf(target) ? `--${target.route.kind}` : 'a tunnel';
+    throw new ZkdError('usage', `--super-user cannot be used with ${way}: it needs an ensemble that zkd manages`);
   }
   const cluster = await findServingEnsemble(target, context);
   if (cluster === undefined) {
@@ -89,7 +89,7 @@ async function readAsSuperUser(target: Target, context: AccessContext): Promise<
 
 /** Returns what to check if no server responds. Undefined means the flag or variable with the connection string. */
 function suggestAddressFixes(target: Target): Suggestion[] | undefined {
-  if (target.route?.kind === 'kube') return [cmd`zkd doctor`];
+  if (discoveredRouteOf(target)) return [cmd`zkd doctor`];
   if (target.kind === 'addresses') return undefined;
   if (target.kind === 'ensemble') return [cmd`zkd cluster status ${target.cluster}`];
   const condition = target.route ? ', which have to work at the far end of the tunnel' : '';

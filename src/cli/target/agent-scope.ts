@@ -10,6 +10,7 @@ import {
   type DetachedAgent,
 } from '../../services/registry/detached/index.js';
 import { findEnsembleWithFiles } from './find-ensemble.js';
+import { isExternal } from './selection.js';
 import type { Targets } from './targets.js';
 
 export async function readAgentScope(targets: Targets, root: string): Promise<AgentScope> {
@@ -21,7 +22,8 @@ async function readScopeWithoutTarget({ context, selection }: Targets, root: str
 }
 
 async function readTargetKey(targets: Targets): Promise<Pick<AgentScope, 'cluster' | 'route' | 'servers'>> {
-  const { remote } = targets.selection;
+  const { remote, docker } = targets.selection;
+  if (docker !== undefined) return { route: digest({ docker }) };
   if (remote) return { route: digest({ remote: remote.name }) };
   const target = await targets.first();
   if (target.kind === 'ensemble') return { cluster: target.cluster };
@@ -41,8 +43,7 @@ export async function selectAgentsToStop(
   const select = (selected: AgentScope): DetachedAgent[] =>
     running.filter(({ scope, servers }) => isSelected({ ...scope, servers }, selected));
   const scope = await readScopeWithoutTarget(targets, root);
-  const { cluster, connect, access } = targets.selection;
-  if ((cluster ?? connect ?? access.kube) === undefined) {
+  if (targets.selection.cluster === undefined && !isExternal(targets.selection)) {
     const candidates = select(scope);
     if (candidates.length === 0 || scope.engine.id === undefined) return requireOneEnsemble(candidates);
     const ensembles = await listClusterNames(await targets.context.engine());

@@ -16,6 +16,10 @@ function nameServers({ route, connect, execVia }: AddressTarget | RemoteTarget):
     const identity = ['kube', context, namespace, name, pods[0]?.container];
     return { label: `${namespace}-${name}`, description: route.text, identity };
   }
+  if (route?.kind === 'docker') {
+    const identity = ['docker', route.engine.endpoint.url, ...connect.servers.map(({ host }) => host)];
+    return { label: route.request.name, description: route.text, identity };
+  }
   const servers = connect.servers.map(formatServer).sort();
   // With another tunnel or another command for the shell, the same addresses may belong to other servers.
   const identity = ['connect', servers.join(), route?.text, execVia];

@@ -2,6 +2,7 @@
 import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { DockerRequest } from '../../servers/containers/index.js';
 import type { KubeRequest } from '../../servers/kubernetes/index.js';
 import { findRemote } from '../../servers/remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -9,10 +10,10 @@ import { formatConnectString, type ConnectTarget, type ServerAddress } from '../
 import { listRemoteNames } from '../hints/remotes.js';
 import { resolveTls } from './credentials.js';
 import { variableConflictError } from './ensemble-variables.js';
-import { parseKubeRequest, type KubeServers } from './kube.js';
-import { checkExecVia, parseRoute, rejectWithoutConnect } from './route.js';
+import { parseKubeRequest } from './kube.js';
+import { checkExecVia, parseRoute, rejectOtherRoutes, rejectWithoutConnect } from './route.js';
 import type { Selection } from './selection.js';
-import { asEnsemble, type Target } from './target.js';
+import { asEnsemble, type FoundServers, type Target } from './target.js';
 
 export interface TargetContext {
   readonly env: NodeJS.ProcessEnv;
@@ -21,7 +22,8 @@ export interface TargetContext {
   engine(): Promise<Engine>;
   /** Returns the ensembles that have a running member at one of these addresses, or none without an engine. */
   findOwners(servers: readonly ServerAddress[]): Promise<AddressOwner[]>;
-  findKubeServers(request: KubeRequest, chroot: string | null): Promise<KubeServers>;
+  findKubeServers(request: KubeRequest, chroot: string | null): Promise<FoundServers>;
+  findDockerServers(request: Omit<DockerRequest, 'interruption'>, chroot: string | null): Promise<FoundServers>;
   warn(text: string): void;
   /** Prompts the user to choose an ensemble. Undefined without a terminal. */
   readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
@@ -30,13 +32,20 @@ export interface TargetContext {
 /** Returns the target of one side. Rejects with `usage` if the selection contradicts itself or is ambiguous. */
 export async function resolveTarget(selection: Selection, context: TargetContext): Promise<Target> {
   rejectConflictingFlags(selection);
-  const { side, remote, connect, access, credentials } = selection;
+  const { side, remote, connect, docker, access, credentials } = selection;
   const tls = selection.tls && (await resolveTls(selection.tls, (text) => context.warn(text)));
-  const kubeRequest = parseKubeRequest(access, side, tls !== undefined);
+  const usesTls = tls !== undefined;
+  const kubeRequest = parseKubeRequest(docker === undefined ? access : { ...access, chroot: undefined }, side, usesTls);
   const route = parseRoute(access, side);
   const execVia = access['exec-via'];
   const serverConfig = access['server-config'];
   const common = { side, credentials, tls, route, execVia, serverConfig, isProtected: remote?.isProtected ?? false };
+  if (docker !== undefined) {
+    rejectOtherRoutes(access, side, 'docker');
+    const request = { name: docker, flag: `--${side}docker`, usesTls, configFile: serverConfig };
+    const containers = await context.findDockerServers(request, selection.chroot);
+    return { ...common, ...containers, kind: 'addresses', namedCluster: undefined };
+  }
   if (kubeRequest) {
     const pods = await context.findKubeServers(kubeRequest, selection.chroot);
     if (!remote) return { ...common, ...pods, kind: 'addresses', namedCluster: undefined };
@@ -58,8 +67,8 @@ export async function resolveTarget(selection: Selection, context: TargetContext
   return asEnsemble(common, await chooseEnsemble(selection, context));
 }
 
-function rejectConflictingFlags({ side, argument, isExplicit }: Selection): void {
-  const [flag, otherFlag] = ['kube', 'connect', 'cluster'].filter(isExplicit);
+export function rejectConflictingFlags({ side, argument, isExplicit }: Selection): void {
+  const [flag, otherFlag] = ['docker', 'kube', 'connect', 'cluster'].filter(isExplicit);
   if (flag === undefined || flag === 'cluster') return;
   if (argument !== undefined) throw new ZkdError('usage', `--${flag} cannot be used with an ensemble name`);
   if (otherFlag) throw new ZkdError('usage', `--${side}${flag} cannot be used with --${side}${otherFlag}`);

@@ -14,6 +14,12 @@ export function parseRoute({ via: url, 'via-command': command }: AccessSettings,
   return command === undefined ? undefined : parseCommandRoute(command, `--${side}via-command`);
 }
 
+/** Throws `usage` if the settings have another way to reach the servers than that of this flag. */
+export function rejectOtherRoutes(access: AccessSettings, side: Side, flag: 'kube' | 'docker'): void {
+  const other = (['via', 'via-command', 'exec-via'] as const).find((setting) => access[setting] !== undefined);
+  if (other) throw new ZkdError('usage', `--${side}${flag} cannot be used with --${side}${other}`);
+}
+
 /** Throws `usage` if a setting needs a connection string. */
 export function rejectWithoutConnect(access: AccessSettings, side: Side): void {
   const flag = (['via', 'via-command'] as const).find((setting) => access[setting] !== undefined);
@@ -21,7 +27,7 @@ export function rejectWithoutConnect(access: AccessSettings, side: Side): void {
   if (flag) throw new ZkdError('usage', `--${side}${flag} requires --${side}connect, with ${addresses}`);
   if (access['exec-via'] !== undefined) throw new ZkdError('usage', '--exec-via requires --connect');
   if (access['server-config'] !== undefined)
-    throw new ZkdError('usage', '--server-config requires --connect or --kube');
+    throw new ZkdError('usage', '--server-config requires --connect, --docker or --kube');
 }
 
 /** Throws `usage` if `--exec-via` would reach the same host or the same files for different servers. */

@@ -31,7 +31,9 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
   readonly cluster: string | undefined;
   /** The connection string that applies, which may be that of the remote. */
   readonly connect: ConnectTarget | undefined;
-  /** The chroot of the connection string, or of the ZooKeeper on Kubernetes. */
+  /** The value of `--docker`. It is not part of `access`, because remotes do not store it. */
+  readonly docker: string | undefined;
+  /** The chroot of the connection string, or the value of `--chroot`. */
   readonly chroot: string | null;
   readonly remote: Remote | undefined;
   readonly access: AccessSettings;
@@ -40,7 +42,7 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
 }
 
 /** The parsed flags of one side, without their prefix. */
-interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 'connect' | 'access'> {
+interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 'connect' | 'docker' | 'access'> {
   readonly isPlain: boolean;
 }
 
@@ -48,8 +50,8 @@ interface SideFlags extends Pick<Selection, 'side' | 'isExplicit' | 'cluster' | 
 export function readSelection(side: Side, input: SelectionInput, first?: Selection): Selection {
   const { argument, acceptsAddresses, logsIn } = input;
   const flags = readSideFlags(side, input);
-  const { isExplicit, cluster } = flags;
-  const common = { side, argument, logsIn, isExplicit, cluster };
+  const { isExplicit, cluster, docker } = flags;
+  const common = { side, argument, logsIn, isExplicit, cluster, docker };
   const remote = acceptsAddresses ? findSelectedRemote(flags, input) : undefined;
   if (remote) {
     const access = overrideSettings(remote, flags);
@@ -59,9 +61,9 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     const connect = remote.connect === undefined ? undefined : parseConnectString(remote.connect);
     return { ...common, remote, connect, chroot: chrootOf(connect, access), access, credentials, tls };
   }
-  // A name or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection string
-  // wins, because it also works without an engine.
-  const isNameExplicit = argument !== undefined || isExplicit('cluster') || isExplicit('kube');
+  // A name, --docker or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection
+  // string wins, because it also works without an engine.
+  const isNameExplicit = argument !== undefined || ['cluster', 'docker', 'kube'].some(isExplicit);
   const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
   const { access } = flags;
   const readConfig = clientConfigSource(access['client-config']);
@@ -71,9 +73,21 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     ? { side, files: access, readConfig, passphraseVariable: variableOf(side, 'tls-passphrase') }
     : undefined;
   // Addresses on the second side share the TLS files of the first. The keys of a remote go to no other servers.
-  const sharesTls = (connect ?? access.kube) !== undefined && !flags.isPlain && !first?.remote;
+  const sharesTls = (connect ?? docker ?? access.kube) !== undefined && !flags.isPlain && !first?.remote;
   const tls = ownTls ?? (sharesTls ? first?.tls : undefined);
   return { ...common, remote: undefined, connect, chroot: chrootOf(connect, access), access, credentials, tls };
+}
+
+/** Returns whether the servers are selected in another way than as a managed ensemble. */
+export function isExternal({ remote, connect, docker, access }: Selection): boolean {
+  return (remote ?? connect ?? docker ?? access.kube) !== undefined;
+}
+
+/** Returns the selection as if the command line had `--cluster` in place of `--docker`. */
+export function withClusterFlag(selection: Selection, cluster: string): Selection {
+  const { side, tls } = selection;
+  const isExplicit = (flag: string): boolean => flag === 'cluster' || (flag !== 'docker' && selection.isExplicit(flag));
+  return { ...selection, cluster, docker: undefined, isExplicit, tls: tls?.side === side ? tls : undefined };
 }
 
 function loginOf(access: AccessSettings): CredentialSource {
@@ -91,6 +105,7 @@ function readSideFlags(side: Side, { flags, isExplicit }: SelectionInput): SideF
     isExplicit: (flag) => isExplicit(`${side}${flag}`),
     cluster: flags[`${side}cluster`] as string | undefined,
     connect: flags[`${side}connect`] as ConnectTarget | undefined,
+    docker: flags[`${side}docker`] as string | undefined,
     access: Object.fromEntries(ACCESS_SETTINGS.map((setting) => [setting, flags[`${side}${setting}`]])),
     isPlain: flags[`${side}plain`] === true,
   };
@@ -102,7 +117,7 @@ function findSelectedRemote(
   { argument, env }: SelectionInput,
 ): Remote | undefined {
   const name = argument ?? cluster;
-  if (name === undefined || isExplicit('connect') || isExplicit('kube')) return undefined;
+  if (name === undefined || ['connect', 'docker', 'kube'].some(isExplicit)) return undefined;
   // An argument and a flag that differ are rejected later.
   if (isExplicit('cluster') && cluster !== name) return undefined;
   // A damaged remotes file must fail here even for the name of an ensemble, because a remote could have that name.

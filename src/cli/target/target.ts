@@ -37,13 +37,16 @@ export interface RemoteTarget extends CommonTarget {
   readonly connect: ConnectTarget;
 }
 
-/** The pods that `--kube` selects, or the servers of a connection string, which may still belong to an ensemble. */
+/** The servers of `--kube` or `--docker`, or those of a connection string, which may still belong to an ensemble. */
 export interface AddressTarget extends CommonTarget {
   readonly kind: 'addresses';
   readonly connect: ConnectTarget;
   /** The ensemble in ZKD_CLUSTER, which `cluster env` sets with the addresses. It may also be an unrelated one. */
   readonly namedCluster: string | undefined;
 }
+
+/** What `--kube` or `--docker` has found. */
+export type FoundServers = Pick<AddressTarget, 'name' | 'connect' | 'route'>;
 
 export type Target = EnsembleTarget | RemoteTarget | AddressTarget;
 
@@ -54,6 +57,13 @@ export const connectStringOf = (target: Target): ConnectTarget | undefined =>
 /** Returns whether the target's addresses are those that containers on the engine would have on this machine. */
 export const mayBeOnEngine = ({ kind, route, execVia }: Target): boolean =>
   kind !== 'remote' && route === undefined && execVia === undefined;
+
+/** Returns whether the addresses of its servers and clients say nothing about the containers of the engine. */
+export const isBeyondEngine = ({ route }: Target): boolean => route !== undefined && route.kind !== 'docker';
+
+/** Returns the route if zkd has found the servers by a name, so that their addresses mean nothing to the user. */
+export const discoveredRouteOf = ({ route }: Target): Route | undefined =>
+  route?.kind === 'kube' || route?.kind === 'docker' ? route : undefined;
 
 /** Returns the same target as a managed ensemble, which keeps the user's credentials and TLS files. */
 export function asEnsemble({ side, credentials, tls }: Omit<CommonTarget, 'name'>, cluster: string): EnsembleTarget {

@@ -10,13 +10,19 @@ import { explainRemoteCredentials, listRemoteNames, suggestSimilarRemote } from 
 import type { Invocation } from '../input/invocation.js';
 import { rejectOnWindows } from '../native-windows.js';
 import type { Output } from '../output/output.js';
-import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { ENSEMBLE_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
 import { findKubeServers } from './kube.js';
-import { chooseEnsemble, rejectRemote, resolveTarget, type TargetContext } from './resolve-target.js';
+import {
+  chooseEnsemble,
+  rejectConflictingFlags,
+  rejectRemote,
+  resolveTarget,
+  type TargetContext,
+} from './resolve-target.js';
 import { parseRoute } from './route.js';
-import { readSelection, type Selection } from './selection.js';
+import { readSelection, withClusterFlag, type Selection } from './selection.js';
 import { FIRST_SIDE, SECOND_SIDE } from './side.js';
 import type { Target } from './target.js';
 import { Tunnels } from './tunnels.js';
@@ -52,7 +58,7 @@ export class Targets {
   readonly #second = new Lazy<Target>();
   readonly #warnings = new Set<string>();
   #firstSelection: Selection;
-  readonly #secondSelection: Selection | undefined;
+  #secondSelection: Selection | undefined;
   /** The latest name that was checked not to be a remote. */
   #ensembleName: string | undefined;
 
@@ -71,6 +77,10 @@ export class Targets {
         const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
         return findKubeServers(request, chroot, { env, signal, timeoutMs });
       },
+      findDockerServers: async (request, chroot) => {
+        const [{ findDockerServers }, engine] = await Promise.all([import('./docker.js'), options.engine()]);
+        return findDockerServers(engine, { ...request, timeoutMs, interruption: options.interruption }, chroot);
+      },
       warn: (text) => this.#warnOnce(text),
       prompt: output.terminal.interactive ? promptForEnsemble : undefined,
       openTunnel: (route, servers) =>
@@ -82,11 +92,27 @@ export class Targets {
     const argument =
       acceptsAddresses && invocation.topic === 'cluster' ? (args['name'] as string | undefined) : undefined;
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
-    const hasSecondSide = (flags['to-connect'] ?? flags['to-cluster'] ?? flags['to-kube']) !== undefined;
+    const hasSecondSide = ENSEMBLE_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
     if (!shell) this.#checkFirstSide();
     for (const selection of shell ? [this.#secondSelection] : [this.#firstSelection, this.#secondSelection])
       if (selection?.remote) output.suggestions.useRemote(selection.side, selection.remote);
+  }
+
+  /** Lets `--docker` with a member of a managed ensemble select that ensemble. Call this before any other method. */
+  async selectEnsemblesOfMembers(): Promise<void> {
+    if (!this.#options.context.shell) this.#firstSelection = await this.#selectEnsembleOfMember(this.#firstSelection);
+    this.#secondSelection &&= await this.#selectEnsembleOfMember(this.#secondSelection);
+  }
+
+  async #selectEnsembleOfMember(selection: Selection): Promise<Selection> {
+    if (selection.docker === undefined) return selection;
+    rejectConflictingFlags(selection);
+    const [{ findEnsembleOfMember }, engine] = await Promise.all([import('./docker.js'), this.context.engine()]);
+    const cluster = await findEnsembleOfMember(engine, selection.docker);
+    if (cluster === undefined) return selection;
+    this.#options.output.suggestions.useEnsemble(selection.side, cluster);
+    return withClusterFlag(selection, cluster);
   }
 
   /** Prints each warning only once, because the access to a target is read again for each connection. */
@@ -133,7 +159,7 @@ export class Targets {
     return this.#options.context.shell?.target.resolved ?? this.#first.get(() => this.#resolve(this.#firstSelection));
   }
 
-  /** Returns the target that `--to-connect`, `--to-cluster` or `--to-kube` selects, or undefined if none is set. */
+  /** Returns the target that a flag such as `--to-connect` selects, or undefined if none is set. */
   async second(): Promise<Target | undefined> {
     const selection = this.#secondSelection;
     if (selection) return this.#second.get(() => this.#resolve(selection));
@@ -141,7 +167,7 @@ export class Targets {
     const strayFlag =
       flags['to-auth-file'] === undefined ? OTHER_SIDE_FLAGS.find(invocation.isExplicit) : 'to-auth-file';
     if (strayFlag === undefined) return undefined;
-    throw new ZkdError('usage', `--${strayFlag} requires --to-connect, --to-cluster or --to-kube`);
+    throw new ZkdError('usage', `--${strayFlag} requires --to-connect, --to-cluster, --to-docker or --to-kube`);
   }
 
   async #resolve(selection: Selection): Promise<Target> {
@@ -185,9 +211,10 @@ export class Targets {
    */
   async selectForContainer(network: string | undefined): Promise<void> {
     const selection = this.#firstSelection;
-    const { side, access, remote, cluster, connect, isExplicit } = selection;
-    if (access.kube !== undefined || parseRoute(access, side)) {
-      const way = access.kube === undefined ? 'a tunnel' : '--kube';
+    const { side, access, remote, cluster, connect, docker, isExplicit } = selection;
+    const [flag] = Object.entries({ docker, kube: access.kube }).find(([, value]) => value !== undefined) ?? [];
+    if (flag !== undefined || parseRoute(access, side)) {
+      const way = flag === undefined ? 'a tunnel' : `--${flag}`;
       const reason = 'its container connects to ZooKeeper by itself';
       throw new ZkdError('usage', `"zkd ${this.#options.invocation.command}" cannot use ${way}, because ${reason}`);
     }

@@ -17,7 +17,7 @@ export class Tunnels {
     { env, platform, stderr }: CommandContext,
     { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number | undefined },
   ): Promise<Tunnel> {
-    rejectOnWindows(platform, 'A tunnel', 'shell');
+    if (route.kind !== 'docker') rejectOnWindows(platform, 'A tunnel', 'shell');
     if (env['ZKD_CLIENT'] === 'zookeeper')
       throw new ZkdError('usage', 'ZKD_CLIENT=zookeeper cannot use a tunnel: unset this variable');
     for (const { host } of servers) checkHost(host);

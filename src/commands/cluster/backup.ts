@@ -20,6 +20,7 @@ import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/common/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
+import { isExternal } from '../../cli/target/selection.js';
 import { listClusterNames } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -47,7 +48,7 @@ export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override summary = 'Back up an ensemble to a file.';
   static override description = `The ensemble keeps serving clients. The backup contains the ensemble's settings and every write that was acknowledged before the command started. zkd verifies it by loading it in a temporary server. Without FILE, zkd writes ENSEMBLE-TIME.tar.gz to the current folder or to --dir.
 
-To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. That needs no engine, but without a local ZooKeeper image, zkd checks only the files. ZKD_CONNECT does not select the servers.`;
+To back up a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. That needs no engine, but without a local ZooKeeper image, zkd checks only the files. ZKD_CONNECT does not select the servers.`;
   static override examples = [
     { description: 'Back up to a file', command: '<%= config.bin %> cluster backup zk.tar.gz' },
     {
@@ -117,11 +118,10 @@ To back up a ZooKeeper that zkd does not manage, pass --kube, --connect or the n
 
   async #findSubject(file: string | undefined, flags: SubjectFlags): Promise<BackupSubject> {
     const { verify, member, 'allow-unconfirmed': allowsUnconfirmed = false } = flags;
-    const { connect, remote, access } = this.targets.selection;
-    if ((connect ?? remote ?? access.kube) === undefined) await this.#warnIfEnsembleName(file, flags);
+    if (!isExternal(this.targets.selection)) await this.#warnIfEnsembleName(file, flags);
     const target = await this.targets.first();
     if (target.kind === 'ensemble' && allowsUnconfirmed)
-      throw new ZkdError('usage', '--allow-unconfirmed requires --connect, --kube or a remote', {
+      throw new ZkdError('usage', '--allow-unconfirmed requires --connect, --docker, --kube or a remote', {
         suggestions: [advice`To bring the quorum back, see ${cmd`zkd cluster status ${target.cluster}`}`],
       });
     if (target.kind === 'ensemble')

@@ -37,7 +37,7 @@ export default class ClusterLogs extends LogsCommand<ExportResult | Streamed> {
   static override changesOnlyFiles = true;
   static override summary = 'Show the logs of all members, sorted by time.';
   static override description = `Includes stopped members, and the previous container of a pod. The log of a removed container is lost.
-For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. ZKD_CONNECT does not select the servers.`;
+For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. ZKD_CONNECT does not select the servers.`;
   static override examples = [
     { description: 'Show the last 20 lines of each member', command: '<%= config.bin %> cluster logs zk --tail 20' },
     {

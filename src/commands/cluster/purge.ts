@@ -8,6 +8,8 @@ import { explicitClusterArgument } from '../../cli/flags/target/cluster.js';
 import type { EngineFlagValues } from '../../cli/flags/target/engine.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { renderPurge, renderServerPurge } from '../../cli/render/disk.js';
+import { isExternal } from '../../cli/target/selection.js';
+import { isBeyondEngine } from '../../cli/target/target.js';
 import { ZkdError } from '../../errors.js';
 import {
   MIN_KEPT_SNAPSHOTS,
@@ -53,9 +55,9 @@ Works on running and stopped members. A member whose old files may be needed for
 
   async run(): Promise<PurgeResult | ServerPurgeResult<string>> {
     const parsed = await this.parse(ClusterPurge);
-    const { remote, connect, access } = this.targets.selection;
+    const { access } = this.targets.selection;
     const hasAccessFlags = ACCESS_SETTINGS.some((setting) => access[setting] !== undefined);
-    if (remote || connect || hasAccessFlags) return this.#listRemovableFiles(parsed.flags);
+    if (isExternal(this.targets.selection) || hasAccessFlags) return this.#listRemovableFiles(parsed.flags);
     const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext(parsed.flags);
     const result = await this.execute(await planPurge({ name, keep: parsed.flags.keep }, context));
@@ -95,7 +97,9 @@ Works on running and stopped members. A member whose old files may be needed for
         warn: (text) => this.output.printWarning(text),
         // Behind a tunnel, the addresses of servers say nothing about the containers of this engine.
         queryEngine: async (query) =>
-          target.route ? undefined : this.engine(flags).then(query).catch(ignoreError('The servers may be on hosts')),
+          isBeyondEngine(target)
+            ? undefined
+            : this.engine(flags).then(query).catch(ignoreError('The servers may be on hosts')),
       },
     });
     const servers = result.servers.map((server) => ({

@@ -147,7 +147,8 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         flags,
       );
     }
-    const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.invocation.isExplicit('cluster') });
+    const { cluster, isExplicit } = this.targets.selection;
+    const name = explicitName({ argument, flag: cluster, isFlagExplicit: isExplicit('cluster') });
     if ('cluster' in from) this.#checkSource(from.cluster);
     if (name !== undefined) this.#checkTarget(name, from);
 

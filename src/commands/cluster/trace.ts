@@ -29,7 +29,7 @@ export default class ClusterTrace extends LogsCommand<Streamed> {
   ];
   static override summary = 'Show the leader elections of an ensemble on one timeline.';
   static override description = `Merges the logs of all members, and shows who lost the leader, how each member voted and why, and how the followers caught up. The AFTER column is the time since the last kill, pause or partition.
-For a ZooKeeper that zkd does not manage, pass --kube, --connect or the name of a remote. With --log it reads saved logs, and needs no engine or server.`;
+For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or the name of a remote. With --log it reads saved logs, and needs no engine or server.`;
   static override examples = [
     {
       description: 'Show the elections of the last ten minutes',

@@ -4,6 +4,7 @@ import { clusterArgument } from '../../cli/flags/target/cluster.js';
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { timeoutFlag } from '../../cli/flags/common/wait.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
+import { discoveredRouteOf } from '../../cli/target/target.js';
 import { WAIT_STATES, waitForEnsemble, type WaitResult } from '../../cluster/index.js';
 import { waitForServers } from '../../servers/health/index.js';
 import { ZkdError } from '../../errors.js';
@@ -41,7 +42,7 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
     if (target.kind !== 'ensemble' && state !== 'ready')
       throw new ZkdError(
         'usage',
-        `${String(cmd`--for ${state}`)} cannot be used with --connect, because it checks the containers of an ensemble`,
+        `${String(cmd`--for ${state}`)} cannot be used with --${discoveredRouteOf(target)?.kind ?? 'connect'}, because it checks the containers of an ensemble`,
       );
     let result: WaitResult;
     if (target.kind !== 'ensemble') {

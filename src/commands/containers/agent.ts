@@ -48,7 +48,8 @@ type AgentResult = PassResult | DetachResult | AgentStopResult | Record<string, 
 
 /** The flags that select an agent, or that affect only the command that starts it. */
 const UNCOMPARED_FLAGS = new Set([
-  ...['cluster', 'connect', 'kube', 'kube-context', 'chroot', 'via', 'via-command', 'docker-host', 'context', 'root'],
+  ...['cluster', 'connect', 'docker', 'kube', 'kube-context', 'chroot', 'via', 'via-command'],
+  ...['docker-host', 'context', 'root'],
   ...['detach', 'retry-start', 'yes', 'json', 'quiet', 'no-color'],
 ]);
 

@@ -31,6 +31,7 @@ import type { Owner, Owners, SessionlessLookupContext } from '../../servers/sess
 import type { Streamed } from '../../cli/output/output.js';
 import { findEnsembleWithFiles } from '../../cli/target/find-ensemble.js';
 import { liveOrigin, readLiveOwners } from '../../cli/target/live-origin.js';
+import { isExternal } from '../../cli/target/selection.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { isWithin, relativePath } from '../../znodes/index.js';
@@ -46,7 +47,7 @@ interface UndoRequest {
 type LogOpener = (context: SourceContext) => Promise<DataSource>;
 
 const PROGRESS_INTERVAL_MS = 3000;
-const SELECT_TARGET = 'To choose the ZooKeeper that the restore changes, add --cluster, --connect or --kube.';
+const SELECT_TARGET = 'To choose the ZooKeeper that the restore changes, add --cluster, --connect, --docker or --kube.';
 
 function describeLogs({ first, last }: History): string {
   if (!first) return 'The logs are empty';
@@ -196,8 +197,8 @@ TIME is an ISO 8601 time, or a duration such as 10m (ten minutes ago).`;
       return;
     }
     const fileFlags = files ? formatOriginFlags(files) : [];
-    const { cluster, connect, access } = this.targets.selection;
-    if (files && (cluster ?? connect ?? access.kube) === undefined) this.output.printInfo(SELECT_TARGET);
+    const { selection } = this.targets;
+    if (files && selection.cluster === undefined && !isExternal(selection)) this.output.printInfo(SELECT_TARGET);
     const context = { path: relativePath(chroot, path), fileFlags, owners: writers };
     for (const suggestion of suggestions) this.#printSuggestion(suggestion, chroot, context);
   }

@@ -65,6 +65,8 @@ export interface InspectedContainer {
     readonly Tty?: boolean;
     readonly StopSignal?: string;
     readonly ExposedPorts?: Nullable<Record<string, unknown>>;
+    /** podman 4 reports a string. */
+    readonly Entrypoint?: Nullable<readonly string[] | string>;
     readonly Cmd?: Nullable<readonly string[]>;
   };
   readonly HostConfig: {
@@ -153,6 +155,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     autoRemove: host.AutoRemove,
     bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
     tmpfsMounts: listTmpfsMounts(inspected),
+    entrypoint: config.Entrypoint ? [config.Entrypoint].flat() : undefined,
     command: config.Cmd ?? [],
     configuredPorts: toPortBindings(host.PortBindings),
   };

@@ -52,7 +52,7 @@ export async function surveyEnsemble(
     adminUrls: [],
     warn: (text) => observer.warn(text),
     queryEngine: async (query) =>
-      connection.tunnel
+      connection.isBeyondEngine
         ? undefined
         : context.openEngine().then(query).catch(ignoreError('The servers may be on hosts')),
   };

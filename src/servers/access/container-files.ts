@@ -1,14 +1,10 @@
 /** Copies files out of a container through the engine, which needs neither a shell nor a running container. */
 import { posix } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { Engine } from '../../engine/index.js';
-import { messageOf } from '../../errors.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
-import { parseProperties } from '../../runtime/text/parse-properties.js';
 import { isAnyDataFile, VERSION_FOLDER } from '../../zookeeper/files/index.js';
-import { IMAGE_CONFIGS, NAME_CONFIG } from './find-server.js';
+import { cannotCopy, readContainerSetup } from './container-setup.js';
 import type { ServerFolders, DataLocation } from './server-access.js';
-import { parseSetup, type ServerSetup } from './server-setup.js';
 import type { Scope } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
@@ -18,9 +14,6 @@ interface SourceContainer {
   /** Is called before each data file is copied. */
   readonly onCopy?: (path: string) => void;
 }
-
-const cannotCopy = (error: unknown): Unavailable =>
-  new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
 
 /** Copies the snapshots and logs below `roots` to a temporary file. */
 export async function copyDataFiles(
@@ -50,7 +43,7 @@ export async function copyServerFolders(
   configFile: string | undefined,
   scope: Scope,
 ): Promise<ServerFolders | Unavailable> {
-  const setup = await findSetup(container, configFile).catch(cannotCopy);
+  const setup = await readContainerSetup(container, configFile);
   if (setup instanceof Unavailable) return setup;
   // With the slash, the engine follows a symbolic link.
   const roots = setup.dataFolders.map((folder) => posix.join(folder, VERSION_FOLDER, '/'));
@@ -73,30 +66,4 @@ async function explainHiddenFiles(
   return mountPoint === undefined
     ? undefined
     : new Unavailable(`the engine cannot copy files from its tmpfs ${mountPoint}`);
-}
-
-async function findSetup(
-  container: SourceContainer,
-  configFile: string | undefined,
-): Promise<ServerSetup | Unavailable> {
-  for (const path of configFile === undefined ? IMAGE_CONFIGS : [configFile]) {
-    const lines = (await readText(container, path)).split(/\r?\n/);
-    const assignments = parseProperties(lines, () => undefined).flat();
-    const pairs = new Map(assignments.map(({ name, value }) => [name, value.trim()]));
-    const dataDir = pairs.get('dataDir');
-    if (!dataDir?.startsWith('/')) continue;
-    const myId = await readText(container, `${dataDir}/myid`);
-    return { ...parseSetup(pairs, myId.trim()), configFile: path };
-  }
-  const place = configFile ?? 'the usual places';
-  return new Unavailable(`its container has no configuration with an absolute dataDir in ${place}`, {
-    fix: NAME_CONFIG,
-  });
-}
-
-/** A file that does not exist is empty. */
-async function readText({ engine, id }: SourceContainer, path: string): Promise<string> {
-  for await (const file of engine.streamFiles(id, path))
-    return file.path === posix.normalize(path) ? await text(file.content) : '';
-  return '';
 }

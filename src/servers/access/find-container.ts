@@ -67,11 +67,16 @@ export async function findStoppedContainers(
 }
 
 async function inspectStopped(engine: Engine, containers: readonly ContainerSummary[]): Promise<ContainerDetails[]> {
-  const pool = new WorkPool(MAX_CONCURRENT_INSPECTIONS);
   const stopped = containers.filter(
     ({ state, image, networks }) => (state !== 'running' || networks.length === 0) && /zookeeper/i.test(image),
   );
-  const details = await Promise.all(stopped.map(({ id }) => pool.run(() => engine.findContainer(id))));
+  return inspectAll(engine, stopped);
+}
+
+/** Inspects containers, and omits those that have been removed meanwhile. */
+export async function inspectAll(engine: Engine, containers: readonly ContainerSummary[]): Promise<ContainerDetails[]> {
+  const pool = new WorkPool(MAX_CONCURRENT_INSPECTIONS);
+  const details = await Promise.all(containers.map(({ id }) => pool.run(() => engine.findContainer(id))));
   return details.filter((container) => container !== undefined);
 }
 

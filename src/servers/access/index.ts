@@ -4,12 +4,13 @@
  */
 export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
 export { ContainerAccess, isAnonymousVolume } from './container-access.js';
-export { findContainerAccess, findStoppedContainers, isOnThisMachine } from './find-container.js';
+export { readContainerSetup } from './container-setup.js';
+export { findContainerAccess, findStoppedContainers, inspectAll, isOnThisMachine } from './find-container.js';
 export { RUN_AS_OWNER } from './find-server.js';
 export { measureCpu, type CpuFacts, type CpuLimit } from './cpu-facts.js';
 export { HostAccess } from './host-access.js';
 export { collectLog, createLogCursor, decodeLines } from './log-stream.js';
-export { BEHIND_TUNNEL, NO_CONTAINER, ON_THIS_MACHINE, withoutAccess } from './no-access.js';
+export { BEHIND_TUNNEL, NO_CONTAINER, NOT_SELECTED, ON_THIS_MACHINE, withoutAccess } from './no-access.js';
 export { withOpenShell } from './open-shell-access.js';
 export type { ClientPods, Platform, PodAtAddress, ReplacedClaims } from './platform.js';
 export { describeCrashLoop, describeExit } from './pod-crash.js';
@@ -40,4 +41,4 @@ export { ifAvailable, isNodeUnavailable, requireAvailable, Unavailable } from '.
 
 /** Loads the access that copies a container's files, which only commands with --from-container need. */
 export const loadCopyingContainerAccess = () => import('./copying-container-access.js');
-export { toNetworkSettings, type NetworkSettings } from './network-settings.js';
+export { selectClientPort, toNetworkSettings } from './network-settings.js';

@@ -13,6 +13,15 @@ export function toNetworkSettings({ settings, members: servers, myId }: ServerSe
   const serverId = myId ?? null;
   const ownLine = serverId === null ? undefined : servers.get(serverId);
   const portOf = (key: string): number | undefined => Number(settings.get(key)) || undefined;
-  const plainPort = portOf('clientPort') ?? ownLine?.clientPort;
+  const plainPort = portOf('clientPort') ?? ownLine?.clientPort ?? findCommonPort(servers);
   return { serverId, servers, plainPort, tlsPort: portOf('secureClientPort') };
 }
+
+function findCommonPort(servers: ServerList): number | undefined {
+  const [port, ...others] = new Set(Array.from(servers.values(), ({ clientPort }) => clientPort));
+  return others.length === 0 ? port : undefined;
+}
+
+/** Returns the port to connect to. With port unification, the plain port also accepts TLS. */
+export const selectClientPort = ({ plainPort, tlsPort }: NetworkSettings, usesTls: boolean): number | undefined =>
+  usesTls ? (tlsPort ?? plainPort) : (plainPort ?? tlsPort);

@@ -35,6 +35,12 @@ export const ON_THIS_MACHINE: ServerAccess = withoutPlatform(
   `If the server runs on this machine, add --exec-via env. Otherwise ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
 );
 
+/** For a member that only the configuration of the selected containers lists. */
+export const NOT_SELECTED: ServerAccess = withoutPlatform(
+  'it is not one of the containers that --docker selects',
+  'Pass the whole compose project to --docker. If this container has been removed, let compose create it again',
+);
+
 /** For a server behind a tunnel, whose address says nothing about the containers of the engine. */
 export const BEHIND_TUNNEL: ServerAccess = withoutPlatform(
   "requires access to the server's container or host, which a tunnel does not provide",

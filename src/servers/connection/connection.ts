@@ -76,6 +76,11 @@ export class Connection {
     return this.#access.tunnel;
   }
 
+  /** Whether the addresses of servers and clients are those of another network than the engine's. */
+  get isBeyondEngine(): boolean {
+    return this.tunnel !== undefined && this.tunnel.leadsTo !== 'containers';
+  }
+
   /** The name of the ZooKeeper in reports. It defaults to the addresses. */
   get name(): string {
     return this.#access.name ?? this.servers.map(formatServer).join();

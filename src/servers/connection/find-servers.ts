@@ -137,7 +137,7 @@ async function takeSeries(address: Address, first: StatusSample, search: ServerS
   const startedAt = performance.now();
   const samples = [first];
   const hasEnoughSamples = (): boolean => {
-    if (address.tunnel?.leadsToPods) return true;
+    if (address.tunnel?.leadsTo) return true;
     const failure = samples.at(-1)?.failure;
     if (failure === 'silent') return hasWaitedEnough(samples);
     // A balancer closes the connection if it has picked a server that is down.
@@ -187,7 +187,7 @@ async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: S
  * counter that the other reports.
  */
 async function isSameServer(a: Endpoint, b: Endpoint, search: ServerSearch): Promise<boolean> {
-  if (a.address.tunnel?.leadsToPods) return false;
+  if (a.address.tunnel?.leadsTo) return false;
   const areComparable = [a, b].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
   const responsesOf = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);
   if (!areComparable || !couldBeOneServer(responsesOf(a), responsesOf(b))) return false;

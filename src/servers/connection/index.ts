@@ -14,7 +14,6 @@ export {
   isPlainHost,
   parseCommandRoute,
   parseSshRoute,
-  type KubeRoute,
   type Route,
 } from './tunnel/route.js';
 
@@ -25,7 +24,7 @@ export const loadTlsFiles = () => import('./tls-files.js');
 export const loadClientConfig = () => import('./java-files/client-config.js');
 export type { ClientConfig, StoreSettings } from './java-files/client-config.js';
 
-/** Loads the tunnel, which only commands with --via or --via-command need. */
+/** Loads the tunnel, which only commands with --via, --via-command, --kube or --docker need. */
 export const loadTunnel = () => import('./tunnel/program-tunnel.js');
 export type { ProgramTunnel } from './tunnel/program-tunnel.js';
 

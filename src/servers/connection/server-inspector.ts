@@ -8,6 +8,7 @@ import {
   ifAvailable,
   isOnThisMachine,
   NO_CONTAINER,
+  NOT_SELECTED,
   ON_THIS_MACHINE,
   readProcessFacts,
   runScript,
@@ -96,13 +97,16 @@ export class ServerInspector {
   /** Returns the access to a server's log, files, shell and runtime state. This selects the implementation. */
   accessTo(server: ServerAddress, { containerId }: ServerLocation = {}): Promise<ServerAccess> {
     return memoize(this.#accesses, server, async () => {
-      const { platform } = this.connection;
+      const { platform, tunnel } = this.connection;
       const options = this.#accessOptionsOf(server);
       if (platform) return platform.accessTo(server, options);
+      const isContainerName = tunnel?.leadsTo === 'containers';
+      if (isContainerName && !tunnel.aliasesOf?.(server.host)) return NOT_SELECTED;
+      const id = isContainerName ? server.host : containerId;
       const access = await this.options.queryEngine((engine) =>
-        findContainerAccess(engine, server, containerId ?? undefined, options),
+        findContainerAccess(engine, server, id ?? undefined, options),
       );
-      const isLocal = !this.connection.tunnel && isOnThisMachine(server);
+      const isLocal = !tunnel && isOnThisMachine(server);
       return access ?? (isLocal ? ON_THIS_MACHINE : this.#noAccess);
     });
   }
@@ -128,7 +132,7 @@ export class ServerInspector {
   }
 
   get #noAccess(): ServerAccess {
-    return this.connection.tunnel ? BEHIND_TUNNEL : NO_CONTAINER;
+    return this.connection.isBeyondEngine ? BEHIND_TUNNEL : NO_CONTAINER;
   }
 
   /** Returns the settings and disks of a server's process. They are read only once. */

@@ -1,5 +1,5 @@
 /** Replaces a guessed client port with the one in the servers' configuration. */
-import { readProcessFacts, toNetworkSettings, Unavailable, type NetworkSettings } from '../access/index.js';
+import { readProcessFacts, selectClientPort, toNetworkSettings, Unavailable } from '../access/index.js';
 import { Kubectl, type KubectlEnvironment } from './kubectl.js';
 import type { LayoutChoice } from './layout.js';
 import { createKubePlatform } from './platform.js';
@@ -23,7 +23,7 @@ export async function withConfiguredPort(
       interruption: () => signal,
     };
     const facts = await readProcessFacts(platform.accessTo(addressOfPod(pod), options));
-    return facts instanceof Unavailable ? facts : (selectPort(toNetworkSettings(facts), usesTls) ?? NO_PORT);
+    return facts instanceof Unavailable ? facts : (selectClientPort(toNetworkSettings(facts), usesTls) ?? NO_PORT);
   };
   const guessed = workload.pods.filter(({ isPortGuessed }) => isPortGuessed);
   const port = await findFirstPort(guessed.map(readPort)).finally(() => finished.abort());
@@ -31,10 +31,6 @@ export async function withConfiguredPort(
   const pods = workload.pods.map((pod) => (pod.isPortGuessed ? { ...pod, port, isPortGuessed: false } : pod));
   return { ...workload, pods };
 }
-
-/** With port unification, the plain port also accepts TLS. */
-const selectPort = ({ plainPort, tlsPort }: NetworkSettings, usesTls: boolean): number | undefined =>
-  usesTls ? (tlsPort ?? plainPort) : (plainPort ?? tlsPort);
 
 /** Returns the first port that is read, so that a pod on an unreachable node delays nothing. */
 function findFirstPort(reads: readonly Promise<number | Unavailable>[]): Promise<number | Unavailable> {

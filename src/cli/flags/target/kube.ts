@@ -36,7 +36,7 @@ export const kubeFlags = {
     'PORT',
     'Number or name of the client port in the pods. [default: detected]',
   ),
-  chroot: flag('chroot', checkPath, 'PATH', 'Chroot of a ZooKeeper that --kube selects.'),
+  chroot: flag('chroot', checkPath, 'PATH', 'Chroot of a ZooKeeper that --docker or --kube selects.'),
 };
 
 export const otherSideKubeFlags = {

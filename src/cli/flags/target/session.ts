@@ -5,6 +5,7 @@ import { parseConnectString } from '../../../zookeeper/index.js';
 import { repeatedValues } from '../common/repeated.js';
 import { otherSideTlsFlags, tlsFlags } from './tls.js';
 import { durationFlag } from '../common/duration.js';
+import { dockerFlag, otherSideDockerFlag } from './docker.js';
 import { kubeFlags, otherSideKubeFlags } from './kube.js';
 import { clientConfigFlag, otherSideLoginFlags, serverPrincipalFlag } from './login.js';
 import { otherSideViaFlags, viaFlags } from './via.js';
@@ -57,6 +58,7 @@ export const sessionFlags = {
   ...serverPrincipalFlag,
   ...tlsFlags,
   ...viaFlags,
+  ...dockerFlag,
   ...kubeFlags,
 };
 
@@ -96,6 +98,7 @@ export const otherSideFlags = {
   ...otherSideLoginFlags,
   ...otherSideTlsFlags,
   ...otherSideViaFlags,
+  ...otherSideDockerFlag,
   ...otherSideKubeFlags,
 };
 

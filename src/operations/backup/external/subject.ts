@@ -87,7 +87,7 @@ async function createInspector(connection: Connection, context: ExternalContext)
     warn: (text) => context.observer.warn(text),
     // Behind a tunnel, an address says nothing about the containers of this engine.
     queryEngine: async (query) =>
-      connection.tunnel ? undefined : context.openEngine().then(query).catch(ignoreMissingEngine),
+      connection.isBeyondEngine ? undefined : context.openEngine().then(query).catch(ignoreMissingEngine),
   });
 }
 

@@ -4,15 +4,13 @@ import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import type { ServerAddress } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { PodEntrance } from './pod-entrance.js';
+import { RELAY_CUTOFF_MS } from './relay.js';
 import type { KubeRoute } from './route.js';
-
-/** After the end of a request, container runtimes forward the response for another 500 to 1000 ms. */
-const CUTOFF_MS = 400;
 
 export class KubeCarrier implements Carrier {
   /** kubectl may start twice for one connection, and runs the user's login plugin each time. */
   readonly setupMs = 5000;
-  readonly cutoffMs = CUTOFF_MS;
+  readonly cutoffMs = RELAY_CUTOFF_MS;
   readonly #entrances = new Map<string, PodEntrance>();
   /** The pod that has responded last, from which zkd reaches the members that are not pods of the workload. */
   #runningPod: PodEntrance | undefined;

@@ -2,11 +2,9 @@
 import { hasReason, ZkdError } from '../../../errors.js';
 import type { Kubectl } from '../../kubernetes/index.js';
 import type { ChildExit } from '../../../runtime/process/child-socket.js';
-import { linesOf } from '../../../runtime/text/lines.js';
 import { ServerDownError } from '../../../zookeeper/index.js';
-import { serverError } from './failures.js';
+import { findRelayError } from './relay.js';
 
-const RELAY_MESSAGE = /^zkd-relay: (?:line \d+: )?(?:connect: )?(.*)$/;
 const WITHOUT_BASH = /"bash": executable file not found/;
 
 /** Converts an error of kubectl about a pod that is down to the error of a socket. */
@@ -19,8 +17,8 @@ export function toConnectionError(error: unknown): Error {
 /** Returns the error of a connection whose relay has exited, or undefined if the server has closed the connection. */
 export function explainRelayExit(exit: ChildExit, kubectl: Kubectl): Error | undefined {
   if (exit.status === 0 || exit.hasResponded) return undefined;
-  const [message] = linesOf(exit.stderr).flatMap((line) => RELAY_MESSAGE.exec(line)?.[1] ?? []);
-  if (message !== undefined) return serverError(message);
+  const relayError = findRelayError(exit.stderr);
+  if (relayError) return relayError;
   if (WITHOUT_BASH.test(exit.stderr))
     return new ServerDownError("nothing listens on the pod's loopback address, and its other address requires bash");
   return toConnectionError(kubectl.toError(exit));

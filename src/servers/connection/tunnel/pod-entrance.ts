@@ -11,10 +11,7 @@ import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js
 import type { Channel } from './carrier.js';
 import { explainRelayExit, toConnectionError, withoutEntranceError } from './kube-failures.js';
 import { PortForward, type ForwardEnd } from './port-forward.js';
-import RELAY_SCRIPT from './relay.sh';
-
-/** The hosts that the relay tries for the pod's own server: its loopback address, and its IP address. */
-const OWN_HOSTS = ['127.0.0.1', ''];
+import { OWN_HOSTS, relayCommand } from './relay.js';
 
 /** A lost forward closes its connections like a server does, which must not pass for the end of a response. */
 async function explainForwardEnd(forward: PortForward, socket: Socket, error?: Error): Promise<Error | undefined> {
@@ -99,7 +96,7 @@ export class PodEntrance {
 
   #relay(port: number, hosts: readonly string[]): Channel {
     const { name, container } = this.pod;
-    const command = ['bash', '-c', RELAY_SCRIPT, 'zkd-relay', String(port), ...hosts];
+    const command = relayCommand(port, hosts);
     const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
     this.#programs.add(program);
     const stream = new ChildSocket(program.child, (exit) => this.#explainRelayExit(exit));

@@ -5,6 +5,7 @@ import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import type { ServerAddress, Tunnel } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { CommandCarrier } from './command-carrier.js';
+import { DockerCarrier } from './docker-carrier.js';
 import { tunnelError } from './failures.js';
 import { KubeCarrier } from './kube-carrier.js';
 import { checkHost, type Route } from './route.js';
@@ -24,6 +25,7 @@ const FLUSH_TIMEOUT_MS = 1500;
 
 function createCarrier(route: Route, { env, canPrompt, timeoutMs = 0 }: TunnelOptions): Carrier {
   if (route.kind === 'kube') return new KubeCarrier(route);
+  if (route.kind === 'docker') return new DockerCarrier(route);
   return route.kind === 'ssh' ? new SshCarrier(route, env, canPrompt, timeoutMs) : new CommandCarrier(route, env);
 }
 
@@ -43,11 +45,19 @@ export class ProgramTunnel implements Tunnel {
     return this.#carrier.cutoffMs;
   }
 
-  get leadsToPods(): boolean {
-    return this.route.kind === 'kube';
+  get leadsTo(): Tunnel['leadsTo'] {
+    if (this.route.kind === 'docker') return 'containers';
+    return this.route.kind === 'kube' ? 'pods' : undefined;
   }
 
-  isPod(host: string): boolean {
+  aliasesOf(host: string): readonly string[] | undefined {
+    if (this.route.kind !== 'docker') return undefined;
+    return this.route.found.servers.find(({ container }) => container.name === host)?.hostNames;
+  }
+
+  isOwnHost(host: string): boolean {
+    // In a compose project, a name without a domain is that of a service.
+    if (this.route.kind === 'docker') return this.route.found.kind === 'project' && /^[\w-]+$/.test(host);
     return this.route.kind === 'kube' && findPodOfHost(this.route.workload, host) !== undefined;
   }
 
@@ -56,7 +66,7 @@ export class ProgramTunnel implements Tunnel {
   }
 
   certificateNameOf(host: string): string | undefined {
-    return this.route.kind === 'kube' ? findPodOfHost(this.route.workload, host)?.dnsName : undefined;
+    return this.route.kind === 'kube' ? findPodOfHost(this.route.workload, host)?.dnsName : this.aliasesOf(host)?.[0];
   }
 
   get setupMs(): number {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Connects stdin and stdout to a port. Arguments: the port, and then the hosts to try. An empty host is the pod itself.
+# Connects stdin and stdout to a port. Arguments: the port, and then the hosts to try. An empty host is this machine.
 # Java is often process 1 of the container, and never reaps orphans. So this script waits for all of its children.
 port=$1
 shift

@@ -1,6 +1,8 @@
-/** Describes how a tunnel reaches the servers: through ssh, kubectl or a command of the user. Pure. */
+/** Describes how a tunnel reaches the servers: through ssh, kubectl, the engine or a command of the user. Pure. */
+import type { Engine } from '../../../engine/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
 import { addSshOptions, SSH_COMMAND_OPTIONS } from '../../../runtime/process/ssh.js';
+import type { ContainerServers, DockerRequest } from '../../containers/index.js';
 import type { Kubectl, Workload } from '../../kubernetes/index.js';
 import type { ServerAddress } from '../../../zookeeper/index.js';
 
@@ -27,7 +29,16 @@ export interface KubeRoute {
   readonly kubectl: Kubectl;
 }
 
-export type Route = SshRoute | CommandRoute | KubeRoute;
+export interface DockerRoute {
+  readonly kind: 'docker';
+  /** The project, service or container. */
+  readonly text: string;
+  readonly engine: Engine;
+  readonly request: DockerRequest;
+  readonly found: ContainerServers;
+}
+
+export type Route = SshRoute | CommandRoute | KubeRoute | DockerRoute;
 
 const HOST_NAME = /^\w[\w.-]*$/;
 const IPV6_ADDRESS = /^[\da-f]*:[\da-f:.]+(%\w[\w.-]*)?$/i;

@@ -136,8 +136,10 @@ function listWarnings({ servers, numbered, unused, uncheckedIds, identity, nonMe
 
 function describeUnchecked(ids: readonly number[], servers: readonly DistinctServer[]): string {
   const finding = `The connection string does not include ${formatMemberIds(ids)}, which zkd therefore did not check`;
-  if (servers.some(({ address }) => address.tunnel?.leadsToPods))
+  if (servers.some(({ address }) => address.tunnel?.leadsTo === 'pods'))
     return `zkd did not check ${formatMemberIds(ids)}: the configuration has neither the name of one of these pods nor a client address that responds`;
+  if (servers.some(({ address }) => address.tunnel?.leadsTo === 'containers'))
+    return `zkd did not check ${formatMemberIds(ids)}: the configuration has no client address that responds. Pass the whole project to --docker`;
   if (servers.some(({ address }) => address.tunnel))
     return `${finding}. The configuration has no client address that responds: pass all servers to --connect`;
   return `${finding}. Pass all servers to --connect, or let zkd find them through a tunnel: --via or --via-command`;

@@ -16,8 +16,8 @@ interface Candidate {
   readonly server: DistinctServer;
   /** Whether the configuration has the client port. Otherwise zkd tries the port of a known server. */
   readonly isPortKnown: boolean;
-  /** Whether it is a pod like the known servers, so that it is down if it does not respond. */
-  readonly isPod: boolean;
+  /** Whether it is a pod or a service like the known servers, so that it is down if it does not respond. */
+  readonly isOwnHost: boolean;
 }
 
 type Attempt = Candidate & ProbedServer;
@@ -62,7 +62,7 @@ export async function findOtherMembers(
 const isReached = ({ id, health }: Attempt): boolean => health.serverId === id || health.probeFailure === 'not-serving';
 
 const isSettled = (attempt: Attempt): boolean =>
-  isReached(attempt) || (attempt.isPod && attempt.health.serverId === null);
+  isReached(attempt) || (attempt.isOwnHost && attempt.health.serverId === null);
 
 /**
  * Returns the host of a member's pod, if the ids of the other members follow the ordinals of theirs. With
@@ -75,15 +75,15 @@ function inferPodHost(id: number, lines: ServerList, { tunnel }: Address): strin
     if (name !== undefined) hosts.add(`${name}-${Number(ordinal) + id - otherId}${domain}`);
   }
   const [host = ''] = hosts;
-  return hosts.size === 1 && tunnel?.isPod?.(host) ? host : undefined;
+  return hosts.size === 1 && tunnel?.isOwnHost?.(host) ? host : undefined;
 }
 
 /** Returns the address at which to try a listed member, or undefined if its line has no usable host. */
 function toCandidate(id: number, listed: ListedServer, known: Address): Candidate | undefined {
   const { clientHost, clientPort } = listed;
-  const isPod = listed.host !== undefined && known.tunnel?.isPod?.(listed.host) === true;
+  const isOwnHost = listed.host !== undefined && known.tunnel?.isOwnHost?.(listed.host) === true;
   // The tunnel ends inside a pod, so the address on which its server listens does not matter.
-  const hosts = isPod ? [listed.host] : [clientHost, listed.host];
+  const hosts = isOwnHost ? [listed.host] : [clientHost, listed.host];
   const host = hosts.find((name) => name !== undefined && !isWildcardHost(name));
   if (host === undefined || !isPlainHost(host)) return undefined;
   if (isLoopback(host) && !isLoopback(known.host)) return undefined;
@@ -91,5 +91,5 @@ function toCandidate(id: number, listed: ListedServer, known: Address): Candidat
   const isPortKnown = clientPort !== undefined && !known.tls;
   const address = { host, port: isPortKnown ? clientPort : known.port, tls: known.tls, tunnel: known.tunnel };
   const server = { name: formatServer(address), address, isBalanced: false, states: [], mayBeUnused: false };
-  return { id, server, isPortKnown, isPod };
+  return { id, server, isPortKnown, isOwnHost };
 }

@@ -104,9 +104,10 @@ export function assignIds(probed: readonly ProbedServer[]): NumberedServer[] {
     const { serverId } = health;
     if (serverId !== null && reported.indexOf(serverId) === index)
       return { server, health, id: serverId, isGuess: false };
-    const { host, port } = server.address;
-    const similarity = (line: ListedServer): number =>
-      2 * Number(isSameHost(line.host, host)) + Number(line.clientPort === port);
+    const { host, port, tunnel } = server.address;
+    const names = tunnel?.aliasesOf?.(host) ?? [host];
+    const isOwnLine = (line: ListedServer): boolean => names.some((name) => isSameHost(line.host, name));
+    const similarity = (line: ListedServer): number => 2 * Number(isOwnLine(line)) + Number(line.clientPort === port);
     const [best] = [...serverLines]
       .filter(([id]) => !usedIds.has(id))
       .sort(([idA, lineA], [idB, lineB]) => similarity(lineB) - similarity(lineA) || idA - idB);
@@ -115,8 +116,8 @@ export function assignIds(probed: readonly ProbedServer[]): NumberedServer[] {
     let id = isExtra ? Math.max(probed.length - 1, ...serverLines.keys()) + 1 : (best?.[0] ?? 1);
     while (usedIds.has(id)) id += 1;
     usedIds.add(id);
-    // The name of a pod is unique, and so identifies its line.
-    const isNamed = server.address.tunnel?.leadsToPods === true && best !== undefined && isSameHost(best[1].host, host);
+    // The name of a pod or a container is unique, and so identifies its line.
+    const isNamed = tunnel?.leadsTo !== undefined && best !== undefined && isOwnLine(best[1]);
     return { server, health, id, isGuess: !isNamed && !server.isBalanced && health.status?.mode !== 'standalone' };
   };
   return probed.map(identify);

@@ -28,7 +28,7 @@ function checkPod(failure: ProbeFailure, state: ServerRuntime['state']) {
     throw new ZkdError('zookeeper-unavailable', 'No status', { details: { reason } });
   };
   const portGuess = { reason: 'no shell', flagPrefix: '' };
-  const tunnel = { setupMs: 0, connect: fail, leadsToPods: true, isPod: () => true, portGuess };
+  const tunnel = { setupMs: 0, connect: fail, leadsTo: 'pods' as const, isOwnHost: () => true, portGuess };
   const platform = { accessTo: () => ({ ...NO_CONTAINER, readRuntime: async () => ({ ...RUNTIME, state }) }) };
   const access = { servers: [{ host: 'zk-1', port: 2181 }], tunnel, platform };
   const inspector = { readProcessFacts: async () => FACTS } as unknown as ServerInspector;

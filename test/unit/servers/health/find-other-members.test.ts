@@ -8,7 +8,7 @@ import { formatServer, type FourLetterProbe, type Tunnel } from '../../../../src
 const fail = (): never => {
   throw new Error('Only four-letter words are expected');
 };
-const TUNNEL: Tunnel = { setupMs: 0, connect: fail, isPod: (host) => host.startsWith('pod-') };
+const TUNNEL: Tunnel = { setupMs: 0, connect: fail, isOwnHost: (host) => host.startsWith('pod-') };
 const WITH_PORTS = [1, 2, 3].map((id) => `zk${id}:2888:3888:participant;0.0.0.0:218${id}`);
 
 /** Returns the members found from `entry:2181`, which is member 1. `running` has the id at each other address. */

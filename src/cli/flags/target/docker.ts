@@ -1,0 +1,22 @@
+/** Flags that select ZooKeeper containers which zkd does not manage. */
+import { string } from '@oclif/core/flags';
+import { invalidValue } from '../../../errors.js';
+
+const NAME = /^[a-z\d][\w.-]*(?:\/[\w.-]*)?$/i;
+
+const flag = (name: string, summary: string) =>
+  string({
+    async parse(input) {
+      if (!NAME.test(input)) throw invalidValue(`--${name}`, input, 'PROJECT, PROJECT/SERVICE or CONTAINER');
+      return input;
+    },
+    helpValue: 'NAME',
+    summary,
+    helpGroup: 'ZOOKEEPER',
+  });
+
+export const dockerFlag = {
+  docker: flag('docker', 'Compose project, PROJECT/SERVICE or container of a ZooKeeper on this engine.'),
+};
+
+export const otherSideDockerFlag = { 'to-docker': flag('to-docker', 'Like --docker, for the second ZooKeeper.') };

@@ -1,0 +1,28 @@
+/** Finds the containers that `--docker` selects for one side. */
+import type { Engine } from '../../engine/index.js';
+import { hasCode } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { discoverServers, type DockerRequest } from '../../servers/containers/index.js';
+import type { FoundServers } from './target.js';
+
+export async function findDockerServers(
+  engine: Engine,
+  request: DockerRequest,
+  chroot: string | null,
+): Promise<FoundServers> {
+  const found = await discoverServers(engine, request);
+  const text = found.description;
+  return {
+    name: chroot === null ? text : `${text}, chroot ${chroot}`,
+    connect: { servers: found.servers.map(({ container, port }) => ({ host: container.name, port })), chroot },
+    route: { kind: 'docker', text, engine, request, found },
+  };
+}
+
+/** Returns the managed ensemble of the member that has this name or id. */
+export async function findEnsembleOfMember(engine: Engine, name: string): Promise<string | undefined> {
+  if (!/^(?:zkd-[^/]+|[\da-f]{12,64})$/.test(name)) return undefined;
+  const only = (error: unknown): boolean => hasCode(error, 'engine-unavailable');
+  const container = await engine.findContainer(name).catch(ignoreError('The search for servers reports it', { only }));
+  return container && 'zkd.member' in container.labels ? container.labels['zkd.cluster'] : undefined;
+}

@@ -1,0 +1,97 @@
+/**
+ * The way into one container: its published port, or else a relay for each connection. The container is looked up by
+ * its name each time, so that a command follows one that compose has recreated.
+ */
+import { createConnection } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { describeState, type ContainerDetails } from '../../../engine/index.js';
+import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
+import { readServer, type ContainerServer } from '../../containers/index.js';
+import type { Channel } from './carrier.js';
+import { openRelay } from './exec-relay.js';
+import { findPublishedAddress, isSameServer } from './published-port.js';
+import { OWN_HOSTS } from './relay.js';
+import type { DockerRoute } from './route.js';
+import { TunnelSocket } from './tunnel-socket.js';
+
+/** How to reach the server during one run of its container. */
+interface Path {
+  readonly server: ContainerServer;
+  readonly published: ServerAddress | undefined;
+}
+
+/** How long the engine may take to start a relay. */
+export const RELAY_SETUP_MS = 3000;
+/** A server that cannot be reached may still be writing its configuration, which is read again after this time. */
+const REREAD_INTERVAL_MS = 2000;
+
+const runOf = ({ id, startedAt }: ContainerDetails): string => `${id} ${startedAt}`;
+const toChannel = (stream: Duplex): Channel => ({ stream, explainEnd: async (error) => error });
+
+export class ContainerEntrance {
+  #known: { readonly run: string; readonly path: Promise<Path>; readonly readAt: number } | undefined;
+  #hasFailed = false;
+
+  constructor(
+    private readonly route: DockerRoute,
+    private readonly discovered: ContainerServer,
+  ) {}
+
+  /** Opens a connection to a port of this container. The client port that was discovered stands for the current one. */
+  async openChannel(port: number): Promise<Channel> {
+    if (port !== this.discovered.port) return this.openChannelTo(port, OWN_HOSTS);
+    const { server, published } = await this.#findPath(await this.#findRunning());
+    const stream = published ? createConnection({ ...published, noDelay: true }) : await this.#relayTo(server);
+    const explainEnd = async (error: Error | undefined): Promise<Error | undefined> => {
+      this.#hasFailed ||= error !== undefined;
+      if (!error || !server.isPortGuessed) return error;
+      return new ServerDownError(
+        `its configuration was not found, and the usual port ${server.port} failed: ${error.message}`,
+      );
+    };
+    return { stream, explainEnd };
+  }
+
+  /** Opens a connection from this container to the first of the hosts that accepts it. */
+  async openChannelTo(port: number, hosts: readonly string[]): Promise<Channel> {
+    const { id } = await this.#findRunning();
+    return toChannel(await openRelay(this.route.engine, id, port, hosts));
+  }
+
+  async #findRunning(): Promise<ContainerDetails> {
+    const container = await this.route.engine.findContainer(this.discovered.container.name);
+    if (!container) throw new ServerDownError('its container does not exist');
+    if (container.state !== 'running') throw new ServerDownError(`its container ${describeState(container.state)}`);
+    return container;
+  }
+
+  #findPath(container: ContainerDetails): Promise<Path> {
+    const run = runOf(container);
+    const known = this.#known;
+    const isDue = this.#hasFailed && performance.now() - (known?.readAt ?? 0) > REREAD_INTERVAL_MS;
+    if (known?.run === run && !isDue) return known.path;
+    const isAsDiscovered = !known && run === runOf(this.discovered.container);
+    const path = this.#readPath(container, isAsDiscovered).catch((error: unknown) => {
+      this.#hasFailed = true;
+      throw error;
+    });
+    this.#known = { run, path, readAt: performance.now() };
+    this.#hasFailed = false;
+    return path;
+  }
+
+  async #readPath(container: ContainerDetails, isAsDiscovered: boolean): Promise<Path> {
+    const { engine, request } = this.route;
+    const server = isAsDiscovered ? this.discovered : await readServer(engine, container, request);
+    // A port for TLS does not respond to the plain query that would verify it.
+    const published = request.usesTls ? undefined : findPublishedAddress(engine, server);
+    if (!published) return { server, published };
+    const tunnel = { setupMs: RELAY_SETUP_MS, connect: () => new TunnelSocket(this.#relayTo(server).then(toChannel)) };
+    const isVerified = await isSameServer(published, { host: container.name, port: server.port, tunnel });
+    return { server, published: isVerified ? published : undefined };
+  }
+
+  #relayTo({ container, port, clientHost }: ContainerServer): Promise<Duplex> {
+    return openRelay(this.route.engine, container.id, port, clientHost === undefined ? OWN_HOSTS : [clientHost]);
+  }
+}

@@ -1,0 +1,40 @@
+/** Finds the containers that the value of `--docker` can stand for. Pure. */
+import type { ContainerSummary } from '../../engine/index.js';
+
+export interface NameMatch {
+  readonly kind: 'project' | 'service' | 'container';
+  /** For example `compose project "shop"`. */
+  readonly description: string;
+  readonly containers: readonly ContainerSummary[];
+}
+
+const ID_PREFIX = /^[\da-f]{12,64}$/;
+
+/** Returns the container's project. One that `compose run` has created is not part of it. */
+export const projectOf = ({ labels }: ContainerSummary): string | undefined =>
+  labels['com.docker.compose.oneoff']?.toLowerCase() === 'true' ? undefined : labels['com.docker.compose.project'];
+
+/** Returns `PROJECT/SERVICE`. */
+export function serviceOf(container: ContainerSummary): string | undefined {
+  const project = projectOf(container);
+  return project && `${project}/${container.labels['com.docker.compose.service']}`;
+}
+
+export function matchName(name: string, all: readonly ContainerSummary[]): NameMatch[] {
+  const sorted = all.toSorted((a, b) => a.name.length - b.name.length || (a.name < b.name ? -1 : 1));
+  const match = (kind: NameMatch['kind'], isSelected: (container: ContainerSummary) => boolean): NameMatch => ({
+    kind,
+    description: `${kind === 'container' ? '' : 'compose '}${kind} "${name.replace(/\/$/, '')}"`,
+    containers: sorted.filter(isSelected),
+  });
+  const matches = [
+    // With a slash at its end, a name can only be that of a project.
+    match('project', (container) => projectOf(container) === name.replace(/\/$/, '')),
+    match('service', (container) => serviceOf(container) === name),
+    match(
+      'container',
+      (container) => container.name === name || (ID_PREFIX.test(name) && container.id.startsWith(name)),
+    ),
+  ];
+  return matches.filter(({ containers }) => containers.length > 0);
+}

@@ -1,0 +1,52 @@
+/**
+ * Recognizes ZooKeeper servers by the settings of their containers. Variables such as KAFKA_ZOOKEEPER_CONNECT or ZK_HOST
+ * count for nothing, because clients have them. Pure.
+ */
+import { posix } from 'node:path';
+import type { ContainerDetails, ContainerSummary } from '../../engine/index.js';
+
+export const DEFAULT_CLIENT_PORT = 2181;
+
+/** The commands that start a server, in any image. */
+const LAUNCHERS = [
+  /zkServer\.sh .*\bstart/,
+  /zookeeper-server-start/,
+  /zookeeper\.server\.[\w.]*Main\b/,
+  /\bpulsar zookeeper\b/,
+  /\bstart-zk\.sh/,
+];
+/** The images of Confluent, Bitnami and Debezium start each of their programs with the same command. */
+const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|\/run\.sh\b|^\S*entrypoint\S* start$/;
+const CONFIG_ARGUMENT = /[^\s'"=]+\.(?:cfg|properties|conf)\b/g;
+
+const commandLineOf = ({ entrypoint = [], command }: ContainerDetails): string => [...entrypoint, ...command].join(' ');
+
+/** Whether a listed container is worth an inspection, although the user has not named it. */
+export function mentionsZooKeeper({ name, image, exposedPorts }: ContainerSummary): boolean {
+  return /zoo|zk/i.test(`${name} ${image}`) || exposedPorts.some(({ port }) => port === DEFAULT_CLIENT_PORT);
+}
+
+/** Whether the image is made for a server. The container may still run something else, such as zkCli.sh. */
+export function hasServerImage(container: ContainerDetails): boolean {
+  return findImageConfig(container) !== undefined || /zookeeper(?:[:@][^/]*)?$/.test(container.image);
+}
+
+export function startsServer(container: ContainerDetails): boolean {
+  const line = commandLineOf(container);
+  return LAUNCHERS.some((launcher) => launcher.test(line)) || (hasServerImage(container) && VENDOR_LAUNCHER.test(line));
+}
+
+/** Returns the path of the configuration file, if the container's settings leave no doubt about it. */
+export function findConfigFile(container: ContainerDetails): string | undefined {
+  if (!startsServer(container)) return undefined;
+  const [argument, other] = new Set(commandLineOf(container).match(CONFIG_ARGUMENT));
+  if (argument === undefined) return findImageConfig(container);
+  return other === undefined && posix.isAbsolute(argument) ? argument : undefined;
+}
+
+/** Derived images inherit these variables, whatever their name. */
+function findImageConfig({ env }: ContainerDetails): string | undefined {
+  if (env['BITNAMI_APP_NAME'] === 'zookeeper') return '/opt/bitnami/zookeeper/conf/zoo.cfg';
+  if (env['COMPONENT'] === 'zookeeper') return '/etc/kafka/zookeeper.properties';
+  return env['ZOOCFGDIR'] ? posix.join(env['ZOOCFGDIR'], 'zoo.cfg') : undefined;
+}
