@@ -36,6 +36,10 @@ export function findHints(error: unknown, command: CommandSummary, argv: readonl
     const hint = argumentHints.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
     if (hint) hints.set(argument, hint.suggestion);
   }
+  // Unlike ensembles, containers can have underscores and long names.
+  const mayBeContainer = error instanceof InvalidClusterNameError && /^[a-z\d][\w./-]*$/i.test(error.value);
+  if (mayBeContainer && hints.size === 0 && command.flags.includes('docker'))
+    hints.set(error.value, 'For a container or a compose project, use --docker NAME');
   return hints;
 }
 
