@@ -105,6 +105,13 @@ export type { UpRequest } from './plan/up-request.js';
 export type { UpContext } from './gather/up-context.js';
 export { WAIT_STATES, waitForEnsemble, type WaitResult } from './actions/lifecycle/wait.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
+export {
+  compareServer,
+  type ExternalServerSettings,
+  type Protection,
+  type ServerComparison,
+  type SettingDifference,
+} from './member/compare-server.js';
 export { ZOOKEEPER_UID } from './member/files.js';
 export { addUsers, type AddedUser } from './actions/users/add-users.js';
 export { removeUser, type UserRemoval } from './actions/users/remove-user.js';

@@ -8,6 +8,7 @@ import { internalPortOf, serverName, type DesiredMember } from '../model/members
 import { formatMemberIds } from '../../runtime/text/member-ids.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
+import { LOGIN_SETTINGS } from '../model/server-settings.js';
 import { findLeader } from '../../servers/health/index.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { MemberView } from '../health/member-view.js';
@@ -261,8 +262,6 @@ function changeFailedError(
     details: { members: ids },
   });
 }
-
-const LOGIN_SETTINGS = ['sessionRequireClientSASLAuth', 'enforce.auth.enabled'];
 
 /** Suggests how to finish a change that has failed because the servers require a login. */
 function suggestOptionalLogin(

@@ -24,8 +24,10 @@ function checkEntries({ set }: Settings): void {
   }
 }
 
+export const minMemoryFor = (heapBytes: number): number => heapBytes + 64 * MIB;
+
 function checkMemory({ memoryBytes, heapBytes }: Settings): void {
-  const minBytes = heapBytes + 64 * MIB;
+  const minBytes = minMemoryFor(heapBytes);
   if (memoryBytes === null || memoryBytes >= minBytes) return;
   throw new ZkdError(
     'usage',

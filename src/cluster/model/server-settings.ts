@@ -128,6 +128,9 @@ export const isGarbledInZooCfg = (value: string): boolean => /[\\\u0080-\uffff]/
 export const isMovedToProperty = (key: string, value: string): boolean =>
   isGarbledInZooCfg(value) && !isJavaProperty(key) && !ZOO_CFG_ONLY.test(key);
 
+/** The switches with which servers reject clients that have not logged in. */
+export const LOGIN_SETTINGS = ['sessionRequireClientSASLAuth', 'enforce.auth.enabled'];
+
 const DIGEST_KEY = 'DigestAuthenticationProvider.digestAlg';
 const DEFAULT_DIGEST = 'sha1';
 

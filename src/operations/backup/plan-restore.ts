@@ -36,6 +36,7 @@ import { findInheritedSettings } from './inherited-settings.js';
 import { estimateHeapOfState } from './required-heap.js';
 import { DataRequirements, requireSettings, type TargetServers } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
+import { warnAboutSourceSettings } from './source-settings.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import type { ActionContext } from '../../action-context.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
@@ -126,6 +127,7 @@ async function planWithNewestSnapshot(
   const sized = isHeapOfUser ? chosen : withHeap(chosen, settings.heapBytes, requiredHeapBytes, context.observer);
   const explicitSettings = withRequiredSettings(sized, state, { settings, explicit, version }, context.observer);
   const targetSettings = mergeSettings(settings, explicitSettings);
+  await warnAboutSourceSettings(request, targetSettings, context);
   const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
