@@ -13,7 +13,7 @@ let reporting: Promise<void> | undefined;
 /** Sends the report, and closes the channel. The command that has started the agent may have been killed. */
 async function sendReport(report: StartReport): Promise<void> {
   await new Promise((resolve) => process.send?.(report, resolve));
-  if (process.connected) process.disconnect?.();
+  if (process.connected) process.disconnect();
 }
 
 async function run({ argv, stateFile, logFile }: StartRequest): Promise<void> {

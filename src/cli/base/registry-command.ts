@@ -2,11 +2,38 @@
  * The base class of commands for registered containers. It combines the registry's records with the container states
  * from the engine, if the engine is available.
  */
-import type { EngineView, Registrations, RegistryQuery } from '../../services/registry/index.js';
-import { listRegistrations, viewEngine } from '../../services/registry/index.js';
+import { isUnavailable, ZkdError } from '../../errors.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import type {
+  EngineView,
+  Explanation,
+  Registrations,
+  RegistryQuery,
+  Unregistered,
+  UnregisteredQuery,
+} from '../../services/registry/index.js';
+import { explainUnregistered, listRegistrations, START_AGENT, viewEngine } from '../../services/registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import { SessionCommand } from './session-command.js';
+
+/** The registrations, and the containers of the engine if it is available. */
+export interface RegistryListing extends Pick<Registrations, 'registrations' | 'denied'> {
+  readonly view: EngineView | undefined;
+}
+
+export const NO_EXPLANATION: Explanation = { unregistered: [], agent: 'unknown' };
+/** The number of unregistered containers that are named on stderr. */
+const MAX_NAMED = 10;
+
+/** Adds the unregistered containers to an error, and suggests an agent if they have none. */
+export function withExplanation(error: ZkdError, { unregistered, agent }: Explanation): ZkdError {
+  if (unregistered.length === 0) return error;
+  return new ZkdError(error.code, error.message, {
+    suggestions: [...(agent === 'absent' ? [START_AGENT] : []), ...error.suggestions],
+    details: { ...error.details, unregistered },
+  });
+}
 
 export abstract class RegistryCommand<Result extends object> extends SessionCommand<Result> {
   readonly #warnings = new Set<string>();
@@ -19,11 +46,35 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     flags: EngineFlagValues,
     session: ZooKeeperSession,
     query: RegistryQuery,
-  ): Promise<Registrations> {
+  ): Promise<Registrations & RegistryListing> {
     const view = this.engineView(flags);
     const registrations = await listRegistrations(session, query, view);
     this.reportProblems(registrations);
-    return registrations;
+    return { ...registrations, view: await view };
+  }
+
+  /** Finds out and prints why containers are not in a listing. This takes more requests, so use it for a shortage. */
+  protected async explainMissing(
+    flags: EngineFlagValues,
+    session: ZooKeeperSession,
+    { view, registrations, denied }: RegistryListing,
+    query: UnregisteredQuery,
+  ): Promise<Explanation> {
+    // A container may have a record that cannot be read.
+    if (!view || denied.length > 0) return NO_EXPLANATION;
+    const engine = await this.engine(flags);
+    const explanation = await this.registryIdentity(engine)
+      .then((identity) => explainUnregistered(session, engine, { view, registrations }, { ...query, ...identity }))
+      .catch(ignoreError('The result is valid without its cause', { only: isUnavailable, fallback: NO_EXPLANATION }));
+    this.reportUnregistered(explanation.unregistered);
+    return explanation;
+  }
+
+  protected reportUnregistered(unregistered: readonly Unregistered[]): void {
+    for (const { container, cause } of unregistered.slice(0, MAX_NAMED))
+      this.#warnOnce(`${container} is not registered: ${cause}`);
+    if (unregistered.length > MAX_NAMED)
+      this.#warnOnce(`Use --json to see all ${unregistered.length} missing instances`);
   }
 
   /** Prints the warnings about the records. If some cannot be read, the exit code becomes `partial`. */

@@ -70,11 +70,15 @@ If other containers still use the network, nothing is removed unless you pass --
   /** Stops a detached agent if the data is gone. It would exit by itself, but only after this command. */
   async #settleAgent(agent: DetachedAgent, isDataKept: boolean): Promise<void> {
     const subject = `The detached agent (process ${agent.pid})`;
-    if (isDataKept) return this.output.printInfo(`${subject} keeps running, and waits for the ensemble to return`);
-    if (this.isDryRun) return this.output.printInfo(`${subject} would exit`);
-    const processes = await this.context.loadAgentProcesses();
-    await processes.stop(agent);
-    this.output.printInfo(`${subject} has exited, because its ensemble was removed`);
+    if (isDataKept) {
+      this.output.printInfo(`${subject} keeps running, and waits for the ensemble to return`);
+    } else if (this.isDryRun) {
+      this.output.printInfo(`${subject} would exit`);
+    } else {
+      const processes = await this.context.loadAgentProcesses();
+      await processes.stop(agent);
+      this.output.printInfo(`${subject} has exited, because its ensemble was removed`);
+    }
   }
 
   /** Reports that the ensemble does not exist, and checks whether the user has named a member's container instead. */

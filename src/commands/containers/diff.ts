@@ -1,11 +1,13 @@
 import { boolean } from '@oclif/core/flags';
 import { addressFlags, preferredNetworkFlag, rootFlag } from '../../cli/flags/services/registry.js';
-import { SessionCommand } from '../../cli/base/session-command.js';
+import { RegistryCommand } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { readDrift, type Drift } from '../../services/registry/index.js';
+import { readDrift, type Drift, type Unregistered } from '../../services/registry/index.js';
 
 interface DiffResult {
   readonly drift: readonly Drift[];
+  /** The containers of this engine that are known to have no record, if there are any. */
+  readonly unregistered?: readonly Unregistered[];
 }
 
 const DESCRIPTIONS: Readonly<Record<Drift['kind'], string>> = {
@@ -17,7 +19,7 @@ const DESCRIPTIONS: Readonly<Record<Drift['kind'], string>> = {
   invalid: 'has a record that cannot be used',
 };
 
-export default class ContainersDiff extends SessionCommand<DiffResult> {
+export default class ContainersDiff extends RegistryCommand<DiffResult> {
   static override exits: readonly ExitCodeName[] = [
     'engine-unavailable',
     'zookeeper-unavailable',
@@ -57,15 +59,20 @@ export default class ContainersDiff extends SessionCommand<DiffResult> {
       tags: [],
       payload: 'none',
     } as const;
-    const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
+    const { drift, problems, denied, unregistered } = await this.inSession(flags, (session) =>
+      readDrift(session, engine, rules),
+    );
     for (const { container, problem } of problems) this.output.printWarning(`${container}: ${problem}`);
+    const isReported = ({ container, cause }: Unregistered): boolean =>
+      problems.some((entry) => entry.container === container && cause.includes(entry.problem));
+    this.reportUnregistered(unregistered.filter((entry) => !isReported(entry)));
     for (const path of denied) this.output.printWarning(`"${path}" was not compared: no permission to read it`);
     if (denied.length > 0) this.setExitCode('partial');
     if (drift.length > 0) this.setExitCode('negative');
     this.output.printReport(
       drift.length === 0 ? ['no drift'] : drift.map((difference) => this.#formatLine(difference)),
     );
-    return { drift };
+    return { drift, ...(unregistered.length > 0 && { unregistered }) };
   }
 
   #formatLine({ kind, service, id, container }: Drift): string {

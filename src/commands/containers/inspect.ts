@@ -1,7 +1,8 @@
 import { instanceArgument, rootFlag } from '../../cli/flags/services/registry.js';
-import { RegistryCommand } from '../../cli/base/registry-command.js';
+import { RegistryCommand, withExplanation } from '../../cli/base/registry-command.js';
+import { hasReason, type ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { joinContainers, selectInstance, type Registration } from '../../services/registry/index.js';
+import { joinContainers, selectInstance, type Registration, type RegistryView } from '../../services/registry/index.js';
 import { markHandled } from '../../runtime/ignore-error.js';
 
 interface InspectResult {
@@ -26,15 +27,26 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
     const { args, flags } = await this.parse(ContainersInspect);
     const registration = await this.inSession(flags, async (session) => {
       const view = markHandled(this.engineView(flags));
+      let registry: RegistryView | undefined;
       // A failure waits for the view, too. Closing the engine during the query would look like an outage.
       const instance = await selectInstance(args.instance, {
         session,
         root: flags.root,
         view: () => view,
-        onRead: (registry) => this.reportProblems(registry),
+        onRead: (read) => {
+          registry = read;
+          this.reportProblems(read);
+        },
       }).catch(async (error: unknown) => {
-        await view;
-        throw error;
+        const engineView = await view;
+        if (!registry || !hasReason(error, 'not-registered')) throw error;
+        const listing = {
+          ...registry,
+          view: engineView,
+          registrations: joinContainers(registry.instances, engineView),
+        };
+        const query = { root: flags.root, name: args.instance };
+        throw withExplanation(error as ZkdError, await this.explainMissing(flags, session, listing, query));
       });
       return joinContainers([instance], await view)[0] as Registration;
     });

@@ -1,18 +1,30 @@
 import { string as stringArg } from '@oclif/core/args';
 import { outputFlag } from '../../cli/flags/common/output.js';
 import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
-import { RegistryCommand } from '../../cli/base/registry-command.js';
+import { NO_EXPLANATION, RegistryCommand, type RegistryListing } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { describeTags, withTags, type Registration } from '../../services/registry/index.js';
+import {
+  describeTags,
+  listEvidentlyUnregistered,
+  START_AGENT,
+  withTags,
+  type Explanation,
+  type Registration,
+  type RegistryQuery,
+  type Unregistered,
+} from '../../services/registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly containers: readonly Registration[];
+  /** The containers of this engine that are known to have no record, if there are any. */
+  readonly unregistered?: readonly Unregistered[];
 }
 
-const NO_REGISTRATIONS = {
-  explanation: 'No registered containers were found. Check that an agent is running, and that it uses the same --root',
-  next: cmd`zkd containers agent`,
+const NOTHING_FOUND: Readonly<Record<Explanation['agent'], string>> = {
+  absent: 'No registered containers were found, and no agent is running for this engine and --root',
+  running: 'No registered containers were found, although an agent is running',
+  unknown: 'No registered containers were found. Check that an agent is running, and that it uses the same --root',
 };
 
 export default class ContainersLs extends RegistryCommand<LsResult> {
@@ -34,21 +46,41 @@ export default class ContainersLs extends RegistryCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(ContainersLs);
     const { tag: tags = [] } = flags;
-    const { registrations: unfiltered } = await this.inSession(flags, (session) =>
-      this.registrations(flags, session, { root: flags.root, service: args.service }),
-    );
+    const query = { root: flags.root, service: args.service };
+    const { unfiltered, unregistered, agent } = await this.inSession(flags, async (session) => {
+      const listing = await this.registrations(flags, session, query);
+      const isEmpty = listing.registrations.length === 0;
+      const explanation = isEmpty
+        ? await this.explainMissing(flags, session, listing, query)
+        : await this.#explainWithoutRequests(listing, query);
+      return { unfiltered: listing.registrations, ...explanation };
+    });
     const registrations = withTags(unfiltered, tags);
-    const result = { containers: registrations };
+    const result = { containers: registrations, ...(unregistered.length > 0 && { unregistered }) };
     if (this.output.isJson) return result;
     const { registrationList } = await import('../../cli/render/registration.js');
     const style = this.output.style.stdout;
     await this.output.printList(registrations, result, registrationList(style, new Date()), flags.output);
-    this.output.explainIfEmpty(
-      registrations,
-      unfiltered.length === 0
-        ? NO_REGISTRATIONS
-        : { explanation: `No instance is${describeTags(tags)}`, next: cmd`zkd containers ls --output wide` },
-    );
+    if (unfiltered.length > 0) {
+      const explanation = `No instance is${describeTags(tags)}`;
+      this.output.explainIfEmpty(registrations, { explanation, next: cmd`zkd containers ls --output wide` });
+    } else if (agent === 'absent') {
+      this.output.explainIfEmpty(registrations, { explanation: NOTHING_FOUND.absent, next: START_AGENT });
+    } else {
+      this.output.printInfo(NOTHING_FOUND[agent]);
+    }
     return result;
+  }
+
+  async #explainWithoutRequests(
+    { view, registrations, denied }: RegistryListing,
+    query: RegistryQuery,
+  ): Promise<Explanation> {
+    if (!view || denied.length > 0) return NO_EXPLANATION;
+    const target = await this.targets.first();
+    const cluster = target.kind === 'ensemble' ? target.cluster : this.targets.selection.cluster;
+    const unregistered = listEvidentlyUnregistered({ view, registrations }, { ...query, cluster });
+    this.reportUnregistered(unregistered);
+    return { unregistered, agent: 'unknown' };
   }
 }

@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, option, string } from '@oclif/core/flags';
 import { rootFlag, tagFilterFlag } from '../../cli/flags/services/registry.js';
-import { RegistryCommand } from '../../cli/base/registry-command.js';
+import { NO_EXPLANATION, RegistryCommand, withExplanation } from '../../cli/base/registry-command.js';
 import { minCountFlag } from '../../cli/flags/common/wait.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -13,6 +13,7 @@ import {
   selectEndpoints,
   selectUsable,
   type AddressedRegistration,
+  type Explanation,
 } from '../../services/registry/index.js';
 import { formatServer, type Condition, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -33,19 +34,26 @@ const toResolvedInstance = ({ service, address, port, id }: AddressedRegistratio
   id,
 });
 
+/** The time between two searches for the cause during `--wait`, each of which inspects containers. */
+const EXPLAIN_INTERVAL_MS = 2000;
+
 type Resolution = AddressedRegistration[] | ZkdError;
 
 /** Returns the condition of `--wait`. It is polled, because a container can become healthy without a write. */
 const resolvable = (
   service: string,
   resolve: (session: ZooKeeperSession) => Promise<Resolution>,
+  getExplanation: () => Explanation,
 ): Condition<Resolution> => ({
   async check(session) {
     const resolution = await resolve(session);
     return resolution instanceof ZkdError ? { state: resolution.message } : { value: resolution };
   },
   timeoutError: (message) =>
-    new ZkdError('timeout', message, { details: { service }, suggestions: [cmd`zkd containers ls`] }),
+    withExplanation(
+      new ZkdError('timeout', message, { details: { service }, suggestions: [cmd`zkd containers ls`] }),
+      getExplanation(),
+    ),
 });
 
 export default class ContainersResolve extends RegistryCommand<ResolveResult> {
@@ -104,21 +112,32 @@ The address is a TCP port, unless the service has only UDP ports or you pass --t
     if (strategy !== 'hash' && this.invocation.isExplicit('key'))
       throw new ZkdError('usage', '--key requires --strategy hash', { suggestions: ['--strategy hash'] });
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
+    let explanation = NO_EXPLANATION;
+    let explainedAtMs = -Infinity;
     const resolve = async (session: ZooKeeperSession): Promise<Resolution> => {
-      const { registrations, denied } = await this.registrations(flags, session, { root, service });
+      const listing = await this.registrations(flags, session, { root, service });
+      const { registrations, denied } = listing;
       const candidates = selectEndpoints(registrations, tags);
       const omissions = {
         hasDenied: denied.length > 0,
         hasUdp: candidates.length < withTags(registrations, tags).length,
       };
       const shortage = findShortage(service, candidates, flags['min-instances'] ?? 1, tags, omissions);
-      if (shortage) return shortage;
+      if (shortage && performance.now() - explainedAtMs >= EXPLAIN_INTERVAL_MS) {
+        explanation = await this.explainMissing(flags, session, listing, { root, service });
+        explainedAtMs = performance.now();
+      }
+      if (shortage) return withExplanation(shortage, explanation);
       if (flags.all) return selectUsable(candidates);
       return [await chooseInstance(service, candidates, { strategy, key, tags }, { session, root })];
     };
     const timeoutMs = this.invocation.isExplicit('timeout') ? flags.timeout : undefined;
     const found = flags.wait
-      ? await this.waitFor(flags, resolvable(service, resolve), timeoutMs)
+      ? await this.waitFor(
+          flags,
+          resolvable(service, resolve, () => explanation),
+          timeoutMs,
+        )
       : await this.inSession(flags, resolve);
     if (found instanceof ZkdError) throw found;
     this.output.print(found.map(({ address, port }) => formatServer({ host: address, port })));

@@ -1,4 +1,5 @@
 /** Determines the containers that a service has after a rollout or an undo. */
+import { digest } from '../../runtime/digest.js';
 import { isDeepStrictEqual } from 'node:util';
 import type { ContainerDetails, ContainerSpec, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -6,7 +7,6 @@ import {
   changeSettings,
   containerNames,
   describeSuccessor,
-  digest,
   ownerOf,
   OWNER_LABEL,
   readDigests,

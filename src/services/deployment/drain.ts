@@ -140,7 +140,10 @@ function checkIdentified({ container, registrations }: Instance, states: readonl
       'timeout',
       `Container "${container.name}" is marked as drained, but it is not registered, so zkd cannot tell whether the server with port ${published.hostPort} in balancer "${balancer}" is this container`,
       {
-        suggestions: ['Start "zkd containers agent" to register the container, and run this command again'],
+        suggestions: [
+          cmd`zkd containers inspect ${container.name}`,
+          'Run this command again once the container is registered',
+        ],
         details: { name: container.name, balancer },
       },
     );

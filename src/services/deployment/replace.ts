@@ -2,7 +2,15 @@
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { effectiveHealth, nextName, ORDER_LABEL, readMarks, runUnderLease, SERVICE_LABEL } from '../registry/index.js';
+import {
+  effectiveHealth,
+  nextName,
+  ORDER_LABEL,
+  readMarks,
+  runUnderLease,
+  SERVICE_LABEL,
+  START_AGENT,
+} from '../registry/index.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -72,7 +80,7 @@ export async function awaitAgent(old: ContainerSummary, context: DeploymentConte
   const { signal, timeoutMs } = context;
   if (await waitUntil(() => isAgentRunning(context), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
-    suggestions: [cmd`zkd containers agent`],
+    suggestions: [START_AGENT],
     details: { container: old.name },
   });
 }

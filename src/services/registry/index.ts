@@ -8,6 +8,14 @@ export { describeLostNetwork } from './records/lost-network.js';
 export { awaitRegistered, readLogTail } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
+export { START_AGENT } from './agent/running-agent.js';
+export {
+  explainUnregistered,
+  listEvidentlyUnregistered,
+  type Explanation,
+  type Unregistered,
+  type UnregisteredQuery,
+} from './agent/unregistered.js';
 export { describeTags, selectEndpoints, withTags } from './records/filter-instances.js';
 export { followRegistry } from './records/follow-registry.js';
 export { findRegistryId, identifyRegistry } from './records/identify-registry.js';
@@ -63,14 +71,7 @@ export {
 } from './run/app-settings.js';
 export { describeReservedChanges } from './run/reserved-settings.js';
 export { planContainers, type FailedContainer, type RunPreview, type RunResult } from './run/run-containers.js';
-export {
-  checkRun,
-  containerNames,
-  digest,
-  type ContainerSettings,
-  type RunRequest,
-  type DesiredApp,
-} from './run/run-plan.js';
+export { checkRun, containerNames, type ContainerSettings, type RunRequest, type DesiredApp } from './run/run-plan.js';
 export {
   acquireLease,
   releaseLease,

@@ -82,9 +82,10 @@ describe('containers diff', () => {
     await start('api-1');
     const published = await world.run('diff', ['--advertise', 'published']);
     expect(published).toMatchObject({
-      exitCode: 0,
+      exitCode: 10,
       stderr: expect.stringContaining('api-1: has no published port') as string,
     });
+    await world.engine.stopContainer('api-1', { timeoutMs: 0 });
     await world.engine.createContainer({
       name: 'plain',
       image: 'api:1',

@@ -682,12 +682,12 @@ describe('containers run --wait', () => {
     expect(document).toMatchObject({
       error: {
         message: expect.stringContaining('were not all registered within 500 ms\n  web-2: it is unhealthy') as string,
-        suggestions: ['zkd containers agent --cluster zk', 'zkd containers ls web'],
+        suggestions: ['zkd containers agent --explicit --detach --cluster zk', 'zkd containers ls web'],
         details: {
           lacking: [
             { container: 'web-2', cause: 'it is unhealthy' },
             { container: 'web-3', cause: 'its health check has not succeeded yet' },
-            { container: 'web-4', cause: 'it has no record below /docker/web: is an agent running?' },
+            { container: 'web-4', cause: 'it has no record below /docker/web, and no agent is running' },
           ],
         },
       },

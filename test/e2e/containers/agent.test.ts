@@ -27,12 +27,16 @@ const label = (service: string): string[] => ['--label', `zkd.service=${service}
 
 describe('an agent', () => {
   it('registers a container for as long as it is running and healthy', async () => {
-    const { serve, agent, list, waitForRegistered } = scenario('health');
+    const { root, serve, agent, list, waitForRegistered } = scenario('health');
     const name = await serve('a', ...label('web'), '--health-start-period', '1s', '--env', 'GRACE_MS=60000');
     const runningAgent = await agent();
     await waitForRegistered(name);
     await docker('exec', name, 'server', 'unwell');
     await waitForRegistered();
+    for (const command of [['ls', 'web'], ['inspect', name], ['resolve', 'web'], ['diff']]) {
+      const { document } = await run(['containers', ...command, '--root', root], only);
+      expect(JSON.stringify(document)).toContain(`{"container":"${name}","service":"web","cause":"it is unhealthy"}`);
+    }
     await docker('exec', name, 'server', 'well');
     await waitForRegistered(name);
     await docker('pause', name);
@@ -78,6 +82,7 @@ describe('an agent', () => {
     );
     const one = await serve('one', '--env', 'SERVICE_NAME=same');
     const other = await serve('other', '--env', 'SERVICE_NAME=same');
+    await docker('network', 'connect', 'bridge', other);
     const host = await serve(
       'host',
       ...label('host'),

@@ -16,6 +16,7 @@ import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
 import { agentLeasePath, acquireLease } from './leader-lease.js';
+import { publishedRules } from './running-agent.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
 import { ignoreError, markHandled } from '../../../runtime/ignore-error.js';
 import { RetryBackoff } from '../../../runtime/async/backoff.js';
@@ -164,10 +165,11 @@ class Agent {
     const { root, cluster } = this.#rules;
     const { id: engineId, name } = this.#identity;
     const leasePath = agentLeasePath(engineId, root);
-    const { path } = await acquireLease(session, leasePath, signal, (leader) => {
+    const onWait = (leader: string): void => {
       this.#log.reportStandby(name, leader);
       this.#reportReady('standing-by');
-    });
+    };
+    const { path } = await acquireLease(session, leasePath, signal, onWait, publishedRules(this.#rules));
     this.#leaseNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
@@ -238,11 +240,13 @@ class Agent {
   }
 
   #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
-    if (!container || !this.#observer.isUp(container.id)) return { records: [], problems: [], notes: [] };
+    if (!container || !this.#observer.isUp(container.id))
+      return { records: [], omissions: [], problems: [], notes: [] };
     return desiredRecords(container, this.#rules, {
       identity: this.#identity,
       marks: this.#marks,
       find: (id) => this.#observer.find(id),
+      list: () => this.#observer.list(),
     });
   }
 

@@ -51,6 +51,10 @@ export class ContainerObserver {
     return this.#containers.get(id)?.details;
   }
 
+  list(): ContainerDetails[] {
+    return Array.from(this.#containers.values(), ({ details }) => details);
+  }
+
   /** Returns whether the container is running and has not received its stop signal. */
   isUp(id: string): boolean {
     const observed = this.#containers.get(id);

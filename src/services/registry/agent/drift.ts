@@ -1,18 +1,13 @@
 /** Finds differences between the registry and an engine. The comparison is pure. */
-import type { ContainerSummary, Engine } from '../../../engine/index.js';
+import type { ContainerDetails, Engine } from '../../../engine/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ContainerObserver } from './container-observer.js';
 import { joinContainers, type Registration } from '../records/join-containers.js';
 import { readRegistry } from '../records/read-registry.js';
-import { SERVICE_LABEL } from '../records/labels.js';
-import { describeLostNetwork } from '../records/lost-network.js';
-import { belongsElsewhere, OWNER_LABEL } from '../records/ownership.js';
-import {
-  defaultInstanceId,
-  desiredRecords,
-  type RegistrationRules,
-  type DesiredRecord,
-} from '../records/desired-records.js';
+import { namedServices } from '../records/labels.js';
+import { explainMissing, readAgentView, type AgentView } from './explain-missing.js';
+import { mayBelongTo, type Unregistered } from './unregistered.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecord } from '../records/desired-records.js';
 import { compare } from '../../../runtime/compare.js';
 
 export interface Drift {
@@ -33,6 +28,8 @@ export interface Drift {
 }
 
 export interface DriftResult {
+  /** The running containers without a record, each with the agent's reason. */
+  readonly unregistered: readonly Unregistered[];
   readonly drift: readonly Drift[];
   /** The reasons why containers with service labels cannot be registered. */
   readonly problems: readonly { readonly container: string; readonly problem: string }[];
@@ -54,28 +51,42 @@ export async function readDrift(
     readRegistry(session, { root: rules.root }),
     observer.refresh(),
   ]);
-  const containers = observer.ids.map((id) => observer.find(id)).filter((container) => container !== undefined);
+  const containers = observer.list();
+  const view = { engine: identity, containers };
+  const agentView = await readAgentView(session, view, rules);
   const desired = containers.map((container) => ({
     container: container.name,
-    ...desiredRecords(container, rules, { identity, find: (id) => observer.find(id) }),
+    ...desiredRecords(container, rules, agentView.facts),
   }));
-  const registrations = joinContainers(instances, { engine: identity, containers });
-  const allRecords = desired.flatMap(({ records }) => records);
-  const disconnected = containers.flatMap((container) => findDisconnected(container, rules));
+  const registrations = joinContainers(instances, view);
+  const differences = findDrift(
+    registrations,
+    desired.flatMap(({ records }) => records),
+  );
+  const running = containers.filter((container) => container.state === 'running' && mayBelongTo(container, rules));
+  const blocked = running.flatMap((container) => findBlocked(container, registrations, { ...agentView, rules }));
+  const isNew = ({ service, id }: Drift): boolean =>
+    !differences.some((other) => other.service === service && other.id === id);
+  const explain = (container: ContainerDetails): Unregistered[] =>
+    explainMissing(container, registrations, agentView).map(({ service, cause }) => ({
+      container: container.name,
+      service,
+      cause,
+    }));
   return {
-    drift: [...findDrift(registrations, allRecords), ...disconnected],
+    drift: [...differences, ...blocked.filter(isNew)],
     problems: desired.flatMap(({ container, problems }) => problems.map((problem) => ({ container, problem }))),
+    unregistered: denied.length > 0 ? [] : running.flatMap(explain),
     denied,
   };
 }
 
-/** Reports a replica that has lost its network. It has no desired record, because it has no address. */
-function findDisconnected(container: ContainerSummary, rules: RegistrationRules): Drift[] {
-  const { id: containerId, name, labels } = container;
-  const isOwn = !belongsElsewhere(container, rules) && (labels[OWNER_LABEL.root] ?? rules.root) === rules.root;
-  if (!isOwn || describeLostNetwork(container) === undefined) return [];
-  const id = labels[SERVICE_LABEL.id] ?? defaultInstanceId(containerId, { port: Number(labels[SERVICE_LABEL.port]) });
-  return [{ kind: 'unregistered', service: labels[SERVICE_LABEL.service] ?? '', id, container: name }];
+/** Reports a container that names a service, but cannot be registered for another reason than its health. */
+function findBlocked(container: ContainerDetails, registrations: readonly Registration[], view: AgentView): Drift[] {
+  if (namedServices(container).length === 0) return [];
+  return explainMissing(container, registrations, view)
+    .filter(({ kind }) => kind !== 'state' && kind !== 'unwritten')
+    .map(({ service, id }) => ({ kind: 'unregistered', service, id, container: container.name }));
 }
 
 /** Returns the differences between the registrations and the desired records, sorted by service and then by id. */

@@ -28,7 +28,8 @@ export const agentLeasePath = (engineId: string, root: string): string =>
 /**
  * Describes this process, for the messages of processes that wait for it. This data does not affect the queue's order.
  */
-const describeSelf = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
+const describeSelf = (details: object): Buffer =>
+  Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid, ...details }));
 
 export interface LeaderLease {
   /** The node that represents the lease. */
@@ -39,15 +40,16 @@ export interface LeaderLease {
  * Resolves when this session holds the lease below `base`. Each session creates an ephemeral sequential node there. The
  * lowest number holds the lease, and deleting the node releases it. If the session has to wait, `onWait` is called once
  * with a description of the process ahead of it. Rejects when the signal aborts or the session ends, and with
- * `conflict` if `base` has no sequence numbers left.
+ * `conflict` if `base` has no sequence numbers left. `details` is added to the node's data.
  */
 export async function acquireLease(
   session: ZooKeeperSession,
   base: string,
   signal: AbortSignal,
   onWait: (leader: string) => void,
+  details: object = {},
 ): Promise<LeaderLease> {
-  const path = await enqueue(session, base);
+  const path = await enqueue(session, base, details);
   let isReported = false;
   for (;;) {
     const predecessor = await findPredecessor(session, path);
@@ -86,10 +88,20 @@ export async function tryLease(session: ZooKeeperSession, base: string): Promise
 
 /** Returns a description of the process that has the lease, or undefined if it is free. Changes nothing. */
 export async function findLeaseHolder(session: ZooKeeperSession, base: string): Promise<string | undefined> {
+  return (await readLeaseHolder(session, base))?.description;
+}
+
+interface LeaseHolder {
+  readonly description: string;
+  readonly details: Readonly<Record<string, unknown>>;
+}
+
+/** Returns the process that has the lease with the data of its node, or undefined if the lease is free. */
+export async function readLeaseHolder(session: ZooKeeperSession, base: string): Promise<LeaseHolder | undefined> {
   try {
     const { children } = await session.children(base);
     const [first] = children.toSorted(compareNodes);
-    return first === undefined ? undefined : await describeHolder(session, joinPath(base, first));
+    return first === undefined ? undefined : await readHolder(session, joinPath(base, first));
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     throw error;
@@ -100,10 +112,10 @@ export async function findLeaseHolder(session: ZooKeeperSession, base: string): 
  * Creates this session's node in the queue. Rejects with `conflict` if the sequence numbers are exhausted, because they
  * no longer show who came first.
  */
-async function enqueue(session: ZooKeeperSession, base: string): Promise<string> {
+async function enqueue(session: ZooKeeperSession, base: string, details: object = {}): Promise<string> {
   const request = {
     path: joinPath(base, PREFIX),
-    data: describeSelf(),
+    data: describeSelf(details),
     parents: true,
     mode: 'ephemeral-sequential',
   } as const;
@@ -135,11 +147,15 @@ async function waitForDeletion(session: ZooKeeperSession, path: string): Promise
 }
 
 async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {
-  try {
-    const { host, pid } = parseStoredObject((await session.get(path)).data) ?? {};
-    return typeof host === 'string' && typeof pid === 'number' ? `process ${pid} on ${host}` : 'an unknown process';
-  } catch (error) {
-    if (hasReason(error, 'no-node')) return 'an unknown process';
-    throw error;
-  }
+  return (await readHolder(session, path)).description;
+}
+
+async function readHolder(session: ZooKeeperSession, path: string): Promise<LeaseHolder> {
+  const node = await session
+    .get(path)
+    .catch(ignoreError('The process has just left', { only: (error) => hasReason(error, 'no-node') }));
+  const details = parseStoredObject(node?.data ?? '') ?? {};
+  const { host, pid } = details;
+  const isKnown = typeof host === 'string' && typeof pid === 'number';
+  return { description: isKnown ? `process ${pid} on ${host}` : 'an unknown process', details };
 }

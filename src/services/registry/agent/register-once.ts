@@ -90,7 +90,12 @@ async function reconcileOnce(
     observer.ids.map(async (id) => {
       const container = observer.find(id);
       if (!container) return;
-      const desired = desiredRecords(container, rules, { identity, marks, find: (otherId) => observer.find(otherId) });
+      const desired = desiredRecords(container, rules, {
+        identity,
+        marks,
+        find: (otherId) => observer.find(otherId),
+        list: () => observer.list(),
+      });
       const conflicts = await reconciler.reconcile(id, desired.records);
       notes.push(...desired.notes);
       for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });

@@ -1,11 +1,20 @@
 /** Determines the records that a container should have in its current state. Pure. */
-import type { ContainerDetails, EngineIdentity, ExposedPort } from '../../../engine/index.js';
+import { networkName, parseContainerName } from '../../../cluster/index.js';
+import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
 import { messageOf } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
-import { labelledService, servicesOf, type LabelRules, type DesiredService } from './labels.js';
+import { findStateProblem } from './container-state.js';
+import {
+  labelledService,
+  namedServices,
+  SERVICE_LABEL,
+  servicesOf,
+  type LabelRules,
+  type DesiredService,
+} from './labels.js';
 import { describeLostNetwork } from './lost-network.js';
 import { awaitsConfiguration, isDrained, type Marks } from './marks.js';
-import { belongsElsewhere, type RegistryIdentity } from './ownership.js';
+import { belongsElsewhere, ownerOf, type RegistryIdentity } from './ownership.js';
 import type { ZkdRecord } from './records.js';
 import { instancePath } from './registry-paths.js';
 
@@ -22,8 +31,18 @@ export interface DesiredRecord {
   readonly record: Omit<ZkdRecord, 'registeredAtMs'>;
 }
 
+/** A service of a container that gets no record. */
+export interface Omission {
+  /** Whether the container has another ensemble, is not healthy, waits for a file, or has no usable port or address. */
+  readonly kind: 'elsewhere' | 'state' | 'configuration' | 'address';
+  readonly service: string;
+  readonly id: string;
+  readonly cause: string;
+}
+
 export interface DesiredRecords {
   readonly records: readonly DesiredRecord[];
+  readonly omissions: readonly Omission[];
   /** The reasons why services of the container cannot be registered. */
   readonly problems: readonly string[];
   /** Warnings about records that may cause problems for other clients. */
@@ -34,38 +53,94 @@ export interface EngineFacts {
   readonly identity: EngineIdentity;
   readonly marks?: Marks;
   /** Finds a container by its full id. */
-  find(id: string): ContainerDetails | undefined;
+  find(id: string): ContainerSummary | undefined;
+  list(): readonly ContainerSummary[];
 }
 
-/**
- * Returns the records of a running container. Returns none if it is stopped or paused, if its health check has not
- * succeeded, or while it waits for its configuration.
- */
+type Obstacle = Pick<Omission, 'kind' | 'cause'>;
+
+const WAITING_FOR_FILE: Obstacle = {
+  kind: 'configuration',
+  cause: 'it is waiting for its file from "zkd config sync"',
+};
+const NO_PORT = `has no exposed port: set the label ${SERVICE_LABEL.port}`;
+
+/** Returns the records that a container should have, and the reason for each of its services that gets none. */
 export function desiredRecords(
   container: ContainerDetails,
   rules: RegistrationRules,
   engine: EngineFacts,
 ): DesiredRecords {
-  if (belongsElsewhere(container, rules)) return { records: [], problems: [], notes: [] };
   const reachable = withNetwork(container, engine);
-  const { services, network, health, problems, notes } = servicesOf(reachable, rules);
-  if (container.state !== 'running') return { records: [], problems, notes: [] };
-  if (health === 'required' && container.health !== null && container.health !== 'healthy')
-    return { records: [], problems, notes: [] };
-  const found = services.map((service) =>
-    recordOf(reachable, service, { ...rules, network: network ?? rules.network }, engine.identity),
-  );
+  const { services, network: ownNetwork, problems, notes } = servicesOf(reachable, rules);
+  const obstacle = findObstacle(container, rules);
+  const network = ownNetwork ?? rules.network ?? findEnsembleNetwork(reachable, rules, engine);
   const { marks = new Set() } = engine;
-  const mayServe = ({ record: { service } }: DesiredRecord): boolean =>
-    service !== labelledService(container.labels) || !awaitsConfiguration(marks, rules.root, service, container.id);
-  const records = found.filter((result) => typeof result !== 'string').filter(mayServe);
-  return {
-    records: isDrained(marks, container.id)
-      ? records.map(({ path, record }) => ({ path, record: { ...record, isDrained: true } }))
-      : records,
-    problems: [...problems, ...found.filter((result) => typeof result === 'string')],
-    notes,
+  const isWaiting = (service: string): boolean =>
+    container.state === 'running' &&
+    service === labelledService(container.labels) &&
+    awaitsConfiguration(marks, rules.root, service, container.id);
+  const decide = (desired: DesiredService): DesiredRecord | Omission => {
+    const { service, id = defaultInstanceId(container.id, desired) } = desired;
+    if (obstacle?.kind === 'elsewhere') return { ...obstacle, service, id };
+    // A container is often unhealthy because its file is missing.
+    if (isWaiting(service)) return { ...WAITING_FOR_FILE, service, id };
+    if (obstacle) return { ...obstacle, service, id };
+    const found = recordOf(reachable, { ...desired, id }, { ...rules, network }, engine.identity);
+    if (typeof found === 'string') return { kind: 'address', cause: found, service, id };
+    return isDrained(marks, container.id) ? { ...found, record: { ...found.record, isDrained: true } } : found;
   };
+  const decisions = services.map(decide);
+  const omitted = decisions.filter((decision) => 'cause' in decision);
+  const noPort: Obstacle = { kind: 'address', cause: problems.join('; ') || NO_PORT };
+  const addressProblems = omitted.filter(({ kind }) => kind === 'address').map(({ cause }) => cause);
+  return {
+    records: decisions.filter((decision) => 'record' in decision),
+    omissions: [...omitted, ...listWithoutPort(reachable, services, obstacle ?? noPort)],
+    problems: obstacle?.kind === 'elsewhere' ? [] : [...problems, ...addressProblems],
+    notes: obstacle ? [] : notes,
+  };
+}
+
+/** Returns what keeps all services of a container out of the registry. */
+function findObstacle(container: ContainerDetails, rules: RegistrationRules): Obstacle | undefined {
+  if (belongsElsewhere(container, rules))
+    return { kind: 'elsewhere', cause: `it belongs to ensemble "${ownerOf(container).cluster}"` };
+  const loss = describeLostNetwork(container);
+  const cause = findStateProblem(container);
+  if (cause === undefined) return undefined;
+  return loss === undefined ? { kind: 'state', cause } : { kind: 'address', cause: withNetworkFix(loss) };
+}
+
+const withNetworkFix = (loss: string): string =>
+  `${loss}: repeat its "zkd containers run" command, or replace it with "zkd containers rollout"`;
+
+/** Returns the omissions of the services that a container names, but for which it has no eligible port. */
+function listWithoutPort(
+  container: ContainerDetails,
+  services: readonly DesiredService[],
+  obstacle: Obstacle,
+): Omission[] {
+  const hasPort = (name: string): boolean =>
+    services.some(({ service, port }) => service === name || service === `${name}-${port}`);
+  const id = container.labels[SERVICE_LABEL.id] || container.id.slice(0, 12);
+  const names = namedServices(container).filter((name) => !hasPort(name));
+  return names.map((service) => ({ ...obstacle, service, id }));
+}
+
+/** Returns the network of the managed ensemble, if the container is on that one and on others. */
+function findEnsembleNetwork(
+  { networks }: ContainerSummary,
+  { cluster }: RegistrationRules,
+  engine: EngineFacts,
+): string | undefined {
+  const names = networks.filter(({ address }) => address !== '').map(({ name }) => name);
+  if (cluster === undefined || names.length < 2) return undefined;
+  if (names.includes(networkName(cluster))) return networkName(cluster);
+  const members = engine.list().filter(({ name }) => parseContainerName(name)?.cluster === cluster);
+  const memberNetworks = members.flatMap((member) => member.networks.map(({ name }) => name));
+  const shared = names.filter((name) => memberNetworks.includes(name));
+  return shared.length === 1 ? shared[0] : undefined;
 }
 
 /** Returns the default id of an instance, which is unique across all engines. */
@@ -77,12 +152,11 @@ export const defaultInstanceId = (
 /** Returns the record, or the reason why there cannot be one. */
 function recordOf(
   container: ContainerDetails,
-  desired: DesiredService,
+  desired: DesiredService & { readonly id: string },
   { root, network, hostAddress, advertise }: RegistrationRules,
   engine: EngineIdentity,
 ): DesiredRecord | string {
-  const { service, port, protocol, tags, metadata, weight, payload } = desired;
-  const id = desired.id ?? defaultInstanceId(container.id, desired);
+  const { service, id, port, protocol, tags, metadata, weight, payload } = desired;
   const { id: containerId, name, image } = container;
   try {
     const address = serviceAddress(container, {
@@ -108,8 +182,7 @@ function recordOf(
     return { path: instancePath(root, service, id), record };
   } catch (error) {
     const loss = describeLostNetwork(container);
-    if (loss === undefined) return messageOf(error);
-    return `${loss}: repeat its "zkd containers run" command, or replace it with "zkd containers rollout"`;
+    return loss === undefined ? messageOf(error) : withNetworkFix(loss);
   }
 }
 

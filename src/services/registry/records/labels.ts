@@ -54,6 +54,27 @@ export function labelledService(labels: LabelledContainer['labels']): string | u
   return labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
 }
 
+/** Returns the services that a container names in its labels or variables, even if it has no port for them. */
+export function namedServices(container: LabelledContainer): string[] {
+  const { labels, env, exposedPorts } = container;
+  if (isExcluded(labels)) return [];
+  const namedPorts = Object.keys({ ...env, ...labels }).flatMap((key) => /^SERVICE_(\d+)_NAME$/.exec(key)?.[1] ?? []);
+  const allPorts = [...exposedPorts.map(({ port }) => String(port)), ...namedPorts];
+  const labelledPort = labels[SERVICE_LABEL.port] ?? '';
+  const ports = labelledPort !== '' || allPorts.length === 0 ? [labelledPort] : allPorts;
+  const settings = ports.map((port) => portSettings(container, port)).filter(({ ignore }) => !ignore);
+  return [...new Set(settings.map(({ name }) => labels[SERVICE_LABEL.service] || name).filter(Boolean))];
+}
+
+/** Returns why a container without any service has none. */
+export function explainNoService(container: LabelledContainer): string {
+  if (isOneOff(container.labels)) return 'it is a one-off container of Compose';
+  if (isExcluded(container.labels)) return 'it is a part of an ensemble or a load balancer';
+  const ports = ['', ...container.exposedPorts.map(({ port }) => String(port))];
+  if (ports.some((port) => portSettings(container, port).ignore)) return 'SERVICE_IGNORE excludes it';
+  return `it does not name a service: set the label ${SERVICE_LABEL.service}`;
+}
+
 export type LabelledContainer = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
   /** The ports that the container exposes or declares, including those of a container whose network it shares. */
   readonly exposedPorts: readonly ExposedPort[];
@@ -83,14 +104,13 @@ export interface DesiredService {
 export interface DesiredServices {
   readonly services: readonly DesiredService[];
   readonly network: string | undefined;
-  readonly health: HealthPolicy;
   /** Descriptions of the settings that cannot be applied. */
   readonly problems: readonly string[];
   /** Warnings about settings that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
-const NO_SERVICES: DesiredServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
+const NO_SERVICES: DesiredServices = { services: [], network: undefined, problems: [], notes: [] };
 
 /**
  * Returns the services to register for a container, one for each published port. With `--advertise network` or `host`,
@@ -125,7 +145,7 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
     ];
   });
   const notes = zkdLabels.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
-  return { services, network: labels[SERVICE_LABEL.network] || undefined, health: zkdLabels.health, problems, notes };
+  return { services, network: labels[SERVICE_LABEL.network] || undefined, problems, notes };
 }
 
 /** Returns the warning that is shown wherever the Spring payload is requested. */
@@ -139,7 +159,6 @@ interface ZkdLabels {
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
-  readonly health: HealthPolicy;
   readonly payload: ZkdRecord['payload'] | undefined;
   readonly problems: readonly string[];
 }
@@ -159,17 +178,17 @@ function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
   const metadata = Object.entries(labels).flatMap(([key, value]) =>
     key.startsWith(METADATA_LABEL) ? [[key.slice(METADATA_LABEL.length), value] as const] : [],
   );
-  return {
+  const parsed = {
     service: labels[SERVICE_LABEL.service] || undefined,
     id: labels[SERVICE_LABEL.id] || undefined,
     tags: splitTags(labels[SERVICE_LABEL.tags] ?? ''),
     metadata: Object.fromEntries(metadata),
     port: read(SERVICE_LABEL.port, asPort, 'a number from 1 to 65535'),
     weight: read(SERVICE_LABEL.weight, asWeight, 'a number of at least 0') ?? 1,
-    health: read(SERVICE_LABEL.health, oneOf(HEALTH_POLICIES), HEALTH_POLICIES.join(' or ')) ?? 'required',
-    payload: read(SERVICE_LABEL.payload, oneOf(PAYLOADS), PAYLOADS.join(' or ')),
-    problems,
   };
+  // This only reports an invalid value, because `effectiveHealth` applies the label.
+  read(SERVICE_LABEL.health, oneOf(HEALTH_POLICIES), HEALTH_POLICIES.join(' or '));
+  return { ...parsed, payload: read(SERVICE_LABEL.payload, oneOf(PAYLOADS), PAYLOADS.join(' or ')), problems };
 }
 
 function asPort(text: string): number | undefined {

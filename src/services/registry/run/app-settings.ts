@@ -1,4 +1,5 @@
 /** Reads the settings of `containers run` from a container's specification, and changes them. Pure. */
+import { digest } from '../../../runtime/digest.js';
 import { CONTAINER_USER_FOLDER, containerUserVariables, mountsUserFolder } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ContainerSpec, Labels, VolumeMount } from '../../../engine/index.js';
@@ -10,7 +11,6 @@ import {
   appContainer,
   checkRun,
   CONNECTION_KEY,
-  digest,
   ENSEMBLE_KEY,
   variablesOf,
   settingDigests,

@@ -7,10 +7,11 @@ import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { Registration } from '../records/join-containers.js';
 import { listRegistrations, viewEngine } from '../records/list-registrations.js';
-import { effectiveHealth, SERVICE_LABEL } from '../records/labels.js';
+import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
+import { START_AGENT } from '../agent/running-agent.js';
+import { findStateProblem } from '../records/container-state.js';
+import { explainNoService } from '../records/labels.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { awaitsConfiguration, readMarks } from '../records/marks.js';
-import { encodeName, servicePath } from '../records/registry-paths.js';
 import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { isRestartedOnPurpose } from '../records/announced-restarts.js';
 
@@ -32,14 +33,7 @@ export interface AwaitRequest {
   readonly onWait?: (missing: number) => void;
 }
 
-/** Why a container is not registered. */
-interface Cause {
-  readonly kind: 'container' | 'configuration' | 'no-record' | 'record';
-  readonly text: string;
-}
-
-const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'it is waiting for its file from "zkd config sync"' };
-const RESTARTED: Cause = { kind: 'container', text: 'it has exited, and the engine has restarted it' };
+const RESTARTED = 'it has exited, and the engine has restarted it';
 
 interface UnregisteredContainer {
   readonly container: string;
@@ -89,27 +83,26 @@ async function notRegisteredError(
   hasExited: boolean,
 ): Promise<ZkdError> {
   const isMissing = (id: string): boolean => !isRegistered(id, found);
-  const marks = await readMarks(session, (await engine.identify()).id);
-  const takenIds = new Set(found.map((registration) => registration.id));
+  const agentView = await readAgentView(session, await viewEngine(engine), { root });
   const explained = await Promise.all(
     containers.filter(isMissing).map(async (id) => {
       const container = await engine.findContainer(id);
       const record = found.find((registration) => belongsTo(registration, id));
       const hasEnded = container !== undefined && container.state !== 'running' && container.state !== 'paused';
-      const isWaiting = container?.state === 'running' && awaitsConfiguration(marks, root, service, id);
+      const missing =
+        container && explainMissing(container, found, agentView).find((entry) => entry.service === service);
       // In a crash loop, the container may be running again by now.
       const hasRestarted = hasExited && container?.state === 'running' && container.restarts > 0;
-      const ownCause = isWaiting ? WAITING_FOR_FILE : causeOf(container, record, servicePath(root, service), takenIds);
-      const cause = hasRestarted ? RESTARTED : ownCause;
       return {
         container: container?.name ?? id.slice(0, 12),
-        cause,
+        cause: hasRestarted ? RESTARTED : causeOf(container, record, missing),
+        isUnwritten: !hasRestarted && missing?.kind === 'unwritten',
         log: hasEnded || hasRestarted ? await readLogTail(engine, id) : [],
       };
     }),
   );
-  const hasNoRecord = explained.some(({ cause }) => cause.kind === 'no-record');
-  const unregistered = explained.map((entry): UnregisteredContainer => ({ ...entry, cause: entry.cause.text }));
+  const needsAgent = agentView.agent.state === 'absent' && explained.some(({ isUnwritten }) => isUnwritten);
+  const unregistered = explained.map(({ container, cause, log }): UnregisteredContainer => ({ container, cause, log }));
   const lines = unregistered.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
@@ -117,7 +110,7 @@ async function notRegisteredError(
     ? 'cannot all be registered'
     : `were not all registered within ${formatDurationMs(timeoutMs)}`;
   return new ZkdError('timeout', [`The containers of service "${service}" ${reason}`, ...lines].join('\n'), {
-    suggestions: [...(hasNoRecord ? [cmd`zkd containers agent`] : remedies), cmd`zkd containers ls ${service}`],
+    suggestions: [...(needsAgent ? [START_AGENT] : remedies), cmd`zkd containers ls ${service}`],
     details: { service, lacking: unregistered },
   });
 }
@@ -125,31 +118,15 @@ async function notRegisteredError(
 function causeOf(
   container: ContainerDetails | undefined,
   record: Registration | undefined,
-  path: string,
-  takenIds: ReadonlySet<string>,
-): Cause {
-  if (!container) return { kind: 'container', text: 'it has been removed' };
-  const problem = describeLostNetwork(container) ?? findContainerProblem(container);
-  if (problem !== undefined) return { kind: 'container', text: problem };
-  const id = container.labels[SERVICE_LABEL.id];
-  if (!record && id !== undefined && takenIds.has(id))
-    return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
-  if (!record) return { kind: 'no-record', text: `it has no record below ${path}: is an agent running?` };
-  if (record.drained) return { kind: 'record', text: 'it is drained' };
+  missing: MissingRecord | undefined,
+): string {
+  if (!container) return 'it has been removed';
+  const problem = describeLostNetwork(container) ?? missing?.cause ?? findStateProblem(container);
+  if (problem !== undefined) return problem;
+  if (!record) return explainNoService(container);
+  if (record.drained) return 'it is drained';
   const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
-  return { kind: 'record', text: `its record ${record.path} cannot be used: ${reason}` };
-}
-
-function findContainerProblem(container: ContainerDetails): string | undefined {
-  const { state, exitCode, lastHealthCheck, outOfMemory } = container;
-  const health = effectiveHealth(container);
-  if (state !== 'running') {
-    if (exitCode === null) return `it is not running (${state})`;
-    return `it is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
-  }
-  // Podman never runs a health check without systemd.
-  if (health === 'starting') return `its health check has not ${lastHealthCheck === null ? 'run' : 'succeeded'} yet`;
-  return health === 'unhealthy' ? 'it is unhealthy' : undefined;
+  return `its record ${record.path} cannot be used: ${reason}`;
 }
 
 export async function readLogTail(engine: Engine, id: string): Promise<string[]> {

@@ -1,6 +1,7 @@
 /** Separates the variables and labels that the user has passed from those of a container's image. Pure. */
 import type { Labels } from '../../../engine/index.js';
-import { digest, sortedPairs } from './run-plan.js';
+import { digest } from '../../../runtime/digest.js';
+import { sortedPairs } from './run-plan.js';
 
 /** The maximum number of subsets that {@link findSubset} tries. */
 const MAX_GUESSES = 20_000;

@@ -1,5 +1,5 @@
 /** Describes the containers that `containers run` is to create. Pure. */
-import { createHash } from 'node:crypto';
+import { digest } from '../../../runtime/digest.js';
 import { containerUserVariables } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ContainerSpec, FileEntry } from '../../../engine/index.js';
@@ -222,9 +222,6 @@ export function settingDigests(request: RunRequest): Record<string, string> {
   const settings = Object.entries(settingsOf(request)).filter(([, value]) => value !== undefined);
   return Object.fromEntries(settings.map(([name, value]) => [name, digest(value)]));
 }
-
-export const digest = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 
 /**
  * Returns the items as sorted JSON, so that their order does not affect a digest. Returns undefined if there are none.

@@ -7,7 +7,8 @@ import { newerFormatError, parseStoredObject } from '../../../runtime/stored-for
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 import { CONNECT_VARIABLE, belongsElsewhere, RUN_LABEL } from '../records/ownership.js';
-import { CONNECTION_KEY, containerNames, digest, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
+import { digest } from '../../../runtime/digest.js';
+import { CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
 
 export type RunAction = 'created' | 'started' | 'reconnected' | 'kept';
 

@@ -5,7 +5,7 @@ import { METADATA_LABEL, SERVICE_LABEL } from '../records/labels.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
 import { withoutInherited } from './inherited-values.js';
-import { digest } from './run-plan.js';
+import { digest } from '../../../runtime/digest.js';
 
 export interface Successor {
   readonly spec: ContainerSpec;

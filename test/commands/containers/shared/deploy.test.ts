@@ -89,7 +89,7 @@ it.each([
   [['--publish', '8080:80'], [], 12, 'port 8080'],
   [['--id', 'only'], [], 12, '--id'],
   [[], ['--dry-run'], 0, 'replace web-1'],
-  [[], ['--timeout', '100ms'], 7, 'is an agent running?'],
+  [[], ['--timeout', '100ms'], 7, 'no agent is running'],
 ])('after run %j, rollout %j leaves the old container alone', async (first, second, exitCode, text) => {
   world.engine.addImage('web:2');
   await run(...first, 'web:1');

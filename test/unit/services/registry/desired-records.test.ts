@@ -38,7 +38,7 @@ function desired(
   const { records, problems } = desiredRecords(
     { ...container, ...overrides },
     { ...RULES, ...rules },
-    { identity, find: (id) => known.find((one) => one.id === id) },
+    { identity, find: (id) => known.find((one) => one.id === id), list: () => known },
   );
   return { at: records.map(({ path, record }) => `${path} ${record.address}:${record.port}`), problems };
 }

@@ -153,7 +153,6 @@ describe("zkd's own labels", () => {
         },
       ],
       network: 'app',
-      health: 'ignore',
       problems: [],
       notes: [
         'Curator clients without Spring Cloud cannot read the records of "api", because they have the Spring payload',
@@ -183,9 +182,8 @@ describe("zkd's own labels", () => {
 
   it('are reported and ignored if they are invalid', () => {
     const labels = { 'zkd.port': '0', 'zkd.weight': '-1', 'zkd.health': 'maybe', 'zkd.payload': 'xml' };
-    const { services, health, problems } = read({ labels });
+    const { services, problems } = read({ labels });
     expect(services).toMatchObject([{ service: 'web', weight: 1, payload: 'none' }]);
-    expect(health).toBe('required');
     expect(problems).toEqual([
       'label zkd.port=0 is ignored: it must be a number from 1 to 65535',
       'label zkd.weight=-1 is ignored: it must be a number of at least 0',

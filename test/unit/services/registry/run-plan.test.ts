@@ -118,7 +118,8 @@ describe('the labels', () => {
         const rules = { advertise: 'network', isExplicit: true, tags: [], payload: 'none' } as const;
         const { services, notes, ...rest } = servicesOf({ image, labels, env: {}, exposedPorts: [] }, rules);
         const { health, ...service } = facts;
-        expect(rest).toEqual({ network: 'zkd-zk', health, problems: [] });
+        expect(rest).toEqual({ network: 'zkd-zk', problems: [] });
+        expect(labels['zkd.health'] ?? 'required').toBe(health);
         expect(services).toEqual([{ ...service, protocol: 'tcp' }]);
         expect(notes).toHaveLength(facts.payload === 'spring' ? 1 : 0);
       }),

@@ -1,0 +1,108 @@
+/** Finds the containers that a user misses in the registry. */
+import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
+import { forEachConcurrently } from '../../../runtime/async/work-pool.js';
+import { compare } from '../../../runtime/compare.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { findStateProblem } from '../records/container-state.js';
+import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/join-containers.js';
+import { explainNoService, labelledService } from '../records/labels.js';
+import type { RegistryQuery } from '../records/list-registrations.js';
+import { describeLostNetwork } from '../records/lost-network.js';
+import { belongsElsewhere, OWNER_LABEL, type RegistryIdentity } from '../records/ownership.js';
+import { DEFAULT_ROOT } from '../records/registry-paths.js';
+import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
+import type { AgentPresence } from './running-agent.js';
+
+const MAX_CONCURRENT_INSPECTIONS = 8;
+
+export interface Unregistered {
+  readonly container: string;
+  /** Null if the container has no service. */
+  readonly service: string | null;
+  readonly cause: string;
+}
+
+export interface UnregisteredQuery extends RegistryQuery, RegistryIdentity {
+  /** The name or id of a container, a service, or the name of an instance. */
+  readonly name?: string;
+}
+
+/** What a command has already read. */
+interface Listing {
+  readonly view: EngineView;
+  readonly registrations: readonly Registration[];
+}
+
+export interface Explanation {
+  readonly unregistered: readonly Unregistered[];
+  readonly agent: AgentPresence['state'];
+}
+
+const byContainer = (a: Unregistered, b: Unregistered): number => compare(a.container, b.container);
+
+/** Returns whether a container may be intended for this ensemble and root. */
+export const mayBelongTo = (container: ContainerSummary, query: UnregisteredQuery): boolean =>
+  !belongsElsewhere(container, query) && (container.labels[OWNER_LABEL.root] ?? query.root) === query.root;
+
+/** Returns the selected containers that have no record, each with the cause. This inspects the containers. */
+export async function explainUnregistered(
+  session: ZooKeeperSession,
+  engine: Engine,
+  { view, registrations }: Listing,
+  query: UnregisteredQuery,
+): Promise<Explanation> {
+  const { name = '', service: selectedService } = query;
+  const named = view.containers.find(
+    (container) => container.name === name || (name.length >= MIN_ID_LENGTH && container.id.startsWith(name)),
+  );
+  const candidates = named ? [named] : view.containers.filter((container) => isCandidate(container, query));
+  const [agentView, containers] = await Promise.all([
+    readAgentView(session, view, query),
+    inspectAll(engine, candidates),
+  ]);
+  const isSelected = ({ service, id }: MissingRecord): boolean =>
+    named !== undefined ||
+    (service === (selectedService ?? service) && ['', service, id, `${service}/${id}`].includes(name));
+  const unregistered = containers.flatMap((container): Unregistered[] => {
+    const missing = explainMissing(container, registrations, agentView).filter(isSelected);
+    if (!named || missing.length > 0)
+      return missing.map(({ service, cause }) => ({ container: container.name, service, cause }));
+    return [
+      { container: container.name, service: null, cause: findStateProblem(container) ?? explainNoService(container) },
+    ];
+  });
+  return { unregistered: unregistered.sort(byContainer), agent: agentView.agent.state };
+}
+
+/** Returns whether a container is worth an inspection. One without a label may name its service in a variable. */
+function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boolean {
+  const service = labelledService(container.labels);
+  if (service === undefined) return isActive(container);
+  return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
+}
+
+const isActive = ({ state }: ContainerSummary): boolean => ['running', 'paused', 'restarting'].includes(state);
+
+async function inspectAll(engine: Engine, summaries: readonly ContainerSummary[]): Promise<ContainerDetails[]> {
+  const containers: ContainerDetails[] = [];
+  await forEachConcurrently(summaries, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => {
+    const container = await engine.findContainer(id);
+    if (container) containers.push(container);
+  });
+  return containers;
+}
+
+/** Returns the active containers without a record whose cause the listing already shows. Pure. */
+export function listEvidentlyUnregistered({ view, registrations }: Listing, query: UnregisteredQuery): Unregistered[] {
+  const registeredIds = new Set(registrations.map(({ container }) => container?.id));
+  const listedServices = new Set(registrations.map(({ service }) => service));
+  const isWholeRegistry = query.service === undefined && query.root === DEFAULT_ROOT;
+  const unregistered = view.containers.flatMap((container): Unregistered[] => {
+    const service = labelledService(container.labels);
+    if (service === undefined || !(isWholeRegistry || listedServices.has(service))) return [];
+    if (registeredIds.has(container.id) || !isActive(container) || !mayBelongTo(container, query)) return [];
+    const cause = describeLostNetwork(container) ?? findStateProblem(container);
+    return cause === undefined ? [] : [{ container: container.name, service, cause }];
+  });
+  return unregistered.sort(byContainer);
+}
