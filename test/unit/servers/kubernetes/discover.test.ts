@@ -128,7 +128,7 @@ describe('a Service', () => {
         '--selector=app=zk': { items: [pod(`${prefix}0`), pod(`${prefix}1`)] },
         'statefulsets.apps': { items: [] },
       },
-      { port: 12_181 },
+      { port: '12181' },
     );
     expect(findPodOfHost(workload, `${prefix}2`)).toMatchObject({ name: `${prefix}2`, port: 12_181 });
     const otherHosts = [`${prefix}2.example.com`, `old-${prefix}2`, 'zk-old-2', '10.0.0.2'];
