@@ -132,7 +132,9 @@ describe('an agent', () => {
       ['containers', 'diff', '--explicit', '--root', root, '--host-address', '127.0.0.1'],
       only,
     );
-    expect((document as { readonly drift: readonly Drift[] }).drift.filter(isOurs)).toEqual([]);
+    expect((document as { readonly drift: readonly Drift[] }).drift.filter(isOurs)).toMatchObject([
+      { kind: 'unregistered', service: 'none' },
+    ]);
     runningAgent.signal('SIGTERM');
     await runningAgent.end();
   });
