@@ -127,7 +127,7 @@ async function removeAll(
   const errors = new Map<ContainerSummary, unknown>();
   context.signal.throwIfAborted();
   const removals = containers.map((container) =>
-    step(context, describeStep(container), () => removeOne(container, context)).catch((error: unknown) => {
+    step(context, `remove container ${container.name}`, () => removeOne(container, context)).catch((error: unknown) => {
       errors.set(container, error);
     }),
   );

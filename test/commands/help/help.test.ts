@@ -70,7 +70,7 @@ it.each([
 });
 
 it.each([
-  ['kube', ['containers:run', 'lb:up']],
+  ['kube', ['containers:rm', 'containers:run', 'lb:up']],
   ['runbook', []],
 ])('of each command that works with --%s has an example of it', async (flag, rejecting) => {
   const withoutExample = [];
