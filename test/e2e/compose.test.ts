@@ -14,9 +14,10 @@ import {
   removeProject,
   startProject,
   type ComposeProject,
+  type Layout,
 } from '../support/machines/compose-project.js';
 import { isSoak, itInSoak } from '../support/run/long-forms.js';
-import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
+import { docker, IMAGE, useEnsembles, type StatusDocument } from '../support/scenario.js';
 import { at } from '../support/scenarios/balanced-services.js';
 import { followZkd, zkd } from '../support/zkd.js';
 
@@ -29,7 +30,8 @@ async function run(command: string, exitCode = 0): Promise<string> {
   return command.includes('--json') ? result.stdout : output;
 }
 
-const read = async (command: string, exitCode = 0) => JSON.parse(await run(`${command} --json`, exitCode));
+const read = async (command: string, exitCode = 0) =>
+  JSON.parse(await run(`${command} --json`, exitCode)) as StatusDocument & { sessions: unknown };
 const waitFor = ({ name }: ComposeProject) => run(`cluster wait --docker ${name} --timeout 150s`);
 
 async function temporaryFolder(): Promise<string> {
@@ -38,18 +40,25 @@ async function temporaryFolder(): Promise<string> {
   return folder;
 }
 
-const SHORT = [['confluent', 3] as const, ['bitnami', 1] as const];
-const LONG = [['confluent', 1] as const, ['bitnami', 3] as const, ['official', 1] as const];
+const SHORT: [Layout, number][] = [
+  ['confluent', 3],
+  ['bitnami', 1],
+];
+const LONG: [Layout, number][] = [
+  ['confluent', 1],
+  ['bitnami', 3],
+  ['official', 1],
+];
 
 it.each(isSoak ? LONG : SHORT)('a project in the %s layout with %i servers is ready for use', async (layout, size) => {
   const project = await startProject(ensembles, await defineServers(ensembles, layout, size));
-  onTestFinished(async () => void (await removeProject(project)));
+  onTestFinished(() => removeProject(project));
   await waitFor(project);
   await run(`znode create /app x --docker ${project.name}`);
   expect(await read(`znode get /app --docker ${project.name}/zk${size}`)).toMatchObject({ data: 'x' });
   const { cluster } = await read(`cluster status --docker ${project.name}`);
   expect(cluster.members).toHaveLength(size);
-  expect(cluster.members[0].address).toBe(`${project.name}-zk1-1:12181`);
+  expect(cluster.members[0]?.address).toBe(`${project.name}-zk1-1:12181`);
 });
 
 describe('a project with one server and its clients', () => {

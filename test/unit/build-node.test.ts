@@ -29,7 +29,7 @@ describe('the range of Node for the build', () => {
     expect(versions.filter(canBuildWith)).toEqual(['20.19.0', '22.12.0', '23.0.0', '26.1.0']);
   });
 
-  it.each(['CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('is named in %s', async (file) => {
+  it.each(['README.md', 'CONTRIBUTING.md', 'docs/installation.md', 'bin/setup'])('is named in %s', async (file) => {
     expect((await read(file)).replaceAll('\n', ' ')).toContain(describeBuildRange());
   });
 });

@@ -1,12 +1,13 @@
 /** Commands on the imitation of ClickHouse Keeper. */
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { TreeRecord } from '../../../src/znodes/index.js';
 import { OPEN_ACL } from '../../../src/zookeeper/acl.js';
 import { formatServer, openSession, parseConnectString, queryServer } from '../../../src/zookeeper/index.js';
 import type { ServerAddress } from '../../../src/zookeeper/index.js';
 import { startKeeper, type Keeper } from '../../support/keeper/keeper.js';
 import { expectEverydayWork } from '../../support/scenarios/any-server.js';
 import { at } from '../../support/scenarios/balanced-services.js';
-import { useEnsembles } from '../../support/scenario.js';
+import { useEnsembles, type StatusDocument } from '../../support/scenario.js';
 import { followZkd, zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -30,7 +31,11 @@ async function run(command: string, { exitCode = 0, input = '', connect = keeper
   return result;
 }
 
-const read = async (command: string, options = {}) => JSON.parse((await run(`${command} --json`, options)).stdout);
+const read = async (command: string, options = {}) =>
+  JSON.parse((await run(`${command} --json`, options)).stdout) as StatusDocument & {
+    warnings: string[];
+    sessions: unknown;
+  };
 
 async function open(sessionTimeoutMs = 40_000) {
   const session = await openSession({ servers: [follower().address], sessionTimeoutMs });
@@ -135,7 +140,7 @@ it('a four-letter word that Keeper rejects is told from one with an empty respon
 });
 
 describe("Keeper's znodes", () => {
-  const recordsOf = (text: string) => JSON.parse(`[${text.trim().split('\n').slice(1, -1).join()}]`);
+  const recordsOf = (text: string) => JSON.parse(`[${text.trim().split('\n').slice(1, -1).join()}]`) as TreeRecord[];
 
   it('are exported as open and without /keeper, and can be imported again', async () => {
     await run('config set shop/color blue');
@@ -172,7 +177,7 @@ describe("Keeper's znodes", () => {
     }
     await session.delete(await append('/log'));
     await session.delete(await append('/log'));
-    expect(recordsOf((await run('znode export /log')).stdout)[0].nextSequence).toBe(3);
+    expect(recordsOf((await run('znode export /log')).stdout)[0]?.nextSequence).toBe(3);
     await run('znode cp /log /used --mode overwrite --keep-counters --yes');
     expect(await append('/used')).toBe('/used/log-0000000003');
   });

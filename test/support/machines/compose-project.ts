@@ -97,5 +97,6 @@ export async function startProject(ensembles: Ensembles, services: Record<string
   return project;
 }
 
-export const removeProject = (project: ComposeProject): Promise<unknown> =>
-  project.compose('down', '--volumes', '--remove-orphans', '--timeout', '0');
+export async function removeProject(project: ComposeProject): Promise<void> {
+  await project.compose('down', '--volumes', '--remove-orphans', '--timeout', '0');
+}

@@ -28,7 +28,11 @@ const signed = (value: bigint): bigint => BigInt.asIntN(64, value);
 const hex = (value: bigint): string => `0x${value.toString(16)}`;
 const bodyOf = (writer: PacketWriter): Buffer => writer.packet().subarray(4);
 const forAll = (check: (id: bigint, zxid: bigint) => unknown) => () =>
-  fc.assert(fc.asyncProperty(ids, zxids, async (id, zxid) => void (await check(id, zxid))));
+  fc.assert(
+    fc.asyncProperty(ids, zxids, async (id, zxid) => {
+      await check(id, zxid);
+    }),
+  );
 
 function readStat(owner: bigint, zxid: bigint) {
   const writer = new PacketWriter().long(zxid).long(zxid).long(0n).long(0n).int(0).int(0).int(0);
