@@ -22,11 +22,16 @@ beforeEach(async () => {
 async function add(path: string, config = CONFIG, spec = {}, isOneOff = false): Promise<void> {
   const [project = '', service] = path.split('/');
   const compose = { project, service, oneoff: isOneOff ? 'True' : 'False' };
-  const pairs = Object.entries(service ? compose : {}).map(([key, value]) => [`com.docker.compose.${key}`, value]);
+  const pairs = Object.entries(service ? compose : {}).map(
+    ([key, value]) => [`com.docker.compose.${key}`, value ?? ''] as const,
+  );
   const identity = { name: path.replace('/', '-'), image: 'vendor/image', labels: Object.fromEntries(pairs) };
   const id = await world.engine.createContainer({ ...identity, ...SERVER, ...spec });
   const owner = { mode: 0o755, uid: 0, gid: 0 };
-  await world.engine.writeFiles(id, [{ path: '/conf', ...owner }, { path: '/conf/zoo.cfg', content: config, ...owner }]);
+  await world.engine.writeFiles(id, [
+    { path: '/conf', ...owner },
+    { path: '/conf/zoo.cfg', content: config, ...owner },
+  ]);
 }
 
 const listing = (...hosts: string[]): string =>

@@ -144,7 +144,7 @@ describe('a project with three servers', () => {
     await project.compose('stop', '--timeout', '0', 'zk1');
     await run(`znode create /with-two --timeout 60s ${target}`);
     const stopped = await read(`cluster status ${target}`, 10);
-    expect(stopped.causes).toContainEqual({ member: 1, cause: expect.stringContaining('its container has exited') });
+    expect(stopped.causes.find(({ member }) => member === 1)?.cause).toContain('its container has exited');
     await project.compose('rm', '--force', '--volumes', 'zk1');
     const removed = await read(`cluster status ${target}`, 10);
     expect(removed.causes).toContainEqual(expect.objectContaining({ member: 1 }));

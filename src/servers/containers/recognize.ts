@@ -1,6 +1,6 @@
 /**
- * Recognizes ZooKeeper servers by the settings of their containers. Variables such as KAFKA_ZOOKEEPER_CONNECT or ZK_HOST
- * count for nothing, because clients have them. Pure.
+ * Recognizes ZooKeeper servers by the settings of their containers. Variables such as KAFKA_ZOOKEEPER_CONNECT or
+ * ZK_HOST count for nothing, because clients have them. Pure.
  */
 import { posix } from 'node:path';
 import type { ContainerDetails, ContainerSummary } from '../../engine/index.js';
