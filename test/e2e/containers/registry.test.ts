@@ -5,7 +5,8 @@
 // @module-tag gcc
 // @module-tag curator
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { httpServerImage } from '../../support/http-server.js';
 import type { Registration } from '../../../src/services/registry/index.js';
 import { formatRecord, type ZkdRecord } from '../../../src/services/registry/records/records.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
@@ -280,7 +281,7 @@ describe('the examples in the help', () => {
     if (line.includes('--min-instances'))
       await succeed(['containers', 'register', app.name, '--service', 'web', '--port', '81', '--persistent'], only);
     const commandLine = line.replaceAll('web-1', app.name).replace(/^curl /, 'echo ');
-    if (/containers (watch|agent|register)/.test(line) && !/--(persistent|once)/.test(line)) {
+    if (/containers (watch|agent|register)/.test(line) && !/--(persistent|once|detach)/.test(line)) {
       const { exitCode, output } = await typing.interrupt(
         commandLine,
         /Watching|Registering the containers|^\/docker\/web\//m,
@@ -288,7 +289,22 @@ describe('the examples in the help', () => {
       expect(exitCode, output).toBe(130);
       return;
     }
+    if (line.includes(' rm ')) {
+      const replica = [
+        '--service',
+        'web',
+        '--port',
+        '80',
+        '--name',
+        `${cluster.name}-replica`,
+        '--cluster',
+        cluster.name,
+      ];
+      await succeed(['containers', 'run', ...replica, await httpServerImage('plain')]);
+      onTestFinished(() => removeContainers(`${cluster.name}-replica`));
+    }
     const { exitCode, stdout, output } = await typing.type(commandLine);
+    if (line.includes('--detach')) await typing.type('zkd containers agent --stop');
     expect(output).not.toContain('Error:');
     // The drain would survive the record, and affect the next examples.
     if (line.includes(' drain ')) await succeed(['containers', 'undrain', app.name], only);
