@@ -1,5 +1,4 @@
 /** The contenders, locks and elections that commands print. */
-import { excerptOf } from '../../../runtime/text/excerpt.js';
 import type { DeclaredOwner, Owner } from '../../../servers/sessions/index.js';
 
 export const RECIPES = [
@@ -65,16 +64,23 @@ export interface Contender extends QueuedNode {
  * the owner's address does not count as a name.
  */
 export function contenderName({ data, owner }: Contender): string | null {
-  const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]+$/u.test(data);
-  return isName && !owner.address?.startsWith(`${data}:`) ? data : null;
+  if (data === null || owner.declared !== null || owner.address?.startsWith(`${data}:`)) return null;
+  // A long name may have a statement with brackets and line breaks, as those of Hive do. JSON is never a name.
+  const pattern = isLongName(data) ? /^[^\s{[\p{Cc}][\P{Cc}\t\r\n]*$/u : /^[^\p{Cc}{[]+$/u;
+  return pattern.test(data) ? data.replaceAll(/[\t\r\n]/g, ' ') : null;
 }
 
 const MAX_NAME_LENGTH = 60;
 
 export const isLongName = (name: string): boolean => Array.from(name).length > MAX_NAME_LENGTH;
 
-/** Shortens a contender's name for a report. */
-export const shortenName = (name: string): string => (isLongName(name) ? excerptOf(name, MAX_NAME_LENGTH) : name);
+/** Shortens a contender's name for a report. It keeps the end, which often has the address or the port. */
+export function shortenName(name: string): string {
+  if (!isLongName(name)) return name;
+  const characters = Array.from(name);
+  const half = MAX_NAME_LENGTH / 2;
+  return [...characters.slice(0, half), '…', ...characters.slice(-half)].join('');
+}
 
 /** Appends the CI job that a zkd process has recorded. Its URL is never shortened, so that it can be opened. */
 export const withJob = (text: string, declared: DeclaredOwner | null): string =>

@@ -97,13 +97,17 @@ export function instanceOf(root: string, path: string, { data, stat }: NodeData)
   };
 }
 
+const isSameProvider = ({ service, id, record }: Instance, other: Instance | undefined): boolean =>
+  record.format === 'dubbo' && other?.record.format === 'dubbo' && other.service === service && other.id === id;
+
 /** Sorts the instances and adds the warnings. */
 export function viewOf(found: readonly Instance[], denied: readonly string[]): RegistryView {
-  // A restarted Dubbo provider has two records with one id until its old session expires. The newer one comes first.
-  const instances = found.toSorted(
+  // A restarted Dubbo provider has two records with one id until its old session expires. Only the newer one counts.
+  const sorted = found.toSorted(
     (a, b) =>
       compare(a.service, b.service) || compare(a.id, b.id) || compare(BigInt(b.stat.czxid), BigInt(a.stat.czxid)),
   );
+  const instances = sorted.filter((instance, index) => !isSameProvider(instance, sorted[index - 1]));
   const newer = instances.flatMap(({ record }) => record.newer?.message ?? []);
   return { instances, denied: [...denied].sort(), warnings: [...warningsOf(instances), ...newer] };
 }

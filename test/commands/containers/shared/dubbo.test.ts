@@ -70,11 +70,13 @@ describe('a provider of an interface', () => {
     expect((await world.run('diff', ROOT)).stdout).not.toContain('duplicate');
   });
 
-  it('is inspected by its newer record after a restart', async () => {
+  it('counts only with its newer record after a restart', async () => {
     publish('dubbo://a:1/x?pid=1');
     publish('dubbo://a:1/x?pid=2');
     const { document } = await world.json('inspect', [`${API}/a:1`, ...ROOT]);
     expect(document['registration']).toMatchObject({ metadata: { pid: '2' } });
+    const { stdout } = await world.run('resolve', [API, '--all', ...ROOT]);
+    expect(stdout.match(/^a:1$/gm)).toHaveLength(1);
   });
 
   it.each(['drain', 'undrain', 'deregister'])('is not changed by %s', async (command) => {

@@ -75,8 +75,8 @@ describe('the locks of a real Hive', () => {
     ]);
   });
 
-  it('show the id of their query, and an unknown number of waiters', async () => {
-    expect(await readCell('lock:ls', 'HOLDER')).toMatch(/"hive_\d{14}_[\da-f-]{36}:/);
+  it('show their query and its address, and an unknown number of waiters', async () => {
+    expect(await readCell('lock:ls', 'HOLDER')).toMatch(/"hive_\d{14}_.*staging:[\d.]+"/);
     expect(await readCell('lock:ls', 'WAITING')).toBe('unknown');
   });
 });
@@ -89,9 +89,14 @@ describe('a long name', () => {
     async (commandLine) => {
       await enqueue(await openFakeSession(world.znodes), '/job', 'lock-', NAME);
       await enqueue(await world.client('waiter'), '/job');
-      expect(await readOutput(commandLine)).toContain(`${NAME.slice(0, 60)}…`);
+      expect(await readOutput(commandLine)).toContain(`${NAME.slice(0, 30)}…${NAME.slice(-30)}`);
     },
   );
+
+  it('may have brackets and line breaks', async () => {
+    await enqueue(await world.client('hive'), '/job', 'lock-', `${NAME}:select a[0]\nfrom t`);
+    expect(await readOutput('lock:inspect /job')).toContain('select a[0] from t');
+  });
 
   it('is complete in JSON, and is not used by --output name', async () => {
     await enqueue(await world.client('druid'), '/job', 'lock-', NAME);
