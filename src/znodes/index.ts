@@ -55,6 +55,7 @@ export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { nodeCondition, type NodeGoal } from './watch/node-condition.js';
 export { watchTree } from './watch/watch.js';
 export { planWrite, previewWrite, writeNode, type WriteResult } from './write.js';
+export { writeAcl } from './tree/write-acl.js';
 export { absolutePath, commonAncestor, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {
   COUNTER_CHILD_NAME,

@@ -7,8 +7,8 @@ import { ignoreError } from '../runtime/ignore-error.js';
 import { KEEPER_VERSION, parsePairs, sendFourLetterWord, type FourLetterProbe } from './four-letter-words.js';
 import { KEEPER_WHITELIST_KEY } from './whitelist.js';
 
-/** The words whose response is empty if there are no watches. */
-const WATCH_WORDS = ['wchc', 'wchp'];
+/** The words whose response is empty if there is nothing to list. */
+const LISTING_WORDS = ['cons', 'wchc', 'wchp'];
 
 /** Works like {@link sendFourLetterWord}, but also gives the reason `not-whitelisted` for Keeper. */
 export const queryWord: FourLetterProbe = async (address, word, options) => {
@@ -21,7 +21,7 @@ export const queryWord: FourLetterProbe = async (address, word, options) => {
     if (word === 'srvr' || !hasReason(error, 'closed')) throw error;
     if (!KEEPER_VERSION.test(await tryWord('srvr'))) throw error;
     if (!allowsWord(await tryWord('conf'), word)) throw rejectionError(`${address.host}:${address.port}`, word);
-    if (WATCH_WORDS.includes(word)) return '';
+    if (LISTING_WORDS.includes(word)) return '';
     throw error;
   }
 };

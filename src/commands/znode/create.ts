@@ -58,6 +58,12 @@ function explainTtlError(error: unknown): unknown {
   );
 }
 
+function explainKeeperError(error: unknown): unknown {
+  if (!(error instanceof ZkdError) || !hasReason(error, 'unsupported')) return error;
+  const message = 'zkd creates no container or TTL znodes on ClickHouse Keeper, because only some releases have them';
+  return new ZkdError('failure', message, { cause: error, details: error.details });
+}
+
 export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
@@ -124,7 +130,8 @@ An ephemeral znode lasts only as long as its session. With --ephemeral, the comm
     };
     return this.inSession(flags, async (session) => {
       const creating = createNode(session, request).catch((error: unknown) => {
-        throw flags.ttl === undefined || session.isKeeper ? error : explainTtlError(error);
+        if (session.isKeeper) throw explainKeeperError(error);
+        throw flags.ttl === undefined ? error : explainTtlError(error);
       });
       // Nothing is asked here, so the check need not cost a round trip of its own.
       const checking = acl.length > 0 ? undefined : findCreationRisks(session, args.path, request.data);

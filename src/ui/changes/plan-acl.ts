@@ -3,7 +3,7 @@ import { renderTreeAclPlan } from '../../cli/render/acl.js';
 import { formatNodeCount } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { checkSameNode, planNodeAcl, planTreeAcl, setTreeAcl } from '../../znodes/index.js';
+import { checkSameNode, planNodeAcl, planTreeAcl, setTreeAcl, writeAcl } from '../../znodes/index.js';
 import { formatAclEntry, isUnmaskedAcl, parseAcl, type AclEntry } from '../../zookeeper/index.js';
 import { showAcl } from '../past-changes.js';
 import { HIDDEN_HASH } from '../secret-filter.js';
@@ -71,7 +71,7 @@ export async function planSingleAcl(path: string, acl: readonly AclEntry[], cont
     command: aclCommand(path, acl, ['--version', String(stat.aversion)]),
     async apply() {
       await checkSameNode(session, path, stat.czxid);
-      await session.setAcl(path, acl, { version: stat.aversion });
+      await writeAcl(session, path, acl, { version: stat.aversion });
       return 'Replaced the ACL';
     },
   };

@@ -46,7 +46,7 @@ const INITIAL_USAGE = Buffer.from('count=0,bytes=0');
 export async function planQuotaUpdate(store: QuotaStore, path: string, changes: LimitChanges): Promise<QuotaChange> {
   const { session } = store;
   const serverPath = joinPath(store.chroot, path);
-  checkQuotaPath(path, serverPath);
+  checkQuotaPath(store, path, serverPath);
   await session.sync('/');
   if ((await readStat(session, serverPath)) === null)
     throw new ZkdError('not-found', `Znode "${path}" does not exist`, { details: { reason: 'no-node', path } });
@@ -106,8 +106,8 @@ export async function planQuotaRemoval(
   return { serverPath, limits, apply: hasLimits ? update : remove };
 }
 
-function checkQuotaPath(path: string, serverPath: string): void {
-  const problem = findPathProblem(serverPath);
+function checkQuotaPath({ session }: QuotaStore, path: string, serverPath: string): void {
+  const problem = session.isKeeper ? 'ClickHouse Keeper has no quotas' : findPathProblem(serverPath);
   if (problem === undefined) return;
   throw new ZkdError('refused', `Znode "${path}" cannot have a quota: ${problem}`, {
     details: { path, override: null },

@@ -151,12 +151,14 @@ export class Counters {
 
   /** Returns the parent's counter, or its predicted value in a dry run. Returns undefined if it cannot be known. */
   async #readCounter({ path, origin, createdChildren }: WrittenParent): Promise<number | undefined> {
-    const { dryRun } = this.#options;
+    const { dryRun, scope } = this.#options;
     if (dryRun && origin === 'created') return createdChildren;
     const stat = await readStat(this.#session, path);
     if (stat === null) return undefined;
     if (stat === 'denied') return origin === 'created' ? createdChildren : undefined;
-    const counter = await readNextSequence(this.#session, path, stat);
+    // Keeper's estimate may be too high, and a counter that has to be raised must not be taken for sufficient.
+    const needsMinimum = this.#session.isKeeper && origin === 'existing' && scope === 'all';
+    const counter = needsMinimum ? stat.numChildren : await readNextSequence(this.#session, path, stat);
     return counter + (dryRun ? createdChildren : 0);
   }
 
@@ -166,6 +168,8 @@ export class Counters {
     const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE_ACL };
     const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
     const maxPairs = await countPerTransaction(this.#session, pair, expected - found);
+    const estimate = this.#session.isKeeper ? await this.#readEstimate(path) : undefined;
+    const surplus = (estimate ?? found) - found;
     let isUndisturbed = true;
     let lostReplies = 0;
     for (let current = found; current < expected;) {
@@ -176,14 +180,19 @@ export class Counters {
         lostReplies += 1;
         if (!mayBeDone(error) || !hasReason(error, 'connection-lost') || lostReplies > MAX_LOST_REPLIES) throw error;
       }
-      const stat = await this.#session.exists(path);
-      if (stat === null) break;
-      const raised = await readNextSequence(this.#session, path, stat);
+      const reported = await this.#readEstimate(path);
+      if (reported === undefined) break;
+      const raised = reported - surplus;
       isUndisturbed &&= raised <= current + count;
       current = raised;
       if (current < expected) this.#options.onCounter?.(path, current, expected);
     }
     return isUndisturbed;
+  }
+
+  async #readEstimate(path: string): Promise<number | undefined> {
+    const stat = await this.#session.exists(path);
+    return stat ? readNextSequence(this.#session, path, stat) : undefined;
   }
 
   #transact(steps: readonly TransactionStep[]): Promise<void> {

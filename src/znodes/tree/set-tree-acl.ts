@@ -7,6 +7,7 @@ import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { joinPath, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, accessDeniedError, Failures } from './failures.js';
 import { keepsAcl, type PlannedAcl, type TreeAclPlan } from './plan-tree-acl.js';
+import { writeAcl } from './write-acl.js';
 import { readStat } from './removal-guard.js';
 import { StalePlanError, type ConcurrentChange } from './revision.js';
 import { CONCURRENCY } from './pace.js';
@@ -95,7 +96,7 @@ class TreeAclChange {
     if (!isUnchanged) {
       if (this.#postponed.has(path)) throw postponedError(path);
       const condition = this.#options.checksRevisions && revision ? { version: revision.aversion } : {};
-      await this.#session.setAcl(path, this.#plan.acl, condition);
+      await writeAcl(this.#session, path, this.#plan.acl, condition);
       this.#changed += 1;
       this.#options.onProgress?.(this.#changed);
     }

@@ -9,7 +9,7 @@ import { listWarnings } from '../../../cli/render/risks.js';
 import { formatNodeCount, trackNodes } from '../../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
-import { checkVersion, planNodeAcl, planTreeAcl, setTreeAcl } from '../../../znodes/index.js';
+import { checkVersion, planNodeAcl, planTreeAcl, setTreeAcl, writeAcl } from '../../../znodes/index.js';
 import { formatAclEntry, parseAcl, type AclEntry, type Stat, type ZooKeeperSession } from '../../../zookeeper/index.js';
 
 interface AclSetResult {
@@ -91,7 +91,7 @@ Keep the admin permission for yourself. Without it, only the super user can chan
         return plan.stat;
       },
       apply: async () => {
-        const newStat = await session.setAcl(path, acl, { version });
+        const newStat = await writeAcl(session, path, acl, { version });
         this.output.summarize(`${path}: ACL written, version ${newStat.aversion}`);
         return newStat;
       },
