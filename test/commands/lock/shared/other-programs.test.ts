@@ -94,7 +94,7 @@ describe('a long name', () => {
   );
 
   it('may have brackets and line breaks', async () => {
-    await enqueue(await world.client('hive'), '/job', 'lock-', `${NAME}:select a[0]\nfrom t`);
+    await enqueue(await openFakeSession(world.znodes), '/job', 'lock-', `${NAME}:select a[0]\nfrom t`);
     expect(await readOutput('lock:inspect /job')).toContain('select a[0] from t');
   });
 
