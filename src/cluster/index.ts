@@ -150,3 +150,4 @@ export {
   readDependentLabels,
   removeLeftBehind,
 } from './actions/lifecycle/run-dependents.js';
+export { APP_LABEL, hasOwnLabel, selectWithOwnLabel, suggestServiceRemovals } from './observe/app-containers.js';

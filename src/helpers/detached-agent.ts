@@ -1,8 +1,9 @@
 /** The process of `containers agent --detach`. It waits for its flags, and then runs that command with a log file. */
-import { rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { execute } from '../main.js';
 import { openBoundedLog } from '../runtime/bounded-log.js';
 import { MIB } from '../runtime/bytes.js';
+import { parseStoredObject } from '../runtime/stored-format.js';
 import { maskCredentials } from '../runtime/text/credentials.js';
 import type { BackgroundLink, StartReport, StartRequest } from '../services/registry/detached/agent-processes.js';
 
@@ -16,9 +17,16 @@ async function sendReport(report: StartReport): Promise<void> {
   if (process.connected) process.disconnect();
 }
 
+/** Removes the state file, unless it was deleted and now belongs to another agent. */
+function removeOwnState(stateFile: string): void {
+  if (!existsSync(stateFile)) return;
+  const state = parseStoredObject(readFileSync(stateFile, 'utf8'));
+  if (state?.['pid'] === process.pid) rmSync(stateFile, { force: true });
+}
+
 async function run({ argv, stateFile, logFile }: StartRequest): Promise<void> {
   const log = openBoundedLog(logFile, MAX_LOG_BYTES);
-  process.on('exit', () => rmSync(stateFile, { force: true }));
+  process.on('exit', () => removeOwnState(stateFile));
   process.on('uncaughtExceptionMonitor', (error) => log.write(`${maskCredentials(String(error.stack))}\n`));
   const background: BackgroundLink = {
     stateFile,

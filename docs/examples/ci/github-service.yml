@@ -21,6 +21,6 @@ jobs:
       - run: npx --no zkd containers ls
       - run: make test
       - if: always()
-        run: npx --no zkd containers rm shop --force --missing-ok
+        run: npx --no zkd cluster down "$ZKD_CLUSTER" --volumes --force
       - if: always()
-        run: npx --no zkd cluster down "$ZKD_CLUSTER" --volumes
+        run: npx --no zkd containers rm shop --force --missing-ok

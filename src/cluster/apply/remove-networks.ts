@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import { suggestServiceRemovals } from '../observe/app-containers.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
@@ -36,14 +37,16 @@ export async function networkInUseError(
   conflicts: readonly ExternalContainer[],
 ): Promise<ZkdError> {
   const names = conflicts.map((other) => other.name);
-  const composeContainers = await engine
-    .listContainers({ [COMPOSE_PROJECT_LABEL]: true })
-    .catch(ignoreError('The list only improves the suggestions', { fallback: [] }));
-  const composeConflicts = composeContainers.filter(({ id }) => conflicts.some((other) => other.id === id));
+  const ignoreFailure = ignoreError('The list only improves the suggestions', { fallback: [] });
+  const all = await engine.listContainers({}).catch(ignoreFailure);
+  const attached = all.filter(({ id }) => conflicts.some((other) => other.id === id));
+  const removals = await suggestServiceRemovals(engine, attached, { force: true }).catch(ignoreFailure);
+  const composeConflicts = attached.filter(({ labels }) => COMPOSE_PROJECT_LABEL in labels);
   const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_PROJECT_LABEL] ?? ''));
   const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));
   // Compose cannot start a stopped container again once its network has been removed.
   const suggestions: Suggestion[] = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);
+  suggestions.push(...removals);
   if (others.length > 0) suggestions.push(cmd`docker stop ${others}`);
   if (projects.size > 0)
     suggestions.push(advice`To stop the ensemble and keep its network: ${cmd`zkd cluster stop ${name}`}`);

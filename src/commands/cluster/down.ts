@@ -5,12 +5,13 @@ import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { verboseFlag } from '../../cli/flags/common/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
+import { findEnsembleAgents, stopOrphanedAgent } from '../../cli/target/ensemble-agents.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { AgentStore, identifyEngine, isOnEngine, type DetachedAgent } from '../../services/registry/detached/index.js';
+import { AgentStore, type DetachedAgent } from '../../services/registry/detached/index.js';
 
 export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['partial', 'refused'];
@@ -61,13 +62,10 @@ If other containers still use the network, nothing is removed unless you pass --
 
   async #findAgents(name: string, engine: Engine): Promise<DetachedAgent[]> {
     const store = new AgentStore(this.context.env, await this.context.loadAgentProcesses());
-    const agents = (await store.listRunning()).filter(({ scope }) => scope.cluster === name);
-    if (agents.length === 0) return [];
-    const engineKey = await identifyEngine(engine);
-    return agents.filter(({ scope }) => isOnEngine(scope, engineKey));
+    return findEnsembleAgents(name, engine, store);
   }
 
-  /** Stops a detached agent if the data is gone. It would exit by itself, but only after this command. */
+  /** Stops a detached agent if the data is gone. */
   async #settleAgent(agent: DetachedAgent, isDataKept: boolean): Promise<void> {
     const subject = `The detached agent (process ${agent.pid})`;
     if (isDataKept) {
@@ -76,8 +74,7 @@ If other containers still use the network, nothing is removed unless you pass --
       this.output.printInfo(`${subject} would exit`);
     } else {
       const processes = await this.context.loadAgentProcesses();
-      await processes.stop(agent);
-      this.output.printInfo(`${subject} has exited, because its ensemble was removed`);
+      this.output.printInfo(await stopOrphanedAgent(agent, processes));
     }
   }
 

@@ -3,12 +3,16 @@ import { UpCommand } from '../../cli/base/up-command.js';
 import { clusterArgumentWith } from '../../cli/flags/target/cluster.js';
 import { engineChoice } from '../../cli/flags/target/engine.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
+import { findEnsembleAgents, stopOrphanedAgent } from '../../cli/target/ensemble-agents.js';
 import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { runInForeground } from '../../runtime/watchdog/run-in-foreground.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
+import { AgentStore, hasLostEnsemble } from '../../services/registry/detached/index.js';
 
 /** The flags that the short help describes, in this order. The help of `cluster up` describes more of them. */
 const COMMON_FLAGS = ['size', 'logs', 'image', 'file', 'client-port', 'bind', 'ephemeral', 'secure', 'timeout'];
@@ -84,11 +88,22 @@ Without a COMMAND, it works like "cluster up", but fails if the ensemble or its 
         this.#runChild({ ...child, env: { ...child.env, ...environment } }, watchdog),
       );
       if (request.dryRun) this.printResult(request, result);
+      else
+        await this.#stopAgents(request.name, context.engine).catch(
+          ignoreError('An agent notices the removal by itself'),
+        );
       return result;
     } finally {
       watchdog.send({ kind: 'ensemble', ensemble: null });
       watchdog.close();
     }
+  }
+
+  /** Stops the detached agents that the command has started, unless the ensemble was kept. */
+  async #stopAgents(name: string, engine: Engine): Promise<void> {
+    const store = new AgentStore(this.context.env, await this.context.loadAgentProcesses());
+    for (const agent of await findEnsembleAgents(name, engine, store))
+      if (await hasLostEnsemble(engine, agent)) this.output.printInfo(await stopOrphanedAgent(agent, store.processes));
   }
 
   async #runChild(child: ChildOptions, watchdog: Watchdog): Promise<boolean> {

@@ -77,6 +77,8 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     try {
       return await this.deploymentContext(flags);
     } catch (error) {
+      if (error instanceof ZkdError && error.code === 'zookeeper-unavailable')
+        throw leaseUnavailableError(error, service, target.kind === 'ensemble' ? target.cluster : undefined);
       if (target.kind !== 'ensemble' || !hasReason(error, 'no-such-ensemble')) throw error;
       const { root, timeout: timeoutMs } = flags;
       const observer = await this.output.observer();
@@ -99,4 +101,18 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     for (const name of keptBalancers)
       this.output.printWarning(advice`Balancer "${name}" remains. To remove it: ${cmd`zkd lb rm ${name} --force`}`);
   }
+}
+
+/** Adds to a failed connection why the removal needs ZooKeeper, and how to do without it. */
+function leaseUnavailableError(error: ZkdError, service: string, cluster: string | undefined): ZkdError {
+  const alternative =
+    cluster === undefined
+      ? advice`To remove the containers with Docker instead, find them with: ${cmd`docker ps --all --filter ${`label=zkd.service=${service}`}`}`
+      : advice`If you no longer need the ensemble or its data, run ${cmd`zkd cluster down ${cluster} --volumes --force`} and then ${cmd`zkd containers rm ${service} --cluster ${cluster} --force`}`;
+  const reason = `Nothing was removed, because zkd needs ZooKeeper for the lease of service "${service}"`;
+  return new ZkdError(error.code, `${reason}\n${error.message}`, {
+    cause: error.cause,
+    suggestions: [...error.suggestions, alternative],
+    details: error.details,
+  });
 }

@@ -1,4 +1,5 @@
 /** Decides which containers `containers rm` may remove, and explains who owns the others. */
+import { hasOwnLabel, suggestServiceRemovals } from '../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
@@ -29,7 +30,9 @@ export async function findRemovable(service: string, engine: Engine, scope: Scop
   const own = created.filter((container) => wasCreatedFor(container, scope) && rootOf(container) === scope.root);
   for (const container of own) rejectNewerFormat(container);
   const elsewhere = created.filter((container) => !own.includes(container));
-  const external = all.filter(({ labels }) => labelledService(labels) === service && !(RUN_LABEL in labels));
+  const external = all.filter(
+    ({ id, labels }) => labelledService(labels) === service && !created.some((container) => container.id === id),
+  );
   return {
     own: own.sort((a, b) => compare(a.name, b.name)),
     skipped: [...elsewhere.map((container) => describeOtherScope(container, scope)), ...external.map(describeExternal)],
@@ -57,16 +60,22 @@ function describeExternal({ name, labels }: ContainerSummary): string {
 }
 
 /** Returns the error for a service without containers to remove. Users of `docker rm` may have passed a container. */
-export async function nothingToRemoveError(service: string, engine: Engine): Promise<ZkdError> {
+export async function nothingToRemoveError(service: string, engine: Engine, root: string): Promise<ZkdError> {
   const containers = await engine.listContainers({ [RUN_LABEL]: true });
   const named = containers.find(({ name }) => name === service);
-  const itsService = named && labelledService(named.labels);
+  const itsService = named && (await hasOwnLabel(engine, named, RUN_LABEL)) ? labelledService(named.labels) : undefined;
   const suggestion =
     itsService === undefined || itsService === service
       ? cmd`docker ps --all --filter label=zkd.service`
       : advice`"${service}" is a container. To remove its whole service: ${cmd`zkd containers rm ${itsService}`}`;
+  const removals = await suggestServiceRemovals(engine, await inspectContainers(service, engine), {
+    selectedRoot: root,
+  });
   const message = `Service "${service}" has no container created by "zkd containers run" for this ensemble and root`;
-  return new ZkdError('not-found', message, { suggestions: [suggestion], details: { service } });
+  return new ZkdError('not-found', message, {
+    suggestions: removals.length > 0 ? removals : [suggestion],
+    details: { service },
+  });
 }
 
 /** Returns whether the argument has the form `SERVICE/ID`, and is not the name of a service, which may have a slash. */

@@ -48,7 +48,7 @@ export async function planServiceRemoval(
   const { engine, session, observer } = context;
   const { own: planned, skipped } = await findRemovable(service, engine, context);
   for (const reason of skipped) observer.warn(`${reason}, so it is not removed`);
-  if (planned.length === 0) throw await nothingToRemoveError(service, engine);
+  if (planned.length === 0) throw await nothingToRemoveError(service, engine, context.root);
   const running = planned.filter(isUp);
   return {
     steps: planned.map(describeStep),

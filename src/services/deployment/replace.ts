@@ -1,4 +1,5 @@
 /** Replaces one container of a service. The new one is called `NAME.next` until the old one is gone. */
+import { APP_LABEL } from '../../cluster/index.js';
 import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -24,7 +25,7 @@ import { drainAndStop } from './drain-and-stop.js';
 import { step } from '../../runtime/step-observer.js';
 
 /** The label with the name of the container that a new container was created to replace. */
-export const REPLACES_LABEL = 'zkd.replaces';
+export const REPLACES_LABEL = APP_LABEL.replaces;
 
 export type Order = 'start-first' | 'stop-first';
 

@@ -1,4 +1,5 @@
 /** Decides which containers belong to the ensemble and root that a command has selected. */
+import { selectWithOwnLabel } from '../../cluster/index.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
@@ -48,7 +49,8 @@ export function wasCreatedFor(container: ContainerDetails, scope: Scope): boolea
 
 export async function inspectContainers(service: string, engine: Engine): Promise<ContainerDetails[]> {
   const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
-  const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
+  const created = await selectWithOwnLabel(engine, listed, RUN_LABEL);
+  const inspected = await Promise.all(created.map(({ id }) => engine.findContainer(id)));
   return inspected.filter((container) => container !== undefined);
 }
 

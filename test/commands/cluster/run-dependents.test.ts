@@ -73,6 +73,18 @@ describe.each([
     expect(await find(name)).toMatchObject({ state: 'running', networks: [{ name: 'zkd-second' }] });
   });
 
+  it('does not pass its fate on through an image that was committed from it', async () => {
+    world.engine.addImage('copy:1', { labels: world.engine.container(name).spec.labels });
+    await world.engine.removeContainer(id, { force: true });
+    await world.engine.startContainer(
+      await world.engine.createContainer({ name, image: 'copy:1', network: 'zkd-first' }),
+    );
+    await endRun('first');
+    expect(await find(name)).toMatchObject({ state: 'running' });
+    await world.engine.stopContainer(name);
+    await expectConflict();
+  });
+
   it('is not removed by a dry run, or if the new image is missing', async () => {
     await endRun('first');
     const { document } = await zkd(`${create} --dry-run`);
@@ -158,6 +170,19 @@ describe('a temporary ensemble', () => {
     await startRun('ci');
     await succeed(`${RUN} web:2`);
     expect(await find('web-1')).toMatchObject({ image: 'web:2' });
+  });
+
+  it.each([
+    ['ci', 0],
+    ['live', 4],
+  ])('replaces a container of a committed image only if it was its own: %s', async (cluster, exitCode) => {
+    await succeed(`${RUN} web:1`);
+    world.engine.addImage('copy:1', { labels: world.engine.container('web-1').spec.labels });
+    await world.up({ name: 'live', explicitSettings });
+    await succeed(`${RUN} --name copy --cluster ${cluster} copy:1`);
+    await world.engine.stopContainer('copy');
+    await endRun('ci');
+    expect(await zkd(`${RUN} --name copy web:2`)).toMatchObject({ exitCode });
   });
 
   it('replaces nothing if the name of another replica is taken', async () => {

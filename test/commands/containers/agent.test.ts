@@ -101,7 +101,7 @@ describe('containers agent', () => {
     const { stderr, exitCode } = await world.run('agent', ['--once', '--advertise', 'published']);
     expect([exitCode, stderr]).toEqual([
       9,
-      expect.stringContaining('api-1: has no published port: set the label zkd.port') as string,
+      expect.stringContaining('api-1: it has no published port: set the label zkd.port') as string,
     ]);
     expect((await world.run('agent', ['--once', '--payload', 'spring'])).stderr).toContain(
       'Curator clients without Spring Cloud cannot read records with the Spring payload',

@@ -83,7 +83,7 @@ describe('containers diff', () => {
     const published = await world.run('diff', ['--advertise', 'published']);
     expect(published).toMatchObject({
       exitCode: 10,
-      stderr: expect.stringContaining('api-1: has no published port') as string,
+      stderr: expect.stringContaining('api-1: it has no published port') as string,
     });
     await world.engine.stopContainer('api-1', { timeoutMs: 0 });
     await world.engine.createContainer({

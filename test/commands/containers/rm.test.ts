@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Engine, Labels } from '../../../src/engine/index.js';
 import { ZkdError } from '../../../src/errors.js';
-import { encodeName } from '../../../src/services/registry/index.js';
+import { describeSuccessor, encodeName } from '../../../src/services/registry/index.js';
 import { FakeHaproxy } from '../../fakes/fake-haproxy.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
@@ -216,5 +216,66 @@ describe('the lease of containers rm', () => {
     expect(await zkd('containers:rm web --force --cluster typo')).toMatchObject({ exitCode: 3 });
     expect(await succeed('containers:rm web --force --cluster zk')).toMatchObject({ containers: REPLICAS });
     await succeed('containers:rm web --cluster zk --missing-ok');
+  });
+});
+
+describe('an image that was committed from a container of the service', () => {
+  const commit = (image: string): void =>
+    world.engine.addImage(image, { labels: world.engine.container('web-1').spec.labels });
+
+  it.each(['copy:1', 'web:1'])('does not make other containers of %s removable', async (image) => {
+    commit(image);
+    await world.engine.createContainer({ name: 'manual', image, network: 'zkd-zk' });
+    const labels = { 'com.docker.compose.project': 'store' };
+    await world.engine.createContainer({ name: 'web-3', image, network: 'zkd-zk', labels });
+    expect((await zkd('containers:rm web --force')).stderr).toContain('web-3 belongs to compose project "store"');
+    expect(await listRemaining()).toEqual(['manual', 'web-3']);
+  });
+
+  it.each(['copy:1', 'web:1'])('leaves what containers run creates from %s removable', async (image) => {
+    commit(image);
+    await succeed('containers:rm web --force');
+    await succeed(`containers:run --service web --port 80 --volume data:/data ${image}`);
+    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['web-1'] });
+  });
+
+  it('leaves the container of an earlier release removable, even with the same labels', async () => {
+    const { spec } = world.engine.container('web-1');
+    const { 'zkd.run.name': _name, ...labels } = spec.labels ?? {};
+    world.engine.addImage('web:1', { labels });
+    await world.engine.createContainer({ ...spec, name: 'old', labels });
+    expect(await succeed('containers:rm web --force')).toMatchObject({ containers: ['old', ...REPLICAS] });
+  });
+
+  it('does not make a rollout to another image drop the labels and the connection string', async () => {
+    const { labels, env } = world.engine.container('web-1').spec;
+    world.engine.addImage('copy:1', { labels, env });
+    await succeed('containers:run --service web --port 80 --name copy copy:1');
+    const old = (await world.engine.findContainer('copy')) ?? expect.unreachable();
+    const { spec } = await describeSuccessor(world.engine, old, 'web:1');
+    expect(spec).toMatchObject({ env, labels: { 'zkd.service': 'web', 'zkd.run.cluster': 'zk' } });
+  });
+});
+
+describe('the advice for removing a service', () => {
+  it.each(['cluster:down zk', `${RUN} --cluster other`])('names the owner after %s', async (line) => {
+    await succeed('cluster:up other --size 1 --no-wait --client-port auto');
+    expect((await zkd(line)).stderr).toContain('zkd containers rm web --cluster zk');
+    expect(await succeed('containers:rm web --cluster zk --force')).toMatchObject({ containers: REPLICAS });
+  });
+
+  it('names the owner if all containers belong to another ensemble', async () => {
+    const { stderr } = await zkd('containers:rm web --cluster other');
+    expect(stderr).toContain('zkd containers rm web --cluster zk');
+    expect(stderr).not.toContain('docker ps');
+  });
+
+  it.each(['', ' --secure'])('explains the lease after cluster up%s and down', async (flag) => {
+    await succeed(`cluster:up other --size 1 --no-wait --client-port auto${flag}`);
+    await succeed('cluster:down other');
+    const openError = new ZkdError('zookeeper-unavailable', 'There is no quorum');
+    const { exitCode, stderr } = await zkd('containers:rm web --cluster other', { openError });
+    expect(exitCode).toBe(6);
+    expect(stderr).toMatch(/lease[^]*zkd cluster down other --volumes --force/);
   });
 });

@@ -201,6 +201,14 @@ describe('a new container', () => {
     expect((await world.engine.findContainer('web-1'))?.networkAliases).toEqual({ app: ['shop'], back: ['api'] });
   });
 
+  it('does not get the files of an anonymous volume that --volume replaces, and the rollout warns', async () => {
+    world.engine.addImage('web:1', { volumes: ['/data'] });
+    await serve();
+    const { stderr } = await rollout('--volume', 'web-data:/data');
+    expect(stderr).toContain('do not get the files in /data');
+    expect(stderr).not.toContain('pass --volume');
+  });
+
   it('does not get an anonymous volume, and the rollout warns about that once', async () => {
     world.engine.addImage('web:1', { volumes: ['/data', '/var/log'] });
     await serve('--replicas', '2');

@@ -62,6 +62,7 @@ describe('containers run', () => {
       'zkd.run.cluster',
       'zkd.run.ensemble',
       'zkd.run.explicit',
+      'zkd.run.name',
       'zkd.run.root',
       'zkd.service',
     ]);

@@ -1,6 +1,6 @@
 /** A CI job that starts a service passes twice on the same engine. Each of its steps is a separate process. */
 // @module-tag gcc
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -65,15 +65,17 @@ describe('a job with a service', () => {
     }
   });
 
-  it('works as the CI guide shows, and its clean-up also succeeds if nothing exists', async () => {
+  it('works as the CI guide shows, and its clean-up also succeeds if ZooKeeper is stopped or nothing exists', async () => {
     const workflow = parse(await readFile(WORKFLOW, 'utf8')) as {
       jobs: { test: { steps: { run?: string; if?: string }[] } };
     };
     const { steps } = workflow.jobs.test;
     const cleanUp = steps.filter((step) => step.if === 'always()');
     let output = '';
-    for (const { run = '' } of [...steps, ...cleanUp])
+    for (const { run = '' } of [...steps, ...cleanUp]) {
+      if (run === 'make test') await runStep(`zkd cluster stop ${name}`);
       if (run.startsWith('npx')) output += await runStep(run.replace('nginx:1.28', image));
+    }
     expect(output).toContain(`${service}-2: removed`);
     expect(await listContainers('{{.Names}}')).toBe('');
     await expectNothingLeft(name);
@@ -100,5 +102,25 @@ describe('a job with a service', () => {
     );
     expect(await listContainers('{{.Names}}')).toBe(`${service}-lb`);
     expect((await docker('volume', 'ls', '--quiet')).split('\n')).toEqual(expect.arrayContaining(volumes));
+  });
+});
+
+describe('the detached agent of a job', () => {
+  const DETACH = 'zkd containers agent --explicit --detach --json';
+
+  it('has exited when cluster run returns', async () => {
+    const output = await runStep(`zkd cluster run -- ${DETACH} 2>&1`);
+    const pid = Number(/"pid": ?(\d+)/.exec(output)?.[1]);
+    expect(output).toContain(`(process ${pid}) has exited`);
+    expect(await isRunning(pid)).toBe(false);
+  });
+
+  it('exits if its state file is deleted, and leaves the file of its successor alone', async () => {
+    await runStep('zkd cluster up');
+    const { pid, logFile } = JSON.parse(await runStep(DETACH)) as { pid: number; logFile: string };
+    await rm(logFile.replace(/log$/, 'json'));
+    const successor = JSON.parse(await runStep(DETACH)) as { pid: number };
+    await expect.poll(() => isRunning(pid), { timeout: 15_000, interval: 250 }).toBe(false);
+    expect(await runStep(`zkd cluster down ${name} --volumes 2>&1`)).toContain(`(process ${successor.pid}) has exited`);
   });
 });

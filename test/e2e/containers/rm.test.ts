@@ -38,3 +38,19 @@ it('containers rm sends the stop signal to all containers of a killed rollout, a
   expect(await docker('ps', '--all', '--quiet', '--filter', `name=^${service}`)).toBe('');
   expect(await docker('run', '--rm', ...mount, HAPROXY, 'cat', '/out/log')).toBe('stopped\nstopped\nstopped');
 });
+
+it('containers rm tells its own containers from others of a committed image with the same tag', async () => {
+  const { cluster } = await ensembles.share();
+  const service = `${cluster.name}-committed`;
+  const options = { env: { ZKD_CLUSTER: cluster.name } };
+  await docker('tag', HAPROXY, service);
+  ensembles.defer(() => removeContainers(service).then(() => docker('rmi', service)));
+  const run = ['containers', 'run', '--service', service, '--port', '80', '--restart', 'no', service];
+  await zkd([...run, '--', 'true'], options);
+  await docker('commit', `${service}-1`, service);
+  await zkd([...run, '--replicas', '2', '--', 'true'], options);
+  await docker('create', '--name', `${service}-manual`, '--network', `zkd-${cluster.name}`, service);
+  expect(await succeed(['containers', 'rm', service, '--force'], options)).toMatchObject({
+    containers: [`${service}-1`, `${service}-2`],
+  });
+});

@@ -5,6 +5,7 @@ import { hasReason, messageOf } from '../../../errors.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { step } from '../../../runtime/step-observer.js';
 import { LABEL, networkName } from '../../model/names.js';
+import { hasOwnLabel, selectWithOwnLabel } from '../../observe/app-containers.js';
 
 /** The temporary ensemble for which a container was created, as `NAME/ID`. */
 const DEPENDENT_LABEL = 'zkd.temporary-ensemble';
@@ -36,7 +37,8 @@ export async function stopDependents(name: string, context: ActionContext): Prom
     }
   };
   const labelled = await engine.listContainers({ [DEPENDENT_LABEL]: true });
-  const dependents = labelled.filter(({ labels }) => ensembleNameOf(labels) === name);
+  const candidates = labelled.filter(({ labels }) => ensembleNameOf(labels) === name);
+  const dependents = await selectWithOwnLabel(engine, candidates, DEPENDENT_LABEL);
   await Promise.all(dependents.filter((container) => isUp(container) && !hasOtherNetwork(container)).map(stop));
 }
 
@@ -52,6 +54,7 @@ export async function isLeftBehind(
 ): Promise<boolean> {
   const name = ensembleNameOf(container.labels);
   if (name === undefined || isUp(container)) return false;
+  if (!(await hasOwnLabel(engine, container, DEPENDENT_LABEL))) return false;
   if (name === ensembleNameOf(newLabels)) return container.labels[DEPENDENT_LABEL] !== newLabels[DEPENDENT_LABEL];
   const labels = { [LABEL.cluster]: name };
   const resources = await Promise.all([engine.listContainers(labels), engine.listVolumes({ labels })]);

@@ -41,9 +41,10 @@ export class AgentLog {
     this.#write({ level: 'info', event: 'leading', message });
   }
 
-  reportChange({ type, path, service, id, container, address, port }: RecordChange): void {
-    const location = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
-    const message = `${service}/${id}: ${container}${location}`;
+  reportChange({ type, path, service, id, container, address, port }: RecordChange, isStopping: boolean): void {
+    const cause = isStopping ? ' got its stop signal' : '';
+    const detail = type === 'deregistered' ? cause : ` at ${formatServer({ host: address, port })}`;
+    const message = `${service}/${id}: ${container}${detail}`;
     this.#write({ level: 'info', event: type, message, service, id, container, path });
   }
 

@@ -315,7 +315,7 @@ class Agent {
   }
 
   #onRecordChange(change: RecordChange): void {
-    this.#log.reportChange(change);
+    this.#log.reportChange(change, this.#observer.isStopping(change.container));
     if (change.type !== 'deregistered') return;
     // Another container may be waiting for the path that has just become free.
     for (const id of this.#conflicting) void this.#reconcile(id);

@@ -61,6 +61,12 @@ export class ContainerObserver {
     return observed?.details.state === 'running' && observed.stoppingSinceMs === null;
   }
 
+  /** Returns whether the container with this name is still running after its stop signal. */
+  isStopping(name: string): boolean {
+    const container = this.list().find((candidate) => candidate.name === name);
+    return container?.state === 'running' && !this.isUp(container.id);
+  }
+
   /**
    * Lists all containers, with two requests plus one for each new container. Rejects if the engine does not respond.
    */

@@ -74,7 +74,7 @@ export function explainMissing(
 
 function describeUnwritten(path: string, agent: AgentPresence): string {
   if (agent.state === 'running')
-    return `the agent (${agent.description}) has not written its record; check the agent's log`;
+    return `the agent (${agent.description}) has no record for it, for example because it recently got its stop signal; check the agent's log`;
   const reason = agent.state === 'absent' ? 'no agent is running' : 'there is no permission to check for an agent';
   return `it has no record below ${path}, and ${reason}`;
 }

@@ -8,7 +8,7 @@ import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/jo
 import { explainNoService, labelledService } from '../records/labels.js';
 import type { RegistryQuery } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { belongsElsewhere, OWNER_LABEL, type RegistryIdentity } from '../records/ownership.js';
+import { belongsElsewhere, OWNER_LABEL, ownerOf, type RegistryIdentity } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
 import type { AgentPresence } from './running-agent.js';
@@ -44,6 +44,10 @@ const byContainer = (a: Unregistered, b: Unregistered): number => compare(a.cont
 export const mayBelongTo = (container: ContainerSummary, query: UnregisteredQuery): boolean =>
   !belongsElsewhere(container, query) && (container.labels[OWNER_LABEL.root] ?? query.root) === query.root;
 
+/** Returns whether a container was created for a managed ensemble, while the selected ZooKeeper is not known as one. */
+const isForUnselectedEnsemble = (container: ContainerSummary, query: UnregisteredQuery): boolean =>
+  query.cluster === undefined && ownerOf(container).cluster !== undefined;
+
 /** Returns the selected containers that have no record, each with the cause. This inspects the containers. */
 export async function explainUnregistered(
   session: ZooKeeperSession,
@@ -78,6 +82,7 @@ export async function explainUnregistered(
 function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boolean {
   const service = labelledService(container.labels);
   if (service === undefined) return isActive(container);
+  if (isForUnselectedEnsemble(container, query)) return false;
   return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
 }
 
@@ -96,11 +101,16 @@ async function inspectAll(engine: Engine, summaries: readonly ContainerSummary[]
 export function listEvidentlyUnregistered({ view, registrations }: Listing, query: UnregisteredQuery): Unregistered[] {
   const registeredIds = new Set(registrations.map(({ container }) => container?.id));
   const listedServices = new Set(registrations.map(({ service }) => service));
+  // The records show which managed ensemble an address belongs to, without another request.
+  const listedOwners = new Set(
+    view.containers.filter(({ id }) => registeredIds.has(id)).map((container) => ownerOf(container).cluster),
+  );
   const isWholeRegistry = query.service === undefined && query.root === DEFAULT_ROOT;
   const unregistered = view.containers.flatMap((container): Unregistered[] => {
     const service = labelledService(container.labels);
     if (service === undefined || !(isWholeRegistry || listedServices.has(service))) return [];
     if (registeredIds.has(container.id) || !isActive(container) || !mayBelongTo(container, query)) return [];
+    if (isForUnselectedEnsemble(container, query) && !listedOwners.has(ownerOf(container).cluster)) return [];
     const cause = describeLostNetwork(container) ?? findStateProblem(container);
     return cause === undefined ? [] : [{ container: container.name, service, cause }];
   });

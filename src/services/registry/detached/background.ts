@@ -1,5 +1,6 @@
 /** What an agent does in addition when it runs in the background process. */
 import { ZkdError } from '../../../errors.js';
+import { systemClock } from '../../../runtime/async/retry-until.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { AgentContext } from '../agent/agent.js';
 import type { AgentLogEntry } from '../agent/agent-log.js';
@@ -7,9 +8,11 @@ import type { BackgroundLink } from './agent-processes.js';
 import type { AgentStore, DetachedAgent } from './agent-store.js';
 import { waitForRemoval } from './ensemble-removal.js';
 
+const STATE_CHECK_INTERVAL_MS = 1000;
+
 /**
  * Returns a context with which the agent reports its start, and keeps its state file up to date. From now on, the
- * removal of its ensemble ends the agent.
+ * removal of its ensemble or of that file ends the agent.
  */
 export async function enterBackground(
   link: BackgroundLink,
@@ -20,6 +23,7 @@ export async function enterBackground(
   if (!agent) throw new ZkdError('failure', `The agent's state file "${link.stateFile}" was removed`);
   const update = createUpdater(store, agent);
   endWithEnsemble(agent, update, link, context).catch(ignoreError('The agent is already stopping'));
+  endWithStateFile(agent, store, link, context).catch(ignoreError('The agent is already stopping'));
   const warnings: string[] = [];
   let isStarting = true;
   return {
@@ -57,5 +61,21 @@ async function endWithEnsemble(
   if (name === undefined || id === undefined) return;
   await waitForRemoval(engine, { name, id, signal, onNewId: (ensembleId) => void update({ ensembleId }) });
   log({ level: 'info', event: 'engine', message: `Ensemble "${name}" was removed with its data; stopping` });
+  link.terminate();
+}
+
+/** Ends the agent once no command can find it. A new agent may already have written its own state to the file. */
+async function endWithStateFile(
+  agent: DetachedAgent,
+  store: AgentStore,
+  link: BackgroundLink,
+  { signal, log }: AgentContext,
+): Promise<void> {
+  let stored: DetachedAgent | undefined = agent;
+  while (stored?.pid === agent.pid) {
+    await systemClock.sleep(STATE_CHECK_INTERVAL_MS, signal);
+    stored = await store.read(link.stateFile).catch(ignoreError('The file may still exist', { fallback: agent }));
+  }
+  log({ level: 'warning', event: 'problem', message: `The state file "${link.stateFile}" was removed; stopping` });
   link.terminate();
 }

@@ -1,7 +1,7 @@
 /** Determines the records that a container should have in its current state. Pure. */
 import { networkName, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
-import { messageOf } from '../../../errors.js';
+import { messageOf, ZkdError } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
 import { findStateProblem } from './container-state.js';
 import {
@@ -63,7 +63,7 @@ const WAITING_FOR_FILE: Obstacle = {
   kind: 'configuration',
   cause: 'it is waiting for its file from "zkd config sync"',
 };
-const NO_PORT = `has no exposed port: set the label ${SERVICE_LABEL.port}`;
+const NO_PORT = `it has no exposed port: set the label ${SERVICE_LABEL.port}`;
 
 /** Returns the records that a container should have, and the reason for each of its services that gets none. */
 export function desiredRecords(
@@ -182,8 +182,16 @@ function recordOf(
     return { path: instancePath(root, service, id), record };
   } catch (error) {
     const loss = describeLostNetwork(container);
-    return loss === undefined ? messageOf(error) : withNetworkFix(loss);
+    return loss === undefined ? describeAddressError(error, name) : withNetworkFix(loss);
   }
+}
+
+/** Rewords an error of `containers register` as a cause, which follows the container's name. */
+function describeAddressError(error: unknown, name: string): string {
+  const needsNetwork = error instanceof ZkdError && error.code === 'usage' && 'networks' in error.details;
+  if (needsNetwork)
+    return `it is on several networks: set the label ${SERVICE_LABEL.network}, or start the agent with --network`;
+  return messageOf(error).replace(`Container "${name}"`, 'it');
 }
 
 /**

@@ -218,7 +218,7 @@ function portsOf(
   if (zkdLabels.service !== undefined && ports.length !== 1) {
     const portKind = needsPublishedPort ? 'published' : 'exposed';
     const problem = ports.length === 0 ? `has no ${portKind} port` : 'has several ports';
-    problems.push(`${problem}: set the label ${SERVICE_LABEL.port} to the port of "${zkdLabels.service}"`);
+    problems.push(`it ${problem}: set the label ${SERVICE_LABEL.port} to the port of "${zkdLabels.service}"`);
     return [];
   }
   const unpublished = needsPublishedPort ? exposedPorts.filter((port) => !isPublished(port) && isNamed(port)) : [];

@@ -2,7 +2,7 @@
  * Decides to which ZooKeeper a container or a balancer belongs, and defines the labels that record it. All commands
  * and the agent use {@link ownershipOf}. Pure.
  */
-import { parseContainerName } from '../../../cluster/index.js';
+import { APP_LABEL, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, Labels } from '../../../engine/index.js';
 import { hasCode } from '../../../errors.js';
 import { parseConnectString, sharesServer, type ConnectTarget } from '../../../zookeeper/index.js';
@@ -12,7 +12,7 @@ import { parseConnectString, sharesServer, type ConnectTarget } from '../../../z
  * shows which settings differ without revealing their values. The first format has no `version` key, because zkd treats
  * every key as a setting. Only formats from version 2 on have that key.
  */
-export const RUN_LABEL = 'zkd.run';
+export const RUN_LABEL = APP_LABEL.run;
 
 /** The variable that contains the connection string in every app container. */
 export const CONNECT_VARIABLE = 'ZOOKEEPER_CONNECT';
@@ -21,10 +21,10 @@ export const OWNER_LABEL = {
   /**
    * The ensemble's name. Ensembles are compared by name, because a recreated one has a new id but the same addresses.
    */
-  cluster: 'zkd.run.cluster',
+  cluster: APP_LABEL.cluster,
   /** The ensemble's id. */
-  ensemble: 'zkd.run.ensemble',
-  root: 'zkd.run.root',
+  ensemble: APP_LABEL.ensemble,
+  root: APP_LABEL.root,
 } as const;
 
 export interface Owner {

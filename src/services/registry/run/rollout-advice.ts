@@ -1,4 +1,5 @@
 /** Suggests the rollout that would give existing containers the settings of a `containers run` command. */
+import { suggestServiceRemovals } from '../../../cluster/index.js';
 import type { ContainerSummary, Engine, HealthCheck } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { SERVICE_LABEL } from '../records/labels.js';
@@ -15,7 +16,7 @@ const PLACEHOLDER = 'COMMAND';
 
 /**
  * Returns the suggestions for conflicting containers: a rollout, or their removal if no rollout can change them.
- * Suggests nothing for containers of another ensemble.
+ * For containers of another ensemble, the removal names that ensemble.
  */
 export async function adviseOnConflicts(
   request: RunRequest,
@@ -24,7 +25,8 @@ export async function adviseOnConflicts(
   engine: Engine,
 ): Promise<Suggestion[]> {
   const containers = existing.filter(({ name }) => conflicts.some(({ container }) => container === name));
-  if (containers.some(({ labels }) => belongsElsewhere({ labels }, request.owner ?? {}))) return [];
+  const foreign = containers.filter(({ labels }) => belongsElsewhere({ labels }, request.owner ?? {}));
+  if (foreign.length > 0) return suggestServiceRemovals(engine, foreign, { selectedRoot: request.owner?.root });
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
   if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
   const successors = await Promise.all(

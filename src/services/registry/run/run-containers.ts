@@ -2,7 +2,7 @@
  * `containers run`: runs app containers on an ensemble's network, with its connection string and labels for the
  * registry.
  */
-import { describeLeftBehind, isLeftBehind, removeLeftBehind } from '../../../cluster/index.js';
+import { describeLeftBehind, hasOwnLabel, isLeftBehind, removeLeftBehind } from '../../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../../errors.js';
 import { startOnNetwork, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../../engine/images/index.js';
@@ -10,6 +10,7 @@ import { retryUntil } from '../../../runtime/async/retry-until.js';
 import type { ChangePlan } from '../../../runtime/change.js';
 import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../../runtime/rollback.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { RUN_LABEL } from '../records/ownership.js';
 import { describeOverrides } from './reserved-settings.js';
 import { adviseOnConflicts } from './rollout-advice.js';
 import { appContainer, containerNames, type RunRequest } from './run-plan.js';
@@ -128,7 +129,8 @@ async function findConflicts(
     const [conflict] = conflictOf(request, container);
     if (!conflict) continue;
     if (await isLeftBehind(engine, container, request.owner?.dependentLabels)) leftBehind.push(container);
-    else conflicts.push(conflict);
+    else if (await hasOwnLabel(engine, container, RUN_LABEL)) conflicts.push(conflict);
+    else conflicts.push({ ...conflict, differs: null });
   }
   return { conflicts, leftBehind };
 }

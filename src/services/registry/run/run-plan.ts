@@ -1,6 +1,6 @@
 /** Describes the containers that `containers run` is to create. Pure. */
 import { digest } from '../../../runtime/digest.js';
-import { containerUserVariables } from '../../../cluster/index.js';
+import { APP_LABEL, containerUserVariables } from '../../../cluster/index.js';
 import { ZkdError } from '../../../errors.js';
 import type { ContainerSpec, FileEntry } from '../../../engine/index.js';
 import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
@@ -132,6 +132,7 @@ export function appContainer(request: RunRequest, name: string): ContainerSpec {
       ...container.labels,
       ...registryLabels(request),
       ...ownerLabels(request.owner ?? {}),
+      [APP_LABEL.name]: request.name ?? request.service,
       [RUN_LABEL]: JSON.stringify(settingDigests(request)),
       [EXPLICIT_LABEL]: JSON.stringify(listExplicitNames({ ...container, env })),
     },

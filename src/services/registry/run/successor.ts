@@ -1,5 +1,11 @@
 /** Describes the container that `containers run` would have made with the same flags and another image. */
-import { explicitAliases, type ContainerSpec, type ContainerSummary, type Engine } from '../../../engine/index.js';
+import {
+  explicitAliases,
+  type ContainerSpec,
+  type ContainerSummary,
+  type Engine,
+  type Labels,
+} from '../../../engine/index.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { METADATA_LABEL, SERVICE_LABEL } from '../records/labels.js';
 import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
@@ -21,6 +27,18 @@ const OPTIONAL_LABELS: Readonly<Record<string, string>> = {
   [SERVICE_LABEL.health]: '--health',
   [SERVICE_LABEL.payload]: '--payload',
 };
+
+const REQUIRED_LABELS: ReadonlySet<string> = new Set([
+  SERVICE_LABEL.service,
+  SERVICE_LABEL.port,
+  SERVICE_LABEL.network,
+]);
+
+const isLabelOfRun = (name: string): boolean =>
+  name.startsWith(RUN_LABEL) || REQUIRED_LABELS.has(name) || name in OPTIONAL_LABELS;
+
+const omit = (values: Labels, isOmitted: (name: string) => boolean): Labels =>
+  Object.fromEntries(Object.entries(values).filter(([name]) => !isOmitted(name)));
 
 function isLabelOfZkd(name: string, digests: object): boolean {
   if (!name.startsWith('zkd.')) return false;
@@ -48,12 +66,16 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
   const { command, user, healthCheck, mounts, env = {}, labels = {}, ...rest } = spec;
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
   const networkAliases = details ? explicitAliases(details, network) : [];
-  const successorEnv = withoutInherited(env, oldImage && (oldImage.env ?? {}), {
+  // An image from `docker commit` has zkd's own values too. The successor needs them with any image.
+  const isConnection = (name: string): boolean => env[name] === env[CONNECT_VARIABLE];
+  const imageEnv = oldImage && omit(oldImage.env ?? {}, isConnection);
+  const imageLabels = oldImage && omit(oldImage.labels, (name) => isLabelOfRun(name) && isLabelOfZkd(name, digests));
+  const successorEnv = withoutInherited(env, imageEnv, {
     names: readExplicitNames(old.labels, '--env'),
     digest: digests['--env'],
-    isAddedByZkd: (name) => env[name] === env[CONNECT_VARIABLE],
+    isAddedByZkd: isConnection,
   });
-  const successorLabels = withoutInherited(labels, oldImage?.labels, {
+  const successorLabels = withoutInherited(labels, imageLabels, {
     names: readExplicitNames(old.labels, '--label'),
     digest: digests['--label'],
     isAddedByZkd: (name) => isLabelOfZkd(name, digests),

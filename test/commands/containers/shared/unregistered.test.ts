@@ -33,7 +33,7 @@ async function start(name: string, spec: Partial<ContainerSpec> = {}): Promise<v
 }
 
 /** Runs an agent until the end of the test, and waits for its first pass. */
-function startAgent(rules: Partial<AgentRules> = {}): Promise<unknown> {
+function startAgent(rules: Partial<AgentRules> = {}, messages: string[] = []): Promise<unknown> {
   const defaults: AgentRules = {
     root: '/docker',
     advertise: 'network',
@@ -48,7 +48,13 @@ function startAgent(rules: Partial<AgentRules> = {}): Promise<unknown> {
   return new Promise((onReady) => {
     const running = runAgent(
       { ...defaults, ...rules },
-      { engine: world.engine, open, signal: controller.signal, log() {}, onReady },
+      {
+        engine: world.engine,
+        open,
+        signal: controller.signal,
+        log: ({ message }) => void messages.push(message),
+        onReady,
+      },
     );
     onTestFinished(() => {
       controller.abort();
@@ -82,9 +88,7 @@ describe.each([
     await startAgent({ network: 'back' });
     const document = await json(id, ...argv);
     expect((document['error'] as { details: object } | undefined)?.details ?? document).toMatchObject({
-      unregistered: [
-        { container: 'api-1', service: 'api', cause: 'Container "api-1" has no address on network "back"' },
-      ],
+      unregistered: [{ container: 'api-1', service: 'api', cause: 'it has no address on network "back"' }],
     });
   });
 });
@@ -168,4 +172,36 @@ describe('a container on several networks', () => {
     await start('api-1');
     expect(await findRegisteredNetwork('--cluster', 'joined')).toBe('app');
   });
+});
+
+it('names the stop signal that a container has ignored', async () => {
+  await start('api-1');
+  const messages: string[] = [];
+  await startAgent({}, messages);
+  world.engine.emitEvent(world.engine.container('api-1').id, 'kill', { signal: '15' });
+  await expect.poll(() => messages.join('\n')).toContain('api-1 got its stop signal');
+  expect((await run('ls')).stderr).toContain('stop signal');
+});
+
+it('names the label that selects one of several networks or ports', async () => {
+  world.engine.addImage('wide:1', { exposes: [80, 81] });
+  await start('api-1');
+  await start('api-2', { image: 'wide:1' });
+  await world.engine.createNetwork({ name: 'back' });
+  await world.engine.connectNetwork('back', 'api-1');
+  const { stderr } = await run('ls');
+  expect(stderr).toContain('api-1 is not registered: it is on several networks: set the label zkd.network');
+  expect(stderr).toContain('api-2 is not registered: it has several ports');
+});
+
+it('containers ls for another ZooKeeper ignores the containers of a managed ensemble', async () => {
+  await run('run', '--service', 'api', '--port', '80', 'api:1');
+  const other = ['--connect', 'other:2181'];
+  expect(await json('ls')).toHaveProperty('unregistered');
+  expect(await json('ls', ...other)).toEqual({ containers: [] });
+  expect(await json('ls', 'api', ...other)).toEqual({ containers: [] });
+  world.engine.setHealth('api-1', 'unhealthy');
+  await start('manual');
+  await run('agent', '--once', ...other);
+  expect(await json('ls', ...other)).not.toHaveProperty('unregistered');
 });

@@ -150,9 +150,7 @@ describe('an agent', () => {
   it('follows pauses, renames and network changes', async () => {
     const id = await run('web-1', { labels: { ...WEB, 'zkd.network': 'back' } });
     const agent = start();
-    await expect
-      .poll(() => agent.messages('problem'), WAIT)
-      .toEqual(['web-1: Container "web-1" has no address on network "back"']);
+    await expect.poll(() => agent.messages('problem'), WAIT).toEqual(['web-1: it has no address on network "back"']);
     await engine.connectNetwork('back', id);
     await expectRecords('web/web-1 IP:80');
     await engine.pauseContainer(id);

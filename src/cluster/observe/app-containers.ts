@@ -1,0 +1,86 @@
+/**
+ * Recognizes the containers of `containers run`. A label alone is no proof: `docker commit` copies it into an image,
+ * and every container of that image inherits it.
+ */
+import { type ContainerSummary, type Engine, type Labels } from '../../engine/index.js';
+import { digest } from '../../runtime/digest.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+
+/** The default of `--root`, which suggestions leave out. */
+const DEFAULT_ROOT = '/docker';
+
+export const APP_LABEL = {
+  run: 'zkd.run',
+  /** The container's name without its replica number. Earlier releases did not set it. */
+  name: 'zkd.run.name',
+  cluster: 'zkd.run.cluster',
+  ensemble: 'zkd.run.ensemble',
+  root: 'zkd.run.root',
+  replaces: 'zkd.replaces',
+} as const;
+
+/** Returns whether zkd has given the container this label, which is one that marks its creator or its ensemble. */
+export async function hasOwnLabel(engine: Engine, container: ContainerSummary, key: string): Promise<boolean> {
+  const { labels, imageId } = container;
+  if (!(key in labels)) return false;
+  const imageLabels = (await engine.findImage(imageId))?.labels ?? {};
+  const differs = (name: string): boolean => labels[name] !== imageLabels[name];
+  if (differs(key)) return true;
+  // The image has the same value, but zkd may have set it again, if the container is for the same ensemble.
+  const hasOtherEnsemble =
+    differs(APP_LABEL.ensemble) || digestOf(labels, 'connection') !== digestOf(imageLabels, 'connection');
+  if (key !== APP_LABEL.run && hasOtherEnsemble) return false;
+  if (Object.values(APP_LABEL).some(differs)) return true;
+  if (differs('com.docker.compose.project')) return false;
+  // Only an inspection shows the original reference after a tag has moved.
+  const details = await engine.findContainer(container.id);
+  return details !== undefined && matchesLabels(details);
+}
+
+const digestOf = (labels: Labels, setting: string): unknown =>
+  parseStoredObject(labels[APP_LABEL.run] ?? '')?.[setting];
+
+/** Returns whether a container has the name, image and network that its labels describe. */
+function matchesLabels({ name, image, imageId, networkMode, labels }: ContainerSummary): boolean {
+  const isReplacement = name.replace(/\.next$/, '') === labels[APP_LABEL.replaces];
+  const hasName = isReplacement || [name, name.replace(/-\d+$/, '')].includes(labels[APP_LABEL.name] ?? name);
+  // A rollout uses the image's id if its tag has moved.
+  const hasImage = digest(image) === digestOf(labels, 'IMAGE') || (isReplacement && image === imageId);
+  return hasName && hasImage && digest(networkMode) === digestOf(labels, '--network');
+}
+
+/** Returns the containers for which {@link hasOwnLabel} is true. */
+export async function selectWithOwnLabel<Container extends ContainerSummary>(
+  engine: Engine,
+  containers: readonly Container[],
+  key: string,
+): Promise<Container[]> {
+  const isOwn = await Promise.all(containers.map((container) => hasOwnLabel(engine, container, key)));
+  return containers.filter((_, index) => isOwn[index]);
+}
+
+interface RemovalAdvice {
+  readonly selectedRoot?: string;
+  /** Whether to skip the prompt. It protects the running service of an ensemble that the user has not selected. */
+  readonly force?: boolean;
+}
+
+/** Suggests `containers rm` for each service that `containers run` has created for a managed ensemble. */
+export async function suggestServiceRemovals(
+  engine: Engine,
+  containers: readonly ContainerSummary[],
+  { selectedRoot = DEFAULT_ROOT, force = false }: RemovalAdvice,
+): Promise<Suggestion[]> {
+  const created = await selectWithOwnLabel(engine, containers, APP_LABEL.run);
+  const forceFlag = force ? ['--force'] : [];
+  const suggestions = new Map<string, Suggestion>();
+  for (const { labels } of created) {
+    const { 'zkd.service': service, [APP_LABEL.cluster]: cluster, [APP_LABEL.root]: root = DEFAULT_ROOT } = labels;
+    if (service === undefined || cluster === undefined) continue;
+    const rootFlag = root === DEFAULT_ROOT && root === selectedRoot ? [] : ['--root', root];
+    const command = cmd`zkd containers rm ${service} --cluster ${cluster} ${rootFlag} ${forceFlag}`;
+    suggestions.set(String(command), advice`To remove the service of ensemble "${cluster}": ${command}`);
+  }
+  return [...suggestions.values()];
+}
