@@ -56,6 +56,7 @@ describe('--docker', () => {
     await add('shop/b', listing('a', '0.0.0.0'));
     await add('shop/a-run', listing('a', 'b'), {}, true);
     await add('shop/init', CONFIG, { command: ['zkCli.sh', '-server', 'a'] });
+    await add('shop/seed', CONFIG, { command: ['bash', '/run.sh'] });
     const env = { COMPONENT: 'kafka', KAFKA_ZOOKEEPER_CONNECT: 'a', ZOOKEEPER_SASL_ENABLED: 'false', ZK_HOST: 'a' };
     await add('shop/kafka', CONFIG, { command: ['/etc/confluent/docker/run'], env });
     await add('other/a', listing('a', 'b'));
@@ -113,8 +114,12 @@ describe('a ZooKeeper that zkd does not manage', () => {
     expect((await world.contact('cluster status')).stderr).toMatch(/zkd cluster status --docker shop$/m);
   });
 
-  it.each(['--cluster shop-zookeeper', '--cluster shop', '--docker shpo'])('is suggested for %s', async (flag) => {
-    expect(await listChoices(`znode ls / ${flag}`, 3)).toEqual(['shop']);
+  it.each([
+    ['--cluster shop-zookeeper', 'shop-zookeeper'],
+    ['--cluster shop', 'shop'],
+    ['--docker shpo', 'shop'],
+  ])('is suggested for %s', async (flag, value) => {
+    expect(await listChoices(`znode ls / ${flag}`, 3)).toEqual([value]);
   });
 
   it('is suggested for a name that no ensemble can have', async () => {

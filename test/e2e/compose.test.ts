@@ -100,6 +100,14 @@ describe('a project with one server and its clients', () => {
     expect(await read(`znode get /copy ${target}`)).toMatchObject({ data: 'y' });
   });
 
+  it('has one detached agent under any of its names', async () => {
+    onTestFinished(async () => {
+      await run(`containers agent --stop ${target}`);
+    });
+    await run(`containers agent --explicit --detach ${target}`);
+    expect(await read(`containers agent --stop ${target}/zookeeper`)).toMatchObject({ changed: true });
+  });
+
   it('is followed when compose recreates it with another port, which is then published', async () => {
     const addressesOfSessions = async () => JSON.stringify((await read(`session ls ${target}`)).sessions);
     const watch = followZkd(['znode', 'watch', '/', '--docker', project.name, '--session-timeout', '40s']);
@@ -120,6 +128,29 @@ describe('a project with one server and its clients', () => {
   });
 });
 
+it('a stopped server is never read with the configuration that its image has written, but it does not use', async () => {
+  const write = "printf 'dataDir=/data\\nclientPort=2999\\nadmin.enableServer=false' >/tmp/own.cfg";
+  const script = `${write}; exec zkServer.sh start-foreground /tmp/own.cfg`;
+  const project = await startProject(ensembles, {
+    named: { ...officialService(), command: ['bash', '-c', script] },
+    // Its command shows nothing, and it starts later than other commands than `wait` look for a server.
+    hidden: { ...officialService({ START: `sleep 14; ${script}` }), command: ['bash', '-c', 'eval "$$START"'] },
+  });
+  onTestFinished(() => removeProject(project));
+  for (const service of ['hidden', 'named']) {
+    await run(`cluster wait --docker ${project.name}/${service} --timeout 150s`);
+    await run(`znode create /kept --docker ${project.name}/${service}`);
+  }
+  await project.compose('stop', '--timeout', '0');
+  const history = `znode history /kept --docker ${project.name}`;
+  expect(await run(`${history}/named`, 9)).toContain('created');
+  const file = join(await temporaryFolder(), 'zk.tar.gz');
+  const backup = await zkd(['cluster', 'backup', file, '--allow-unconfirmed', '--docker', `${project.name}/hidden`]);
+  expect(backup.stderr).toContain('--server-config');
+  expect(backup.exitCode).not.toBe(0);
+  expect(await run(`${history}/hidden --server-config /tmp/own.cfg`, 9)).toContain('created');
+});
+
 describe('a project with three servers', () => {
   let project: ComposeProject;
   let target: string;
@@ -136,7 +167,7 @@ describe('a project with three servers', () => {
     await project.compose('stop', '--timeout', '0');
     const cwd = await temporaryFolder();
     await run(`cluster rescue --runbook ${join(cwd, 'recover.sh')} ${target}`);
-    await execa('bash', ['recover.sh', '--yes'], { cwd });
+    await execa('bash', ['recover.sh'], { cwd, input: 'yes\nyes\n' });
     expect(await read(`znode get /kept ${target}`)).toMatchObject({ data: 'x' });
   });
 
@@ -147,6 +178,6 @@ describe('a project with three servers', () => {
     expect(stopped.causes.find(({ member }) => member === 1)?.cause).toContain('its container has exited');
     await project.compose('rm', '--force', '--volumes', 'zk1');
     const removed = await read(`cluster status ${target}`, 10);
-    expect(removed.causes).toContainEqual(expect.objectContaining({ member: 1 }));
+    expect(removed.causes.find(({ member }) => member === 1)?.cause).toContain('no container');
   });
 });

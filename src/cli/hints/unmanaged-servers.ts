@@ -18,7 +18,8 @@ export async function suggestUnmanagedServers(
   const isEngineEmpty = Array.isArray(clusters) && clusters.length === 0;
   if (!isEngineEmpty && !hasReason(error, 'no-such-ensemble')) return error;
   const groups = await listServerGroups(engine).catch(ignoreError('The error needs no hint', { fallback: [] }));
-  const named = groups.filter(({ name, containers }) => [name, ...containers].includes(String(cluster)));
+  const singles = groups.flatMap(({ containers }) => containers.map((name) => ({ name, containers: [name] })));
+  const named = [...groups, ...singles].filter(({ name }) => name === cluster).slice(0, 1);
   const acceptsFlag = command.flags.includes('docker') && !WITHOUT_DOCKER.includes(command.name);
   const isSecondSide = command.argv.join('=').includes(`--to-cluster=${String(cluster)}`);
   // The arguments are not repeated, because they may have secret data.

@@ -1,7 +1,8 @@
 /** Finds out which detached agent the flags select. That requires neither ZooKeeper nor a responding engine. */
 import { listClusterNames } from '../../cluster/index.js';
-import { ZkdError } from '../../errors.js';
+import { hasCode, ZkdError } from '../../errors.js';
 import { digest } from '../../runtime/digest.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
   identifyEngine,
@@ -21,9 +22,9 @@ async function readScopeWithoutTarget({ context, selection }: Targets, root: str
   return { engine: await identifyEngine(await context.engine()), root, chroot: selection.chroot };
 }
 
-async function readTargetKey(targets: Targets): Promise<Pick<AgentScope, 'cluster' | 'route' | 'servers'>> {
+async function readTargetKey(targets: Targets): Promise<Pick<AgentScope, 'cluster' | 'route' | 'docker' | 'servers'>> {
   const { remote, docker } = targets.selection;
-  if (docker !== undefined) return { route: digest({ docker }) };
+  if (docker !== undefined) return { route: digest('docker'), docker, servers: await findContainers(targets) };
   if (remote) return { route: digest({ remote: remote.name }) };
   const target = await targets.first();
   if (target.kind === 'ensemble') return { cluster: target.cluster };
@@ -31,6 +32,12 @@ async function readTargetKey(targets: Targets): Promise<Pick<AgentScope, 'cluste
   if (route?.kind === 'kube') return { route: digest(route.text) };
   if (route) return { route: digest(route.text), servers: connect.servers };
   return { cluster: await findEnsembleWithFiles(target, targets.context), servers: connect.servers };
+}
+
+async function findContainers(targets: Targets): Promise<AgentScope['servers']> {
+  const only = (error: unknown): boolean => hasCode(error, 'not-found') || hasCode(error, 'engine-unavailable');
+  const target = await targets.first().catch(ignoreError('An agent can be stopped without its servers', { only }));
+  return target?.kind === 'addresses' ? target.connect.servers : [];
 }
 
 /** Returns those of the running agents that `--stop` ends. */

@@ -38,6 +38,7 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
   async run(): Promise<WaitResult> {
     const parsed = await this.parse(ClusterWait);
     const { for: state, timeout: timeoutMs } = parsed.flags;
+    const startedAt = performance.now();
     const target = await this.targets.first();
     if (target.kind !== 'ensemble' && state !== 'ready')
       throw new ZkdError(
@@ -49,7 +50,12 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
       const servers = await this.targets.connect(target);
       const observer = await this.output.observer();
       const context = { probe: this.context.queryServer, observer, signal: this.interruption() };
-      result = await waitForServers(servers, timeoutMs, context);
+      result = await waitForServers(
+        servers,
+        timeoutMs,
+        context,
+        target.route?.kind === 'docker' ? startedAt : undefined,
+      );
     } else {
       const name = target.cluster;
       result = await waitForEnsemble({ name, for: state, timeoutMs }, await this.upContext(parsed.flags));

@@ -4,7 +4,10 @@ import type { Engine } from '../../engine/index.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { isAnyDataFile, VERSION_FOLDER } from '../../zookeeper/files/index.js';
 import { cannotCopy, readContainerSetup } from './container-setup.js';
+import { NAME_CONFIG } from './find-server.js';
+import { hidesConfigFile } from './recognize-container.js';
 import type { ServerFolders, DataLocation } from './server-access.js';
+import type { ServerSetup } from './server-setup.js';
 import type { Scope } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
@@ -51,7 +54,24 @@ export async function copyServerFolders(
   if (location instanceof Unavailable) return location;
   const emptyRoots = roots.filter((root) => !location.folders.has(posix.resolve(root)));
   const hidden = await explainHiddenFiles(container, emptyRoots).catch(cannotCopy);
-  return hidden ?? { ...setup, location };
+  if (hidden || configFile !== undefined) return hidden ?? { ...setup, location };
+  const unused = await explainUnusedConfig(container, setup, emptyRoots).catch(cannotCopy);
+  return unused ?? { ...setup, location };
+}
+
+/** A server creates both of its folders at its start. If one is missing, a guessed configuration is not its own. */
+async function explainUnusedConfig(
+  { engine, id }: SourceContainer,
+  { configFile }: ServerSetup,
+  emptyRoots: readonly string[],
+): Promise<Unavailable | undefined> {
+  if (emptyRoots.length === 0) return undefined;
+  const details = await engine.findContainer(id);
+  if (!details?.startedAt || 'zkd.member' in details.labels || !hidesConfigFile(details)) return undefined;
+  const times = await Promise.all(emptyRoots.map((root) => engine.findChangeTime(id, posix.resolve(root))));
+  if (!times.includes(undefined)) return undefined;
+  const reason = `its command does not name a configuration file, and no server has used all folders of ${configFile}`;
+  return new Unavailable(reason, { fix: NAME_CONFIG });
 }
 
 /** To the engine, a tmpfs looks empty. It really is only after its container has stopped. */

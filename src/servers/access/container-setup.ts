@@ -5,6 +5,7 @@ import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { parseProperties } from '../../runtime/text/parse-properties.js';
 import { IMAGE_CONFIGS, NAME_CONFIG } from './find-server.js';
+import { findConfigFile } from './recognize-container.js';
 import { parseSetup, type ServerSetup } from './server-setup.js';
 import { Unavailable } from './unavailable.js';
 
@@ -18,20 +19,29 @@ type SetupCheck = (setup: ServerSetup) => boolean;
 export const cannotCopy = (error: unknown): Unavailable =>
   new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
 
-/** Reads the named file, or else the one in the usual place. Each file takes time, so `needsId` can skip `myid`. */
+/** Reads the named file, or else the one that the server uses. Each file takes time, so `needsId` can skip `myid`. */
 export async function readContainerSetup(
   container: SourceContainer,
   configFile: string | undefined,
   needsId: SetupCheck = () => true,
 ): Promise<ServerSetup | Unavailable> {
-  for (const path of configFile === undefined ? IMAGE_CONFIGS : [configFile]) {
+  const paths = configFile === undefined ? await listConfigFiles(container).catch(cannotCopy) : [configFile];
+  if (paths instanceof Unavailable) return paths;
+  for (const path of paths) {
     const setup = await readConfigFile(container, path, needsId).catch(cannotCopy);
     if (setup) return setup;
   }
-  const place = configFile ?? 'the usual places';
+  const place = paths.length === 1 ? paths[0] : 'the usual places';
   return new Unavailable(`its container has no configuration with an absolute dataDir in ${place}`, {
     fix: NAME_CONFIG,
   });
+}
+
+/** The official image writes its usual file even if the command names another one. */
+async function listConfigFiles({ engine, id }: SourceContainer): Promise<readonly string[]> {
+  const details = await engine.findContainer(id);
+  const known = details && findConfigFile(details);
+  return known === undefined ? IMAGE_CONFIGS : [known];
 }
 
 async function readConfigFile(

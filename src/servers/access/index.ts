@@ -18,6 +18,13 @@ export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } fro
 export { openProgramShell } from './program-shell.js';
 export { parseDisk, readProcessFacts, type ProcessFacts } from './process-facts.js';
 export type { Disk, ServerSetup } from './server-setup.js';
+export {
+  DEFAULT_CLIENT_PORT,
+  findConfigFile,
+  hasServerImage,
+  mentionsZooKeeper,
+  startsServer,
+} from './recognize-container.js';
 export { RemoteFile } from './remote-file.js';
 export { runScript } from './run-script.js';
 export type {

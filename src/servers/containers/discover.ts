@@ -3,12 +3,11 @@ import { uptimeMsOf, type ContainerDetails, type Engine } from '../../engine/ind
 import { ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { inspectAll } from '../access/index.js';
+import { hasServerImage, inspectAll, limitOf, mentionsZooKeeper, startsServer } from '../access/index.js';
 import { groupServers } from './group-servers.js';
 import { listServerGroups } from './list-groups.js';
 import { matchName, type NameMatch } from './match-name.js';
 import { readServer, type ContainerServer, type ReadOptions } from './read-server.js';
-import { hasServerImage, mentionsZooKeeper, startsServer } from './recognize.js';
 
 export interface DockerRequest extends ReadOptions {
   readonly name: string;
@@ -21,9 +20,9 @@ export interface ContainerServers extends Pick<NameMatch, 'kind' | 'description'
   readonly servers: readonly ContainerServer[];
 }
 
-/** How long a container may take to write its configuration and start its server. */
+/** How long a container may take to write its configuration and start its server, unless `--timeout` is higher. */
 const START_MS = 10_000;
-const POLL_INTERVAL_MS = 300;
+const POLL_INTERVAL_MS = 500;
 
 /** Rejects with `not-found` if the name selects no server, and with `usage` if it selects several ensembles. */
 export async function discoverServers(engine: Engine, request: DockerRequest): Promise<ContainerServers> {
@@ -43,13 +42,17 @@ export async function discoverServers(engine: Engine, request: DockerRequest): P
 async function readMatch(engine: Engine, match: NameMatch, request: DockerRequest): Promise<ContainerServers> {
   const { kind, description } = match;
   const mayBeServer = (container: ContainerDetails): boolean =>
-    kind !== 'project' || startsServer(container) || hasServerImage(container) || isNamedLikeServer(container);
-  const deadline = performance.now() + START_MS;
+    kind !== 'project' || startsServer(container) || looksLikeServer(container);
+  const startedAt = performance.now();
   for (;;) {
     const containers = (await inspectAll(engine, match.containers)).filter(mayBeServer);
     const candidates = await Promise.all(containers.map((container) => readServer(engine, container, request)));
     const servers = selectServers(candidates);
-    const mayChange = containers.some(isStarting) && performance.now() < deadline;
+    const awaitsFirst = servers.length === 0 && containers.some(looksLikeServer);
+    const limitMs = awaitsFirst ? limitOf(request, START_MS) : START_MS;
+    const isYoung = (container: ContainerDetails): boolean =>
+      container.state === 'running' && uptimeMsOf(container) < limitMs;
+    const mayChange = containers.some(isYoung) && performance.now() - startedAt < limitMs;
     if (groupServers(servers).length === 1 || !mayChange) return { kind, description, servers };
     await pause(POLL_INTERVAL_MS, request.interruption());
     request.interruption().throwIfAborted();
@@ -57,11 +60,9 @@ async function readMatch(engine: Engine, match: NameMatch, request: DockerReques
 }
 
 /** The project's name is left out, because all of its containers have it. */
-const isNamedLikeServer = (container: ContainerDetails): boolean =>
+const looksLikeServer = (container: ContainerDetails): boolean =>
+  hasServerImage(container) ||
   mentionsZooKeeper({ ...container, name: container.labels['com.docker.compose.service'] ?? '' });
-
-const isStarting = (container: ContainerDetails): boolean =>
-  container.state === 'running' && uptimeMsOf(container) < START_MS;
 
 /** A container with a start script of its own is a server once it has run one, or if a server lists it as a member. */
 function selectServers(candidates: readonly ContainerServer[]): ContainerServer[] {

@@ -1,8 +1,7 @@
 /** Lists the ZooKeepers that zkd does not manage, for the hint of an error. It reads no files. */
-import type { ContainerDetails, Engine } from '../../engine/index.js';
-import { inspectAll } from '../access/index.js';
+import type { ContainerDetails, ContainerSummary, Engine } from '../../engine/index.js';
+import { inspectAll, mentionsZooKeeper, startsServer } from '../access/index.js';
 import { projectOf } from './match-name.js';
-import { mentionsZooKeeper, startsServer } from './recognize.js';
 
 export interface ServerGroup {
   /** The value for `--docker`: a compose project, or a container without one. */
@@ -10,9 +9,13 @@ export interface ServerGroup {
   readonly containers: readonly string[];
 }
 
+/** That includes the temporary servers with which zkd verifies backups. */
+const isOfZkd = ({ name, labels }: ContainerSummary): boolean =>
+  name.startsWith('zkd-') && Object.keys(labels).some((label) => label.startsWith('zkd.'));
+
 export async function listServerGroups(engine: Engine): Promise<ServerGroup[]> {
   const all = await engine.listContainers({});
-  const candidates = all.filter((container) => !('zkd.cluster' in container.labels) && mentionsZooKeeper(container));
+  const candidates = all.filter((container) => !isOfZkd(container) && mentionsZooKeeper(container));
   const servers = (await inspectAll(engine, candidates)).filter(startsServer);
   const nameOf = (server: ContainerDetails): string => projectOf(server) ?? server.name;
   return [...new Set(servers.map(nameOf))].sort().map((name) => {

@@ -4,15 +4,17 @@ import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { isWildcardHost } from '../../zookeeper/index.js';
 import {
   ContainerAccess,
+  DEFAULT_CLIENT_PORT,
+  findConfigFile,
   ifAvailable,
   readContainerSetup,
   readProcessFacts,
   selectClientPort,
+  startsServer,
   toNetworkSettings,
   type AccessOptions,
   type ServerSetup,
 } from '../access/index.js';
-import { DEFAULT_CLIENT_PORT, findConfigFile, startsServer } from './recognize.js';
 
 export interface ReadOptions extends AccessOptions {
   readonly usesTls: boolean;

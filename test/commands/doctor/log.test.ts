@@ -209,6 +209,6 @@ it('explains empty input, and exits with 2', async () => {
 
 it('rejects --deep without servers', async () => {
   const { stderr, exitCode } = await examine(withPrefix('', 'disk-full'), '--deep');
-  expect(stderr).toContain('--deep requires --connect, --cluster or --kube');
+  expect(stderr).toContain('--deep requires --connect, --cluster, --docker or --kube');
   expect(exitCode).toBe(2);
 });

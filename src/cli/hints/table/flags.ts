@@ -163,6 +163,9 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
 /** The hints for unknown flags, and for aliases with another value. The first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
+  instead('--docker', isCommand('remote add'), 'use --connect HOST:PORT'),
+  instead('--docker', hasFlag('cluster'), 'name an ensemble that zkd manages. To move to one, see docs/compose.md'),
+
   // docker run
   instead(
     '-p --publish --port',

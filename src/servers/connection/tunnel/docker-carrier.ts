@@ -1,5 +1,5 @@
 /** Carries the connections to the containers that `--docker` selects. Each has its own way in, so any may be down. */
-import { hasCode, messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, hasSystemCode, messageOf, ZkdError } from '../../../errors.js';
 import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { ContainerEntrance, RELAY_SETUP_MS } from './container-entrance.js';
@@ -28,6 +28,8 @@ export class DockerCarrier implements Carrier {
       const channel = await this.#open(server);
       const explainEnd = async (streamError: Error | undefined): Promise<Error | undefined> => {
         const error = await channel.explainEnd(streamError);
+        const isMissing = hasSystemCode(error, 'ENOTFOUND') && this.route.found.kind === 'project';
+        if (isMissing) return new ServerDownError('the project has no container with this name');
         return error && this.#attributeFailure(error);
       };
       return { ...channel, explainEnd };

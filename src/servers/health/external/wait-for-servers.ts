@@ -29,14 +29,16 @@ function keepPortError(error: unknown): ZkdError {
   return error as ZkdError;
 }
 
-/** Waits until servers that are known by their addresses are healthy. */
+/** Waits until servers that are known by their addresses are healthy. The timeout counts from `startedAt`. */
 export async function waitForServers(
   connection: Connection,
   timeoutMs: number,
   { probe, observer, signal }: Omit<ActionContext, 'engine'>,
+  startedAt: number = performance.now(),
 ): Promise<ReadyResult> {
-  const startedAt = performance.now();
-  const cluster = connection.servers.map(formatServer).join();
+  // A container that has just started may not have its final port yet.
+  const cluster =
+    connection.tunnel?.leadsTo === 'containers' ? connection.name : connection.servers.map(formatServer).join();
   const stepName = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
   let suggestions: readonly Suggestion[] = [cmd`zkd doctor`];
@@ -51,8 +53,9 @@ export async function waitForServers(
     observer.update(stepName, summarizeCauses(causes));
     return status.healthy ? status : undefined;
   };
+  const remainingMs = Math.max(0, timeoutMs - (performance.now() - startedAt));
   const wait = (): Promise<HealthStatus | undefined> =>
-    retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
+    retryUntil(poll, { timeoutMs: remainingMs, intervalMs: pollIntervalMs, signal });
   const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
   if (!ready) {
     const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;

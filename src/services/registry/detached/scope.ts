@@ -20,7 +20,9 @@ export interface AgentScope {
   readonly cluster?: string;
   /** A digest of the remote's name, the Kubernetes workload or the tunnel. */
   readonly route?: string;
-  /** The servers, if a connection string has selected them. */
+  /** The value of `--docker`, which still identifies the agent when those containers are gone. */
+  readonly docker?: string;
+  /** The servers, if a connection string or `--docker` has selected them. */
   readonly servers?: readonly ServerAddress[];
 }
 
@@ -38,6 +40,7 @@ export function isSelected(agent: AgentScope, selected: AgentScope): boolean {
   if (!isOnEngine(agent, selected.engine) || agent.route !== selected.route) return false;
   if (agent.root !== selected.root || agent.chroot !== selected.chroot) return false;
   if (agent.cluster !== undefined && selected.cluster !== undefined) return agent.cluster === selected.cluster;
+  if (selected.docker !== undefined && selected.docker === agent.docker) return true;
   if (selected.servers) return sharesServer(agent.servers ?? [], selected.servers);
   return selected.route !== undefined || agent.cluster !== undefined;
 }

@@ -6,9 +6,9 @@ const SERVERS = '--connect 127.0.0.1:2181';
 it.each([
   ['rescue --kube prod/zk', '--runbook recover.sh'],
   [`restore night.tar.gz ${SERVERS}`, '--runbook recover.sh'],
-  ['rescue zk --runbook recover.sh', 'require --kube'],
-  ['restore night.tar.gz zk --replace --runbook recover.sh', 'require --kube'],
-  ['rescue zk --exec-via env', 'require --kube'],
+  ['rescue zk --runbook recover.sh', 'require --docker, --kube'],
+  ['restore night.tar.gz zk --replace --runbook recover.sh', 'require --docker, --kube'],
+  ['rescue zk --exec-via env', 'require --docker, --kube'],
   [`rescue ${SERVERS}/app --runbook recover.sh`, 'whole ensemble'],
   [`restore --from-volume old ${SERVERS} --runbook recover.sh`, 'only a backup file'],
   [`restore night.tar.gz ${SERVERS} --runbook recover.sh --size 5`, '--size applies only'],

@@ -15,9 +15,12 @@ const LAUNCHERS = [
   /\bpulsar zookeeper\b/,
   /\bstart-zk\.sh/,
 ];
-/** The images of Confluent, Bitnami and Debezium start each of their programs with the same command. */
-const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|\/run\.sh\b|^\S*entrypoint\S* start$/;
-const CONFIG_ARGUMENT = /[^\s'"=]+\.(?:cfg|properties|conf)\b/g;
+/** The images of Confluent and Debezium start each of their programs with the same command. */
+const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|^\S*entrypoint\S* start$/;
+const BITNAMI_LAUNCHER = /(?:^| |\/zookeeper)\/run\.sh\b/;
+const CONFIG_ARGUMENT = /\s['"]?([^\s'"=]+\.(?:cfg|properties|conf))\b/;
+/** The other ways to name a configuration, which only the running process shows. */
+const INDIRECT_CONFIG = /--config\b|ZOOCFG|\$/;
 
 const commandLineOf = ({ entrypoint = [], command }: ContainerDetails): string => [...entrypoint, ...command].join(' ');
 
@@ -33,20 +36,28 @@ export function hasServerImage(container: ContainerDetails): boolean {
 
 export function startsServer(container: ContainerDetails): boolean {
   const line = commandLineOf(container);
+  if (container.env['BITNAMI_APP_NAME'] === 'zookeeper' && BITNAMI_LAUNCHER.test(line)) return true;
   return LAUNCHERS.some((launcher) => launcher.test(line)) || (hasServerImage(container) && VENDOR_LAUNCHER.test(line));
 }
 
 /** Returns the path of the configuration file, if the container's settings leave no doubt about it. */
 export function findConfigFile(container: ContainerDetails): string | undefined {
   if (!startsServer(container)) return undefined;
-  const [argument, other] = new Set(commandLineOf(container).match(CONFIG_ARGUMENT));
-  if (argument === undefined) return findImageConfig(container);
-  return other === undefined && posix.isAbsolute(argument) ? argument : undefined;
+  const line = commandLineOf(container);
+  // A script may write or copy other files before it starts the server.
+  const start = Math.max(0, ...LAUNCHERS.map((launcher) => line.search(launcher)));
+  const argument = CONFIG_ARGUMENT.exec(line.slice(start))?.[1];
+  if (argument !== undefined) return posix.isAbsolute(argument) ? argument : undefined;
+  return INDIRECT_CONFIG.test(line) ? undefined : findImageConfig(container);
 }
+
+/** Whether the container has a command that could start its server with any configuration file. */
+export const hidesConfigFile = (container: ContainerDetails): boolean =>
+  commandLineOf(container) !== '' && findConfigFile(container) === undefined;
 
 /** Derived images inherit these variables, whatever their name. */
 function findImageConfig({ env }: ContainerDetails): string | undefined {
   if (env['BITNAMI_APP_NAME'] === 'zookeeper') return '/opt/bitnami/zookeeper/conf/zoo.cfg';
   if (env['COMPONENT'] === 'zookeeper') return '/etc/kafka/zookeeper.properties';
-  return env['ZOOCFGDIR'] ? posix.join(env['ZOOCFGDIR'], 'zoo.cfg') : undefined;
+  return env['ZOOCFGDIR'] ? posix.join(env['ZOOCFGDIR'], env['ZOOCFG'] ?? 'zoo.cfg') : undefined;
 }
