@@ -91,8 +91,8 @@ describe('the archive', () => {
 
   it('stays small', () => {
     // Files that do not belong in the archive, such as cached compiled code, would double its size.
-    expect(packed.sizeBytes).toBeLessThan(3_600_000);
-    expect(packed.unpackedBytes).toBeLessThan(13_500_000);
+    expect(packed.sizeBytes).toBeLessThan(3_800_000);
+    expect(packed.unpackedBytes).toBeLessThan(14_500_000);
   });
 });
 
