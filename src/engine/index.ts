@@ -11,6 +11,7 @@ import { ignoreError } from '../runtime/ignore-error.js';
 
 export type * from './engine.js';
 export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
+export { COMPOSE_LABEL, isOneOff } from './compose-labels.js';
 export { readConnections } from './connections.js';
 export { describeState, explicitAliases, isUp, restartHistoryOf, uptimeMsOf } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';

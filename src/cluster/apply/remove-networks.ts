@@ -1,5 +1,5 @@
 /** Removes the networks of an ensemble, and finds other containers that use them. */
-import type { Engine } from '../../engine/index.js';
+import { COMPOSE_LABEL, type Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { suggestServiceRemovals } from '../observe/app-containers.js';
@@ -7,8 +7,6 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
 import type { ActionContext } from '../../action-context.js';
-
-const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
 
 export interface ExternalContainer {
   readonly name: string;
@@ -41,8 +39,8 @@ export async function networkInUseError(
   const all = await engine.listContainers({}).catch(ignoreFailure);
   const attached = all.filter(({ id }) => conflicts.some((other) => other.id === id));
   const removals = await suggestServiceRemovals(engine, attached, { force: true }).catch(ignoreFailure);
-  const composeConflicts = attached.filter(({ labels }) => COMPOSE_PROJECT_LABEL in labels);
-  const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_PROJECT_LABEL] ?? ''));
+  const composeConflicts = attached.filter(({ labels }) => COMPOSE_LABEL.project in labels);
+  const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_LABEL.project] ?? ''));
   const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));
   // Compose cannot start a stopped container again once its network has been removed.
   const suggestions: Suggestion[] = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);

@@ -2,7 +2,7 @@
  * Recognizes the containers of `containers run`. A label alone is no proof: `docker commit` copies it into an image,
  * and every container of that image inherits it.
  */
-import { type ContainerSummary, type Engine, type Labels } from '../../engine/index.js';
+import { COMPOSE_LABEL, type ContainerSummary, type Engine, type Labels } from '../../engine/index.js';
 import { digest } from '../../runtime/digest.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -32,7 +32,7 @@ export async function hasOwnLabel(engine: Engine, container: ContainerSummary, k
     differs(APP_LABEL.ensemble) || digestOf(labels, 'connection') !== digestOf(imageLabels, 'connection');
   if (key !== APP_LABEL.run && hasOtherEnsemble) return false;
   if (Object.values(APP_LABEL).some(differs)) return true;
-  if (differs('com.docker.compose.project')) return false;
+  if (differs(COMPOSE_LABEL.project)) return false;
   // Only an inspection shows the original reference after a tag has moved.
   const details = await engine.findContainer(container.id);
   return details !== undefined && matchesLabels(details);

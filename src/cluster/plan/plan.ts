@@ -3,7 +3,7 @@
  * numbers. The plan can be formatted as text, which `--dry-run` prints and tests check.
  */
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { NetworkSummary } from '../../engine/index.js';
+import { COMPOSE_LABEL, type NetworkSummary } from '../../engine/index.js';
 import {
   changedRecord,
   describeSideEffects,
@@ -180,7 +180,7 @@ function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): Ense
 
 /** Returns a warning if the members will prevent Compose from removing a network that it created. */
 function checkComposeNetwork(name: string, network: NetworkSummary | undefined): Suggestion[] {
-  const project = network?.labels['com.docker.compose.project'];
+  const project = network?.labels[COMPOSE_LABEL.project];
   if (!network || project === undefined) return [];
   return [
     advice`Network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "${cmd`zkd cluster down ${name}`}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,

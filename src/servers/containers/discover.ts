@@ -1,5 +1,5 @@
 /** Finds the servers of a compose project, of one of its services, or of a container. It changes nothing. */
-import { uptimeMsOf, type ContainerDetails, type Engine } from '../../engine/index.js';
+import { COMPOSE_LABEL, uptimeMsOf, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -61,8 +61,7 @@ async function readMatch(engine: Engine, match: NameMatch, request: DockerReques
 
 /** The project's name is left out, because all of its containers have it. */
 const looksLikeServer = (container: ContainerDetails): boolean =>
-  hasServerImage(container) ||
-  mentionsZooKeeper({ ...container, name: container.labels['com.docker.compose.service'] ?? '' });
+  hasServerImage(container) || mentionsZooKeeper({ ...container, name: container.labels[COMPOSE_LABEL.service] ?? '' });
 
 /** A container with a start script of its own is a server once it has run one, or if a server lists it as a member. */
 function selectServers(candidates: readonly ContainerServer[]): ContainerServer[] {

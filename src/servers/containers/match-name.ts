@@ -1,5 +1,5 @@
 /** Finds the containers that the value of `--docker` can stand for. Pure. */
-import type { ContainerSummary } from '../../engine/index.js';
+import { COMPOSE_LABEL, isOneOff, type ContainerSummary } from '../../engine/index.js';
 
 export interface NameMatch {
   readonly kind: 'project' | 'service' | 'container';
@@ -12,12 +12,12 @@ const ID_PREFIX = /^[\da-f]{12,64}$/;
 
 /** Returns the container's project. One that `compose run` has created is not part of it. */
 export const projectOf = ({ labels }: ContainerSummary): string | undefined =>
-  labels['com.docker.compose.oneoff']?.toLowerCase() === 'true' ? undefined : labels['com.docker.compose.project'];
+  isOneOff(labels) ? undefined : labels[COMPOSE_LABEL.project];
 
 /** Returns `PROJECT/SERVICE`. */
 export function serviceOf(container: ContainerSummary): string | undefined {
   const project = projectOf(container);
-  return project && `${project}/${container.labels['com.docker.compose.service']}`;
+  return project && `${project}/${container.labels[COMPOSE_LABEL.service]}`;
 }
 
 export function matchName(name: string, all: readonly ContainerSummary[]): NameMatch[] {

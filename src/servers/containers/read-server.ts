@@ -1,6 +1,6 @@
 /** Reads the client port and the members from the configuration in a container, whether it runs or not. */
 import { posix } from 'node:path';
-import type { ContainerDetails, Engine } from '../../engine/index.js';
+import { COMPOSE_LABEL, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { isWildcardHost } from '../../zookeeper/index.js';
 import {
   ContainerAccess,
@@ -80,7 +80,7 @@ function findClientHost({ settings, members, myId }: ServerSetup): string | unde
 }
 
 function listHostNames({ id, name, hostname, labels, networkAliases, networks }: ContainerDetails): string[] {
-  const service = labels['com.docker.compose.service'] ?? '';
+  const service = labels[COMPOSE_LABEL.service] ?? '';
   const addresses = networks.flatMap(({ address, fixedAddress = '' }) => [address, fixedAddress]);
   const names = new Set([hostname, service, name, ...Object.values(networkAliases).flat(), ...addresses]);
   return [...names].filter((host) => host !== '' && host !== id.slice(0, 12));

@@ -1,6 +1,6 @@
 /** Reads the containers or pods that may be clients of ZooKeeper, with their addresses and start times. */
 import type { Connection, InspectorOptions } from '../connection/index.js';
-import type { ContainerSummary, Engine } from '../../engine/index.js';
+import { COMPOSE_LABEL, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { Unavailable, type ClientPods } from '../access/index.js';
 import type { OwnerContainer } from './owner.js';
@@ -25,7 +25,7 @@ export interface Clients {
 
 /** A higher limit is not needed: few containers are of interest, and each takes one request. */
 const MAX_CONCURRENT_INSPECTIONS = 16;
-const SERVICE_LABELS = ['zkd.service', 'com.docker.compose.service', 'com.docker.swarm.service.name'] as const;
+const SERVICE_LABELS = ['zkd.service', COMPOSE_LABEL.service, 'com.docker.swarm.service.name'] as const;
 
 export interface ClientSearch extends Pick<InspectorOptions, 'queryEngine' | 'warn'> {
   readonly connection: Pick<Connection, 'platform'>;

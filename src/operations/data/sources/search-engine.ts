@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { TEMPORARY_LABEL, imageOf } from '../../../cluster/index.js';
 import {
+  COMPOSE_LABEL,
   isUp,
   type ContainerDetails,
   type ContainerSummary,
@@ -57,8 +58,6 @@ interface Source extends MountSource {
 }
 
 const MAX_SEARCHED_VOLUMES = 50;
-const PROJECT_LABEL = 'com.docker.compose.project';
-const VOLUME_LABEL = 'com.docker.compose.volume';
 
 /** Returns one result for each server, or none if there is no container to search. */
 export async function searchEngine(engine: Engine, servers: readonly SearchedServer[]): Promise<FoundData[]> {
@@ -120,11 +119,11 @@ function selectUnusedVolumes(
     new Set(group.flatMap((container) => Object.values(container.volumes)));
   const used = volumesOf(containers);
   const current = volumesOf(own);
-  const projects = own.flatMap(({ labels }) => labels[PROJECT_LABEL] ?? []);
-  const keys = volumes.flatMap(({ name, labels }) => (current.has(name) ? (labels[VOLUME_LABEL] ?? []) : []));
+  const projects = own.flatMap(({ labels }) => labels[COMPOSE_LABEL.project] ?? []);
+  const keys = volumes.flatMap(({ name, labels }) => (current.has(name) ? (labels[COMPOSE_LABEL.volume] ?? []) : []));
   const isRelated = ({ name, labels }: VolumeSummary): boolean =>
-    projects.includes(labels[PROJECT_LABEL] ?? '') ||
-    keys.includes(labels[VOLUME_LABEL] ?? '') ||
+    projects.includes(labels[COMPOSE_LABEL.project] ?? '') ||
+    keys.includes(labels[COMPOSE_LABEL.volume] ?? '') ||
     own.some((container) => name.startsWith(container.name));
   // Some engines report the last change of a volume as its creation, so this only limits the search.
   return volumes

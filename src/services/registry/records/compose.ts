@@ -1,18 +1,13 @@
 /** Reads the labels that docker compose puts on its containers and networks. */
-import type { Engine, Labels } from '../../../engine/index.js';
+import { COMPOSE_LABEL, type Engine, type Labels } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 
-const PROJECT_LABEL = 'com.docker.compose.project';
-
-export const composeProjectOf = (labels: Labels): string | undefined => labels[PROJECT_LABEL];
-
-/** Returns whether `compose run` created the container, which then has a service's labels but runs another command. */
-export const isOneOff = (labels: Labels): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
+export const composeProjectOf = (labels: Labels): string | undefined => labels[COMPOSE_LABEL.project];
 
 /** Returns the full name of a network in the compose project that these labels name. */
 export const withProjectPrefix = (network: string, labels: Labels = {}): string =>
-  labels[PROJECT_LABEL] ? `${labels[PROJECT_LABEL]}_${network}` : network;
+  labels[COMPOSE_LABEL.project] ? `${labels[COMPOSE_LABEL.project]}_${network}` : network;
 
 /**
  * Returns the full name of a network. If no network has this exact name, adds the prefix of the compose project that

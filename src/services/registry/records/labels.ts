@@ -4,9 +4,8 @@
  * `bridge.go`, v7). Pure.
  */
 import { UDP_TAG } from './filter-instances.js';
-import type { ContainerDetails, ContainerHealth, ExposedPort } from '../../../engine/index.js';
+import { isOneOff, type ContainerDetails, type ContainerHealth, type ExposedPort } from '../../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
-import { isOneOff } from './compose.js';
 import type { ZkdRecord } from './records.js';
 
 /** Labels that control how a container is registered. */

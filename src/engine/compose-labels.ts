@@ -1,0 +1,11 @@
+/** The labels that docker compose puts on its containers, networks and volumes. */
+import type { Labels } from './engine.js';
+
+export const COMPOSE_LABEL = {
+  project: 'com.docker.compose.project',
+  service: 'com.docker.compose.service',
+  volume: 'com.docker.compose.volume',
+} as const;
+
+/** Returns whether `compose run` created the container, which then has a service's labels but runs another command. */
+export const isOneOff = (labels: Labels): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
