@@ -82,7 +82,7 @@ function formatIndex(groups, globalFlags) {
 /** Returns the text of each page by its path below `docs`. */
 export function referencePages(manifest, packageJson) {
   const topics = Object.entries(packageJson.oclif.topics).map(([name, { description }]) => ({ name, description }));
-  const catalogue = createCatalogue({ commands: Object.values(manifest.commands), topics, manual: '' });
+  const catalogue = createCatalogue({ commands: Object.values(manifest.commands), topics });
   const commands = catalogue.commands.filter(({ isHidden }) => !isHidden);
   const groupOf = ({ name }) => (name.includes(' ') ? name.split(' ')[0] : OTHER_COMMANDS.name);
   const groups = [...catalogue.topics.map((topic) => ({ ...topic, title: `zkd ${topic.name}` })), OTHER_COMMANDS].map(

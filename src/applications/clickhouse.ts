@@ -5,7 +5,7 @@ const table: VitalZnode['subject'] = (_, root) => `the table in ${root || '/'}`;
 
 export const CLICKHOUSE: Application<never> = {
   name: 'ClickHouse',
-  page: 'docs/clickhouse.md',
+  page: 'clickhouse.md',
   anchors: ['/block_numbers'],
   liveProcess: /\/replicas\/[^/]+\/is_active$/,
   vitalZnodes: [

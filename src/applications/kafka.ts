@@ -131,7 +131,7 @@ const UNDO: UndoRules = {
 
 export const KAFKA: Application<'kafka-controller'> = {
   name: 'Kafka',
-  page: 'docs/kafka.md',
+  page: 'kafka.md',
   anchors: ['/brokers/ids', '/controller_epoch'],
   liveProcess: /\/brokers\/ids\/\d+$/,
   vitalZnodes: [

@@ -99,7 +99,7 @@ const UNDO: UndoRules = {
 
 export const SOLR: Application<'solr-overseer' | 'solr-shard'> = {
   name: 'Solr',
-  page: 'docs/solr.md',
+  page: 'solr.md',
   anchors: ['/live_nodes', '/overseer_elect'],
   liveProcess: /\/live_nodes\/[^/]+$/,
   vitalZnodes: [

@@ -1,4 +1,5 @@
 /** Words the warnings about applications. Pure. */
+import { manualPage } from '../runtime/manual.js';
 import { aboutApplications, type Advice } from '../runtime/text/suggestion.js';
 import type { Application } from './application.js';
 import type { Danger } from './dangers.js';
@@ -20,7 +21,7 @@ export function listSubjects(subjects: readonly string[]): string {
 }
 
 const describeSteps = ({ setback, page }: Application): string =>
-  `${setback.before}, and follow "Restore ZooKeeper" in ${page} ${setback.after}`;
+  `${setback.before}, and follow "Restore ZooKeeper" in ${manualPage(page)} ${setback.after}`;
 
 /** Describes a change that only removes znodes. */
 export function describeRemoval({ application: { name, removal }, removed, setBack }: Danger): Advice {
@@ -61,7 +62,7 @@ export const ANY_APPLICATION = joinWords(
   'or',
 );
 const ANY_PAGE = joinWords(
-  APPLICATIONS.map(({ page }) => page),
+  APPLICATIONS.map(({ page }) => manualPage(page)),
   'or',
 );
 

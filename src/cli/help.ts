@@ -1,5 +1,4 @@
 /** Finds and prints the help for a command, a topic or zkd itself. Loads only when help is requested. */
-import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { HelpBase } from '@oclif/core/help';
 import type { Command } from '@oclif/core/command';
@@ -75,7 +74,7 @@ export default class ZkdHelp extends HelpBase {
   }
 
   #catalogue(): Catalogue {
-    const { commands, topics, root } = this.config;
-    return createCatalogue({ commands, topics, manual: join(root, 'docs') });
+    const { commands, topics } = this.config;
+    return createCatalogue({ commands, topics });
   }
 }

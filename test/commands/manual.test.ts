@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { manualPage } from '../../src/runtime/manual.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -46,13 +47,22 @@ it('the index of the manual links to every page for users', () => {
   expect(forUsers.filter((page) => !linked.includes(page))).toEqual([]);
 });
 
-it('the pages that the source names in messages and comments exist', () => {
-  const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /\.(tsx?|sh)$/.test(file),
-  );
-  const named = sources.flatMap((file) => found(read(`src/${file}`), /\b(docs\/[\w/-]+\.md)/g));
-  expect(named).toContain('docs/strimzi.md');
-  expect(named.filter((page) => !pages.includes(page))).toEqual([]);
+describe('the pages that the source names', () => {
+  const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => /\.(tsx?|sh)$/.test(file))
+    .map((file) => read(`src/${file}`));
+
+  it('exist', () => {
+    const named = sources.flatMap((text) => found(text, /(?:\bdocs\/|')([\w/-]+\.md)\b/g));
+    expect(named).toContain('strimzi.md');
+    expect(named.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
+  });
+
+  it('are printed with their installed path, which manualPage() returns', () => {
+    const code = sources.flatMap((text) => text.split('\n')).filter((line) => !/^\s*(\/?\*|\/\/|# )/.test(line));
+    expect(code.filter((line) => /\bdocs\/\S+\.md/.test(line))).toEqual([]);
+    expect(manualPage('kafka.md')).toBe(join(ROOT, 'docs/kafka.md'));
+  });
 });
 
 describe.each(pages)('%s', (page) => {

@@ -10,7 +10,7 @@ import { useExampleRunner } from '../support/scenarios/help-examples.js';
 
 const ensembles = useEnsembles();
 const config = await loadConfig();
-const examples = createCatalogue({ commands: config.commands, topics: config.topics, manual: 'docs' })
+const examples = createCatalogue({ commands: config.commands, topics: config.topics })
   .commands.flatMap((command) => command.examples)
   .filter(({ description }) => description.startsWith('Do the same'))
   .map(({ command }) => command);

@@ -46,8 +46,6 @@ export interface Catalogue {
   readonly commands: readonly CommandHelp[];
   readonly topics: readonly TopicHelp[];
   readonly sharedFlags: readonly FlagHelp[];
-  /** The folder with the manual. */
-  readonly manual: string;
 }
 
 type ManifestCommand = Command.Cached & { readonly exits?: readonly ExitCodeName[] };
@@ -55,7 +53,6 @@ type ManifestCommand = Command.Cached & { readonly exits?: readonly ExitCodeName
 interface Manifest {
   readonly commands: readonly ManifestCommand[];
   readonly topics: readonly { readonly name: string; readonly description?: string }[];
-  readonly manual: string;
 }
 
 const withSpaces = (id: string): string => id.replaceAll(':', ' ');
@@ -138,14 +135,14 @@ function describeCommand(command: ManifestCommand, shared: readonly FlagHelp[]):
   };
 }
 
-export function createCatalogue({ commands, topics, manual }: Manifest): Catalogue {
+export function createCatalogue({ commands, topics }: Manifest): Catalogue {
   const sharedFlags = findSharedFlags(commands.flatMap(describeFlags));
   const byName = (a: TopicHelp, b: TopicHelp): number => compare(a.name, b.name);
   const described = commands.map((command) => describeCommand(command, sharedFlags)).sort(byName);
   // oclif also lists every command as a topic.
   const isGroup = ({ name }: TopicHelp): boolean => !described.some((command) => command.name === name);
   const groups = topics.map(({ name, description = '' }) => ({ name: withSpaces(name), summary: description }));
-  return { commands: described, topics: groups.filter(isGroup).sort(byName), sharedFlags, manual };
+  return { commands: described, topics: groups.filter(isGroup).sort(byName), sharedFlags };
 }
 
 /** Returns the visible commands whose names start with these words. */

@@ -1,6 +1,6 @@
 /** The help of one command. Pure. */
-import { join } from 'node:path';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { manualPage } from '../../runtime/manual.js';
 import { ADVANCED_GROUP } from '../flags/common/help-group.js';
 import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from './catalogue.js';
 import type { Block, Page } from './page.js';
@@ -45,12 +45,12 @@ function allFlags({ ownFlags, sharedFlags }: CommandHelp): Block[] {
   return Object.entries(sections).map(([title, flags]) => ({ title, rows: flagRows(flags, { showsVariables: true }) }));
 }
 
-function learnMore({ sharedFlags, guide }: CommandHelp, { manual }: Catalogue, showsAll: boolean): Block {
+function learnMore({ sharedFlags, guide }: CommandHelp, showsAll: boolean): Block {
   const targetFlags = TARGET_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
   const lines = [];
   if (!showsAll) lines.push('Add --help-all to see all flags, variables and exit codes.');
   if (!showsAll && targetFlags.length > 0) lines.push(`"zkd help connection" explains ${listOf(targetFlags)}.`);
-  if (guide !== undefined) lines.push(`Guide: ${join(manual, guide)}`);
+  if (guide !== undefined) lines.push(`Guide: ${manualPage(guide)}`);
   return { title: 'LEARN MORE', lines };
 }
 
@@ -67,6 +67,6 @@ export function commandPage(command: CommandHelp, catalogue: Catalogue, options:
     { title: 'EXAMPLES', lines: command.examples.flatMap((example) => [`# ${example.description}`, example.command]) },
     ...(showsAll ? allFlags(command) : shortFlags(command)),
     { title: 'EXIT CODES', rows: showsAll ? exitCodeRows(isPossible) : [] },
-    learnMore(command, catalogue, showsAll),
+    learnMore(command, showsAll),
   ];
 }

@@ -1,5 +1,5 @@
 /** The help of zkd itself, and of a topic such as `cluster`. Pure. */
-import { join } from 'node:path';
+import { manualPage } from '../../runtime/manual.js';
 import type { Catalogue, TopicHelp } from './catalogue.js';
 import { guideOf } from './guides.js';
 import type { Page, Row } from './page.js';
@@ -26,7 +26,7 @@ const PRODUCTION_COMMANDS: readonly string[] = [
 
 const toRow = ({ name, summary }: TopicHelp): Row => [name, summary.replace(/\.$/, '')];
 
-export function rootPage({ commands, topics, sharedFlags, manual }: Catalogue): Page {
+export function rootPage({ commands, topics, sharedFlags }: Catalogue): Page {
   const isTopLevel = ({ name }: TopicHelp): boolean => !name.includes(' ');
   const globalFlags = sharedFlags.filter(({ group }) => group === 'GLOBAL');
   return [
@@ -42,7 +42,7 @@ export function rootPage({ commands, topics, sharedFlags, manual }: Catalogue): 
     },
     {
       title: 'LEARN MORE',
-      lines: ['Run "zkd help COMMAND" or "zkd help TOPIC".', `Manual: ${join(manual, 'README.md')}`],
+      lines: ['Run "zkd help COMMAND" or "zkd help TOPIC".', `Manual: ${manualPage('README.md')}`],
     },
   ];
 }
@@ -56,7 +56,7 @@ export function topicPage({ name, summary }: TopicHelp, catalogue: Catalogue): P
     ...groups.map(({ title, commands }) => ({ title: title.toUpperCase(), rows: commands.map(toRow) })),
     {
       title: 'LEARN MORE',
-      lines: [`Run "zkd help ${name} COMMAND".`, ...(guide ? [`Guide: ${join(catalogue.manual, guide)}`] : [])],
+      lines: [`Run "zkd help ${name} COMMAND".`, ...(guide ? [`Guide: ${manualPage(guide)}`] : [])],
     },
   ];
 }

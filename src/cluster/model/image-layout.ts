@@ -1,6 +1,7 @@
 /** Checks whether an image has the layout of the official ZooKeeper image, which zkd needs. Pure. */
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { manualPage } from '../../runtime/manual.js';
 
 const LAYOUT_REQUIREMENT =
   'zkd needs an image with the layout of the official one: it starts zkServer.sh with /conf/zoo.cfg, and keeps data in /data and /datalog';
@@ -38,7 +39,7 @@ export function checkLayout(reference: string, { env = {}, command = [] }: Image
   const [, vendor] = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined) ?? [];
   if (vendor !== undefined) {
     throw new ZkdError('usage', `Image "${reference}" has the layout of ${vendor}: ${LAYOUT_REQUIREMENT}`, {
-      suggestions: ['--image zookeeper:3.9', 'To keep the data of such a server, see docs/images.md'],
+      suggestions: ['--image zookeeper:3.9', `To keep the data of such a server, see ${manualPage('images.md')}`],
       details: { image: reference, layout: vendor.toLowerCase() },
     });
   }

@@ -6,6 +6,7 @@
 import { dirname } from 'node:path';
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
+import { manualPage } from '../../runtime/manual.js';
 import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import {
@@ -132,7 +133,7 @@ function composeFileError(source: string): ZkdError {
   return invalidFileError(source, [
     'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
   ]).suggesting([
-    advice`To give a compose project an ensemble (see docs/compose.md): ${cmd`zkd cluster up --alias zookeeper`}`,
+    advice`To give a compose project an ensemble (see ${manualPage('compose.md')}): ${cmd`zkd cluster up --alias zookeeper`}`,
     advice`To check the ZooKeeper that compose runs: ${cmd`zkd cluster status --connect HOST:PORT`}`,
   ]);
 }

@@ -10,6 +10,7 @@ import {
 import type { ActionContext } from '../../action-context.js';
 import type { Engine } from '../../engine/index.js';
 import { findConfiguredHeap } from '../../runtime/java-memory.js';
+import { manualPage } from '../../runtime/manual.js';
 import { pluralize } from '../../runtime/text/plural.js';
 import { parseBytes } from '../../runtime/text/quantities.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
@@ -26,7 +27,7 @@ const DEFAULT_HEAPS: Readonly<Record<string, string>> = {
 /** A later variable overrides an earlier one. */
 const OPTION_VARIABLES = ['JAVA_TOOL_OPTIONS', 'KAFKA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 
-const MOVE_LOGINS = 'To move the logins, see docs/compose.md';
+const MOVE_LOGINS = `To move the logins, see ${manualPage('compose.md')}`;
 const LOST_PROTECTIONS: Readonly<Record<Protection, string>> = {
   'required-login': `required a login, but the ensemble accepts clients without it. ${MOVE_LOGINS}`,
   sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. ${MOVE_LOGINS}`,
@@ -109,7 +110,7 @@ function describeDifferences(group: SourceGroup, ensemble: string): Suggestion[]
     );
   if (manual.length > 0)
     warnings.push(
-      `These settings of ${source} are not restored, and may need files, secrets or other values (see docs/compose.md): ${joinTexts(manual)}`,
+      `These settings of ${source} are not restored, and may need files, secrets or other values (see ${manualPage('compose.md')}): ${joinTexts(manual)}`,
     );
   return warnings;
 }

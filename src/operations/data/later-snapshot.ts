@@ -1,5 +1,6 @@
 /** Recognises a snapshot that a server may have written after it had started without the given logs. */
 import { logIgnoredError } from '../../runtime/ignore-error.js';
+import { manualPage } from '../../runtime/manual.js';
 import { readDigest, zxidIn, type Snapshot, type Transaction } from '../../zookeeper/files/index.js';
 import type { DataSource } from './sources/data-source.js';
 import { readLogFiles } from './sources/log-files.js';
@@ -20,7 +21,7 @@ export async function warnAboutLaterSnapshot(source: DataSource, state: Replayed
   if (!source.hasSeparateLogs || (await matchesLogs(source, state))) return undefined;
   return (
     `${state.snapshot.name} does not match the transaction logs. If the server had started without these logs, ` +
-    'their writes are missing. See "Restore lost transaction logs" in docs/backup.md'
+    `their writes are missing. See "Restore lost transaction logs" in ${manualPage('backup.md')}`
   );
 }
 

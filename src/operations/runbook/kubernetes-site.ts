@@ -1,4 +1,5 @@
 /** The runbook for the pods of a StatefulSet. */
+import { manualPage } from '../../runtime/manual.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import {
   deletesScaledClaims,
@@ -104,7 +105,7 @@ async function findReplicas(names: readonly string[], kubectl: Reader): Promise<
   const reason = 'the pods are not the replicas of one StatefulSet, so it cannot stop them by scaling';
   const isStrimzi = pods.some(({ metadata }) => metadata.labels?.['strimzi.io/name'] !== undefined);
   throw isStrimzi
-    ? noRunbookError(reason, ['For the commands that recover Strimzi, see docs/strimzi.md'])
+    ? noRunbookError(reason, [`For the commands that recover Strimzi, see ${manualPage('strimzi.md')}`])
     : manualRecoveryError(reason);
 }
 

@@ -11,6 +11,7 @@ import {
   type WriteKind,
 } from '../../applications/index.js';
 import { hasReason } from '../../errors.js';
+import { manualPage } from '../../runtime/manual.js';
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ApplicationCheck } from '../tree/application-check.js';
@@ -90,7 +91,7 @@ export class ApplicationUndo {
   async #listSteps({ application, root, followUps }: InstallationEffects): Promise<Suggestion[]> {
     if (followUps.size === 0) return [];
     if (!isWithin(this.#chroot, root || '/'))
-      return [`The steps need znodes outside of the chroot ${this.#chroot}. They are in docs/undo.md.`];
+      return [`The steps need znodes outside of the chroot ${this.#chroot}. They are in ${manualPage('undo.md')}`];
     const site = this.#openSite(relativePath(this.#chroot, root || '/'));
     const steps: Suggestion[] = [];
     for (const followUp of application.undo.followUps) {

@@ -14,7 +14,7 @@ const MAX_LINES_OF_UP = 80;
 const MAX_LINES_OF_PARAGRAPH = 4;
 
 const config = await loadConfig();
-const catalogue = createCatalogue({ commands: config.commands, topics: config.topics, manual: 'docs' });
+const catalogue = createCatalogue({ commands: config.commands, topics: config.topics });
 const commands = catalogue.commands.filter(({ isHidden }) => !isHidden);
 const style = await loadStyle(false);
 

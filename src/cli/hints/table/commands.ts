@@ -3,6 +3,7 @@
  * alias. It gets only a hint if it has two meanings, if its arguments mean something else in zkd, or if zkd would
  * destroy more than the original. Hints contain placeholders instead of the user's values, which may be secrets.
  */
+import { manualPage } from '../../../runtime/manual.js';
 
 /** Decides whether an alias applies, from the words between it and `--`, and from whether a command follows them. */
 type Condition = (words: readonly string[], hasCommand?: boolean) => boolean;
@@ -204,7 +205,7 @@ export const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file P
 export const UPLOAD_FOLDER = 'To upload a folder: zkd znode import FOLDER PATH';
 export const DOWNLOAD_FOLDER = 'To download a tree as a folder: zkd znode export PATH --dir FOLDER';
 export const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
-export const COMPOSE = 'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper';
+export const COMPOSE = `To give a compose project an ensemble (see ${manualPage('compose.md')}): zkd cluster up --alias zookeeper`;
 const ZNODE_SHELL = 'For a prompt that accepts the commands of zkCli.sh: zkd znode shell';
 const ADD_REMOTE = 'To give a ZooKeeper a name: zkd remote add NAME --connect HOST:PORT';
 const RUN_SERVICE = 'zkd containers run IMAGE --service NAME --port PORT';

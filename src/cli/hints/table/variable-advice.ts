@@ -1,5 +1,6 @@
 /** Explains what replaces the rejected variables of `-e`. No text repeats a value, which may be a secret. Pure. */
 import { findAlternative, SETTINGS } from '../../../cluster/index.js';
+import { manualPage } from '../../../runtime/manual.js';
 import { USE_SETTINGS } from './flags.js';
 import { findInvalidFlags, hasTranslation, type ImageVariable } from './image-variables.js';
 
@@ -46,7 +47,7 @@ const EXPLANATIONS: readonly (readonly [RegExp, Explanation])[] = [
   [/^ZOO(KEEPER)?_\w*(TLS|SSL|SECURE|X509)\w*=/, instead('use --secure, which requires TLS with new certificates')],
   [
     /^(ALLOW_ANONYMOUS_LOGIN|ZOO(KEEPER)?_\w*(AUTH|SASL|USER|PASSWORD)\w*)=/,
-    instead('pass the logins in a JAAS file, with --volume and --java-options (see docs/compose.md)'),
+    instead(`pass the logins in a JAAS file, with --volume and --java-options (see ${manualPage('compose.md')})`),
   ],
 ];
 

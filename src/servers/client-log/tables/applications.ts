@@ -1,8 +1,9 @@
 /** What Kafka and Solr log if ZooKeeper's data does not match their own. Their sessions work meanwhile. */
+import { manualPage } from '../../../runtime/manual.js';
 import type { TableRow } from './row.js';
 
-const RESTORE_KAFKA = 'follow "Restore ZooKeeper" in docs/kafka.md';
-const RESTORE_SOLR = 'follow "Restore ZooKeeper" in docs/solr.md';
+const RESTORE_KAFKA = `follow "Restore ZooKeeper" in ${manualPage('kafka.md')}`;
+const RESTORE_SOLR = `follow "Restore ZooKeeper" in ${manualPage('solr.md')}`;
 
 export const APPLICATION_ROWS: readonly TableRow[] = [
   {
@@ -50,6 +51,6 @@ export const APPLICATION_ROWS: readonly TableRow[] = [
     nature: 'cause',
     messages: ['Could not load conf for core'],
     explanation: 'Solr cannot load a core, because its configset in ZooKeeper is missing or not valid',
-    fix: 'Upload the configset again, or follow "Restore a configset" in docs/solr.md. Then restart the node',
+    fix: `Upload the configset again (see "Restore a configset" in ${manualPage('solr.md')}). Then restart the node`,
   },
 ];
