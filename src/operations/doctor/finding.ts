@@ -30,6 +30,11 @@ export interface Significance {
   readonly cause?: string;
   /** Whether the fault is over. It still explains its symptoms, but the conclusion does not name it. */
   readonly isOver?: boolean;
+  /**
+   * Whether the server's machine is unreachable. Without a quorum, the conclusion starts with these fixes. It has only
+   * the first if the other servers could form a quorum, so that one must be harmless and complete in itself.
+   */
+  readonly isUnreachable?: boolean;
   /** Whether `cause` already names the servers. */
   readonly namesServers?: boolean;
   /** Whether the fixes move the data to named volumes, so that a new container needs no other precaution. */
@@ -55,7 +60,7 @@ export const STALL_SYMPTOMS: readonly FindingName[] = [
   'init-timeout',
   'log-symptom',
 ];
-/** What follows from a server that is down. */
+/** What follows from a server that is down. A failure that does not claim to explain these is only a likely cause. */
 export const OUTAGE_SYMPTOMS: readonly FindingName[] = [
   'quorum',
   'containers',

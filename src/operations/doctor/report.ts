@@ -4,6 +4,7 @@ import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
 import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
 import { describeLiveState } from './conclusion/live-state.js';
+import { measureOutage } from './conclusion/outage.js';
 import { addLastOutage, describeLastOutage, suggestTrace } from './conclusion/past-outage.js';
 import { isCause, rankFindings, type CheckFinding, type Problem } from './conclusion/ranking.js';
 import { describeSavedState } from './conclusion/saved-state.js';
@@ -31,18 +32,19 @@ const NO_LOGS: SavedLogs = { servers: [], clients: [] };
 export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const causes = facts ? findOutageCauses(facts) : [];
   const checks = runChecksWithLogs(logs, facts).map((check) => withOutageCauses(check, causes));
-  const problems = rankFindings(checks);
+  const problems = rankFindings(checks, facts && measureOutage(facts));
   const state = facts ? describeLiveState(facts, checks, problems) : describeSavedState(logs, checks, problems);
   const urgent = problems.filter(({ isExplained, rank }) => !isExplained && rank !== 'hygiene');
   const labels = createLabels(facts, logs);
   const present = conclude(state, problems, labels, facts?.servers);
-  const conclusion = facts ? addReservation(present, checks) : addLastOutage(present, state.isOutage, logs, labels);
+  const end = { isOutage: state.outage !== undefined, hasCause: urgent.some(isCause) };
+  const conclusion = facts ? addReservation(present, checks) : addLastOutage(present, end, logs, labels);
   const pointers = [facts && describeLastOutage(logs), conclusion.state === 'healthy' ? undefined : suggestTrace(logs)];
   const report = {
     conclusion,
     notes: [...(logs.notes ?? []), ...pointers.filter((text) => text !== undefined)],
     checks: checks.map((check) => toResult(check, problems)),
-    urgentChecks: state.isOutage ? [...new Set(urgent.map(({ check }) => check))] : undefined,
+    urgentChecks: state.outage ? [...new Set(urgent.map(({ check }) => check))] : undefined,
   };
   if (logs.servers.length === 0) return report;
   return mapAdvice(report, (fixes) => fixes.map((fix) => (fix === SAVE_LOGS ? 'See the check "log"' : fix)));

@@ -6,7 +6,6 @@ import type { FindingName } from '../ids.js';
 import { findMember, isHostOf, isResponding, labelOf, readMemberLines } from '../members.js';
 import { MIN_FREE_BYTES } from '../overrule-log.js';
 import type { ServerFacts } from '../server-facts.js';
-import { keepsCrashing } from './crashes.js';
 
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
 const PEER_SYMPTOMS: readonly FindingName[] = ['quorum', 'containers', ...STALL_SYMPTOMS];
@@ -19,13 +18,6 @@ export function weighLogFinding({ kind, scope, explainsOutage }: LogFinding): Si
   if (kind === 'slow-fsync' || kind === 'jvm-pause') return { kind, rank: 'log', explains: STALL_SYMPTOMS };
   if (!explainsOutage) return { kind, rank: 'log' };
   return { kind, rank: 'log', explains: scope === 'peer' ? PEER_SYMPTOMS : OUTAGE_SYMPTOMS };
-}
-
-/** A start script that fails logs no exit, so only the runtime shows that its error has stopped the server. */
-export function relateToExit(finding: Finding, server: ServerFacts, facts: Facts): Finding {
-  const hasExited = server.runtime?.state === 'stopped' || keepsCrashing(server, facts);
-  const isFatal = hasExited && finding.significance?.rank === 'log';
-  return isFatal ? ranked(finding, { explains: OUTAGE_SYMPTOMS }) : finding;
 }
 
 /** Returns whether a measurement shows that a logged fault is over. A restart alone does not show that. */

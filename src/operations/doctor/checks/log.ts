@@ -22,7 +22,7 @@ import { mergeGroups } from '../message-groups.js';
 import type { ServerFacts } from '../server-facts.js';
 import { asLogged, relativeTo, type TimeFormat } from './age.js';
 import { evaluateGroups } from './log-groups.js';
-import { isOver, relateToExit, relateToPeer, weighLogFinding } from './log-significance.js';
+import { isOver, relateToPeer, weighLogFinding } from './log-significance.js';
 import { excuseRestarts, explainTimeouts } from './symptoms.js';
 
 const hasLogged = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
@@ -67,9 +67,7 @@ function checkServerLog(server: ServerFacts, groups: readonly LogGroup[], facts:
   );
   const fromPatterns = faults.map((logFinding) => evaluateLive(logFinding, server, facts));
   const hasExited = server.log.state === 'stopped' && server.log.findings.some(({ explainsOutage }) => explainsOutage);
-  const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited).map((finding) =>
-    relateToExit(finding, server, facts),
-  );
+  const fromGroups = evaluateGroups(selectUnreported(groups, server.log), hasExited);
   // The fixes of `cluster status` take the other members into account.
   const usesStatusFixes = !server.hasCommitted && facts.statusFixes.length > 0;
   const findings = [

@@ -1,4 +1,5 @@
 /** Chooses the causes and the next steps with which the report starts. Pure. */
+import { pluralize } from '../../../runtime/text/plural.js';
 import {
   advice,
   cmd,
@@ -10,7 +11,9 @@ import type { ServerFacts } from '../server-facts.js';
 import { nameServersOf } from './all-servers.js';
 import { suggestKeepingData } from './keep-data.js';
 import { suggestStoppingApplications } from './stop-applications.js';
-import { causesOutage, isCause, type Problem } from './ranking.js';
+import type { Outage } from './outage.js';
+import { isCause, listServers, type Problem } from './ranking.js';
+import { selectRelevant } from './select.js';
 
 export interface Conclusion<Text = Suggestion> {
   readonly state: 'down' | 'degraded' | 'serving' | 'recovered' | 'healthy' | 'unknown';
@@ -22,86 +25,97 @@ export interface Conclusion<Text = Suggestion> {
 }
 
 export interface State extends Pick<Conclusion, 'state' | 'summary'> {
-  /** Whether a server is unavailable. Problems that cannot have caused that are then left out. */
-  readonly isOutage: boolean;
+  /** Set if a server is unavailable. Problems that cannot have caused that are then left out. */
+  readonly outage?: Outage;
 }
 
 /** Returns the name under which the user knows a server, or undefined if it needs none. */
 export type ServerLabel = (server: string) => string | undefined;
 
+type Groups = readonly (readonly Problem[])[];
+/** Returns the steps for these causes. */
+type Planner = (groups: Groups) => Suggestion[];
+
 /** The lines for causes and steps, after the one for the state. */
 export const MAX_LINES = 5;
 const MAX_CAUSES = 2;
+const LIKELY = ' (a likely cause)';
 /** These commands of docker take several containers, and follow the repairs. */
 const START_COMMANDS = ['unpause', 'start', 'restart'];
 
 export function conclude(
-  { state, summary, isOutage }: State,
+  { state, summary, outage }: State,
   problems: readonly Problem[],
   labelOf: ServerLabel,
   servers: readonly ServerFacts[] = [],
 ): Conclusion {
-  const chosen = takeFitting(groupByCause(selectRelevant(problems, isOutage)), servers);
+  const relevant = selectRelevant(problems, outage);
+  const plan: Planner = (groups) => listSteps(withObstacles(groups.flat(), relevant), servers);
+  const chosen = takeFitting(groupByCause(relevant), plan, outage);
   const describe = (group: readonly Problem[]): string => describeGroup(group, labelOf);
   return {
     state,
     summary,
     causes: chosen.filter((group) => group.some(isCause)).map(describe),
     evidence: chosen.filter((group) => !group.some(isCause)).map(describe),
-    nextSteps: limitSteps(chosen.flat(), servers, MAX_LINES - chosen.length),
+    nextSteps: limitSteps(plan(chosen), chosen),
   };
 }
 
-function selectRelevant(problems: readonly Problem[], isOutage: boolean): Problem[] {
-  const open = problems.filter(({ isExplained, isOver, rank }) => !isExplained && !isOver && rank !== 'hygiene');
-  const ofOutage = open.filter(
-    (problem) => problem.rank === 'data' || problem.check === 'quorum' || causesOutage(problem),
-  );
-  if (isOutage && ofOutage.length > 0) return ofOutage;
-  return open.some(isCause) ? open.filter(isCause) : open;
+/** All unreachable machines share one line. */
+function groupByCause(problems: readonly Problem[]): Groups {
+  const keyOf = ({ cause, isUnreachable }: Problem): string => (isUnreachable ? '' : cause);
+  return [...new Set(problems.map(keyOf))].map((key) => problems.filter((problem) => keyOf(problem) === key));
 }
 
-function groupByCause(problems: readonly Problem[]): Problem[][] {
-  const causes = new Set(problems.map(({ cause }) => cause));
-  return [...causes].map((cause) => problems.filter((problem) => problem.cause === cause));
-}
-
-/** Returns the first group, and the next if all their steps fit. */
-function takeFitting(groups: readonly Problem[][], servers: readonly ServerFacts[]): Problem[][] {
+/** Returns the first group, and the next if all their steps fit, or if the first does not explain the outage. */
+function takeFitting(groups: Groups, plan: Planner, outage: Outage | undefined): Groups {
+  const [first = []] = groups;
   // Without any cause, only the best evidence is named.
-  const first = groups.slice(0, groups[0]?.some(isCause) ? MAX_CAUSES : 1);
-  return first.length + listSteps(first.flat(), servers).length <= MAX_LINES ? first : first.slice(0, 1);
+  const chosen = groups.slice(0, first.some(isCause) ? MAX_CAUSES : 1);
+  const isPartial = first.every(({ server }) => server !== undefined) && outage?.exceeds(listServers(first));
+  return isPartial || chosen.length + plan(chosen).length <= MAX_LINES ? chosen : [first];
+}
+
+/** Puts the likely faults of the chosen servers before the fixes that may start them, but after those that save data. */
+function withObstacles(chosen: readonly Problem[], relevant: readonly Problem[]): Problem[] {
+  const urgent = chosen.filter(({ isUnreachable, rank }) => isUnreachable || rank === 'data');
+  const obstacles = relevant.filter(
+    ({ isLikely, server }) => isLikely && chosen.some((problem) => problem.server === server),
+  );
+  return [...new Set([...urgent, ...obstacles, ...chosen])];
 }
 
 function describeGroup(group: readonly Problem[], labelOf: ServerLabel): string {
-  const cause = group[0]?.cause ?? '';
-  const labels = group.flatMap(({ server, namesServers }) =>
-    server === undefined || namesServers ? [] : (labelOf(server) ?? []),
-  );
-  return labels.length === 0 ? cause : `${[...new Set(labels)].join(', ')}: ${cause}`;
+  const texts = [...new Set(group.map(({ cause }) => cause))].map((cause) => {
+    const unnamed = group.filter((problem) => problem.cause === cause && !problem.namesServers);
+    const labels = new Set(listServers(unnamed).flatMap((server) => labelOf(server) ?? []));
+    return labels.size === 0 ? cause : `${[...labels].join(', ')}: ${cause}`;
+  });
+  return texts.join('; ') + (group.every(({ isLikely }) => isLikely) ? LIKELY : '');
 }
 
-function limitSteps(problems: readonly Problem[], servers: readonly ServerFacts[], limit: number): Suggestion[] {
-  const steps = listSteps(problems, servers);
+function limitSteps(steps: Suggestion[], chosen: Groups): Suggestion[] {
+  const limit = MAX_LINES - chosen.length;
   if (steps.length <= limit) return steps;
-  return [...steps.slice(0, limit - 1), `Continue with the steps of the check "${problems[0]?.check}" below`];
+  const checks = [...new Set(chosen.flat().map(({ check }) => `"${check}"`))];
+  const rest = `Continue with the steps of the ${pluralize(checks.length, 'check')} ${checks.join(' and ')} below`;
+  return [...steps.slice(0, limit - 1), rest];
 }
 
-const listSteps = (problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] => [
-  ...suggestStoppingApplications(
-    problems.flatMap(({ fixes }) => fixes),
-    servers,
-  ),
-  ...suggestKeepingData(problems, servers),
-  ...listFixes(
+function listSteps(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
+  const allFixes = problems.flatMap(({ fixes }) => fixes);
+  const precautions = [...suggestStoppingApplications(allFixes, servers), ...suggestKeepingData(problems, servers)];
+  const steps = listFixes(
     problems.map((problem) => ({
       ...problem,
       fixes: problem.fixes
         .filter((fix) => !isAboutApplications(fix))
         .map((fix) => nameServersOf(fix, problems, servers)),
     })),
-  ),
-];
+  );
+  return steps.toSpliced(problems[0]?.isUnreachable ? 1 : 0, 0, ...precautions);
+}
 
 function listFixes(problems: readonly Problem[]): Suggestion[] {
   const steps = uniqueSuggestions(problems.flatMap(({ fixes }) => joinIntroductions(fixes)));

@@ -9,17 +9,19 @@ import type { Facts } from '../facts.js';
 import { metricOf } from '../finding.js';
 import { isAvailable, isResponding } from '../members.js';
 import type { State } from './conclude.js';
+import { measureOutage } from './outage.js';
 import type { CheckFinding, Problem } from './ranking.js';
 
 export function describeLiveState(facts: Facts, checks: readonly CheckFinding[], problems: readonly Problem[]): State {
   const { servers, portDenial } = facts;
-  if (portDenial) return { state: 'unknown', summary: `querying the servers ${portDenial.reason}`, isOutage: false };
+  if (portDenial) return { state: 'unknown', summary: `querying the servers ${portDenial.reason}` };
   if (servers.length > 0 && servers.every(isAvailable)) return describeServing(facts, checks, problems);
+  const outage = measureOutage(facts);
   if (servers.some(isAvailable))
-    return { state: 'degraded', summary: `${countServing(facts)}, and the ensemble has a quorum`, isOutage: true };
+    return { state: 'degraded', summary: `${countServing(facts)}, and the ensemble has a quorum`, outage };
   if (servers.some(rejectsConnections))
-    return { state: 'degraded', summary: 'new connections from this machine are rejected', isOutage: true };
-  return { state: 'down', summary: describeOutage(facts), isOutage: true };
+    return { state: 'degraded', summary: 'new connections from this machine are rejected', outage };
+  return { state: 'down', summary: describeOutage(facts), outage };
 }
 
 const formatShare = (count: number, total: number, activity: string): string =>
@@ -61,7 +63,6 @@ function describeServing(facts: Facts, checks: readonly CheckFinding[], problems
   const report = (state: State['state'], rest: string): State => ({
     state,
     summary: countServing(facts) + rest,
-    isOutage: false,
   });
   const urgent = problems.filter(({ rank }) => rank !== 'hygiene');
   const isCurrent = urgent.some(({ hasFailed, rank }) => hasFailed || rank === 'data' || rank === 'fact');

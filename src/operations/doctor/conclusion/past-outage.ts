@@ -4,12 +4,19 @@ import { cmd } from '../../../runtime/text/suggestion.js';
 import { EnsembleHistory } from '../../../servers/server-log/elections/index.js';
 import { weighLogFinding } from '../checks/log-significance.js';
 import type { SavedLog, SavedLogs } from '../examine/examine-saved-logs.js';
-import { fail, OUTAGE_SYMPTOMS, ranked, type Finding } from '../finding.js';
+import { fail, ranked, type Finding } from '../finding.js';
 import type { PastOutage } from '../read-saved-log.js';
 import { conclude, type Conclusion, type ServerLabel } from './conclude.js';
-import { rankFindings } from './ranking.js';
+import { LOGGED_OUTAGE } from './outage.js';
+import { isCause, rankFindings } from './ranking.js';
 
 type MemberOutage = PastOutage & { readonly name: string };
+
+interface EndOfLogs {
+  readonly isOutage: boolean;
+  /** Whether the checks have found more than symptoms. */
+  readonly hasCause: boolean;
+}
 
 const TRACE_LEAD_MS = 60_000;
 
@@ -40,7 +47,7 @@ export function describeLastOutage(logs: SavedLogs): string | undefined {
 
 export function addLastOutage(
   present: Conclusion,
-  isOutage: boolean,
+  { isOutage, hasCause }: EndOfLogs,
   logs: SavedLogs,
   labelOf: ServerLabel,
 ): Conclusion {
@@ -50,8 +57,9 @@ export function addLastOutage(
   const summary = `${present.summary}. ${describeLastOutage(logs)}`;
   const problems = rankFindings(explainOutages(outages, logs.servers).map((finding) => ({ ...finding, id: 'log' })));
   if (problems.length === 0) return present;
-  const past = conclude({ state: isOver ? 'recovered' : present.state, summary, isOutage: true }, problems, labelOf);
-  if (isOutage) return present.causes.length === 0 && past.causes.length > 0 ? past : { ...present, summary };
+  const state = isOver ? 'recovered' : present.state;
+  const past = conclude({ state, summary, outage: LOGGED_OUTAGE }, problems, labelOf);
+  if (isOutage) return !hasCause && problems.some(isCause) ? past : { ...present, summary };
   // The server may have been repaired since, and some repairs would now do harm.
   return { ...past, nextSteps: past.nextSteps.map((step) => `If it happens again: ${String(step)}`) };
 }
@@ -77,7 +85,7 @@ function explainOutages(outages: readonly MemberOutage[], logs: readonly SavedLo
   // A planned restart is an outage only if the members could not do without their peer.
   if (reason.fix === undefined && faults.length === 0) return [];
   const finding = reason.fix === undefined ? fail(reason.cause) : fail(reason.cause, reason.fix);
-  return [ranked(finding, { rank: 'log', explains: OUTAGE_SYMPTOMS })];
+  return [ranked(finding, { rank: 'log' })];
 }
 
 /** Points to the timeline. The command is plain text, because it must not get the flags of a target. */

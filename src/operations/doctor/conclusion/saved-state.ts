@@ -2,6 +2,7 @@
 import { pluralize } from '../../../runtime/text/plural.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { State } from './conclude.js';
+import { LOGGED_OUTAGE } from './outage.js';
 import type { CheckFinding, Problem } from './ranking.js';
 
 export function describeSavedState(
@@ -14,7 +15,6 @@ export function describeSavedState(
   const report = (state: State['state'], text: string): State => ({
     state,
     summary: `${text} ${end}`,
-    isOutage: false,
   });
   const hasFailed = (name: string): boolean =>
     problems.some((problem) => problem.check === 'log' && problem.hasFailed && problem.server === name);
@@ -30,7 +30,7 @@ export function describeSavedState(
   if (down.length > 0)
     return {
       ...report(serving.length > 0 ? 'degraded' : 'down', `${nameServers(down.length)} not serving`),
-      isOutage: true,
+      outage: { ...LOGGED_OUTAGE, serving: serving.map(({ name }) => name) },
     };
   if (problems.some((problem) => problem.hasFailed)) return report('down', 'a client had no connection');
   // The restart of a member whose log is missing leaves the elections unknown.
@@ -41,5 +41,5 @@ export function describeSavedState(
   if (logs.clients.some(({ analysis }) => analysis.unknownExit !== undefined))
     return report('degraded', 'an application had failed');
   if (problems.length === 0) return report('unknown', 'no line shows whether the client was connected');
-  return { state: 'degraded', summary: 'a client has logged problems with ZooKeeper', isOutage: false };
+  return { state: 'degraded', summary: 'a client has logged problems with ZooKeeper' };
 }
