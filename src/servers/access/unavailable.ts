@@ -2,9 +2,17 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 
+/** The host or the Kubernetes node on which a server runs. */
+export interface Machine {
+  readonly kind: 'host' | 'node';
+  readonly name: string;
+}
+
 interface UnavailableOptions {
   readonly fix?: string;
   readonly cause?: unknown;
+  readonly machine?: Machine;
+  readonly isFailedLogin?: boolean;
 }
 
 export class Unavailable {
@@ -12,14 +20,20 @@ export class Unavailable {
   readonly fix: string | undefined;
   /** The error of the attempt to reach the part, if there was an attempt. */
   readonly cause: unknown;
+  /** Set if the server's whole machine cannot be reached. The server may still be running there. */
+  readonly machine: Machine | undefined;
+  /** Whether `--exec-via` has failed, without a sign that the machine is the reason. */
+  readonly isFailedLogin: boolean | undefined;
 
   /** `reason` completes the sentence "server zk-1: ...", for example with "its container has exited". */
   constructor(
     readonly reason: string,
-    { fix, cause }: UnavailableOptions = {},
+    { fix, cause, machine, isFailedLogin }: UnavailableOptions = {},
   ) {
     this.fix = fix;
     this.cause = cause;
+    this.machine = machine;
+    this.isFailedLogin = isFailedLogin;
   }
 }
 

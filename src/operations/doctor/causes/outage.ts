@@ -20,6 +20,7 @@ import {
   suggestOwnership,
   suggestStartAfter,
 } from './container.js';
+import { explainFailedLogin, explainUnreachableMachine } from './machines.js';
 import { explainMissingProcess, explainUnreachablePort } from './network.js';
 import { explainWrongFolder } from './storage.js';
 
@@ -45,6 +46,7 @@ export function findOutageCauses(facts: Facts): Finding[] {
 
 function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
+    report(explainUnreachableMachine(server, facts), { ...FACT, namesServers: true }) ??
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
@@ -95,10 +97,11 @@ function reportIsolation(server: ServerFacts, { servers }: Facts): Finding | und
 }
 
 function describeSymptom(server: ServerFacts, facts: Facts): Finding {
-  const { cause, fixes } = explainClosedPort(server) ?? {
-    cause: describeFailure(server, facts),
-    fixes: suggestInspection(server),
-  };
+  const { cause, fixes } = explainClosedPort(server) ??
+    explainFailedLogin(server) ?? {
+      cause: describeFailure(server, facts),
+      fixes: suggestInspection(server, facts),
+    };
   const finding = fail(cause, ...fixes);
   if (isResponding(server)) {
     // Without a quorum, an intact server waits for the others.
@@ -123,9 +126,13 @@ function describeFailure(server: ServerFacts, facts: Facts): string {
   return exit === undefined ? cause : withLastLines(exit, server);
 }
 
-function suggestInspection(server: ServerFacts): Suggestion[] {
+function suggestInspection(server: ServerFacts, { servers, voters }: Facts): Suggestion[] {
   if (server.runtime) return [server.runtime.logCommand];
   const isRunning = isResponding(server) || server.processFacts?.process !== undefined;
-  const steps = isRunning ? [] : ['Check the address, and start the server if it was stopped or removed'];
+  const start =
+    voters > 1 && !servers.some(isAvailable)
+      ? 'Check the address, and start the server if it still has its data. Empty servers can elect each other, and discard all data'
+      : 'Check the address, and start the server if it was stopped or removed';
+  const steps = isRunning ? [] : [start];
   return server.log ? steps : [...steps, SAVE_LOGS];
 }

@@ -1,0 +1,59 @@
+/**
+ * Explains the outage of servers whose host or node cannot be reached. Such a machine may be serving behind a
+ * partition, or return with later writes, so only the user can declare it lost. Pure.
+ */
+import { pluralize } from '../../../runtime/text/plural.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { Machine } from '../../../servers/access/index.js';
+import type { Explanation } from '../checks/log.js';
+import { hasQuorumWithout } from '../checks/remaining-quorum.js';
+import type { Facts } from '../facts.js';
+import { isAvailable, isResponding } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findUnreachableMachine, hasNoData, type Replacement } from '../unreachable.js';
+import { HOST_REPLACEMENT } from './replace-hosts.js';
+
+const REPLACEMENTS: Readonly<Record<Machine['kind'], Replacement>> = { host: HOST_REPLACEMENT, node: HOST_REPLACEMENT };
+
+const SAVE_FILES = advice`Save the files that zkd can reach: ${cmd`zkd cluster backup --allow-unconfirmed`}`;
+const NO_EMPTY_SERVERS = 'Do not start empty servers: they can elect each other, and discard all data';
+
+/** Returns the same explanation for all servers whose machines cannot be reached. It names those machines. */
+export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const kind = findUnreachableMachine(server)?.kind;
+  if (kind === undefined) return undefined;
+  const lost = facts.servers.filter(findUnreachableMachine);
+  const names = new Set(lost.flatMap((each) => findUnreachableMachine(each)?.name ?? []));
+  const machines = `the ${pluralize(names.size, kind)}`;
+  return {
+    cause: `${machines} ${new Intl.ListFormat('en-GB').format(names)} cannot be reached`,
+    fixes: listSteps(machines, REPLACEMENTS[kind], lost, facts),
+  };
+}
+
+function listSteps(machines: string, steps: Replacement, lost: readonly ServerFacts[], facts: Facts): Suggestion[] {
+  const bringBack = `Check ${machines} and the network`;
+  if (facts.servers.some(isAvailable))
+    return [`${bringBack}. A member that comes back catches up by itself`, ...steps.withQuorum(lost, facts)];
+  const reachable = facts.servers.filter((server) => !lost.includes(server));
+  if (reachable.length === 0)
+    return [
+      'Check the addresses and the network of this machine, because the servers may still be serving',
+      ...steps.withoutSurvivor(lost, facts),
+    ];
+  const empty = reachable.filter(hasNoData);
+  const canRecover = hasQuorumWithout([...lost, ...empty], facts);
+  // A server that neither responds nor can be read may have lost its data too.
+  const areKnown = reachable.every((server) => isResponding(server) || server.processFacts || server.runtime);
+  if (canRecover && areKnown) return [`${bringBack}. Replace no member until the others have a quorum again`];
+  const wait = `${NO_EMPTY_SERVERS}. ${bringBack}: members that come back with their disks lose no write, and may still be serving`;
+  if (empty.length === reachable.length) return [wait, ...steps.withoutSurvivor(lost, facts)];
+  return [SAVE_FILES, wait, ...steps.withoutQuorum(lost, facts)];
+}
+
+/** Explains why zkd cannot tell a stopped server from a lost host. */
+export function explainFailedLogin(server: ServerFacts): Explanation | undefined {
+  const { isFailedLogin, reason, fix } = server.unavailable.process ?? {};
+  if (!isFailedLogin || fix === undefined || isResponding(server)) return undefined;
+  return { cause: `it does not respond, and ${reason}`, fixes: [fix] };
+}

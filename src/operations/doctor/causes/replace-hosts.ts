@@ -1,0 +1,37 @@
+/** The steps that replace hosts which are lost for good. Pure. */
+import { pluralize } from '../../../runtime/text/plural.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import type { Facts } from '../facts.js';
+import { isHostOf, readMemberLines } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { MAY_MISS_WRITES, type Replacement } from '../unreachable.js';
+
+const RESCUE = cmd`zkd cluster rescue --runbook recover.sh`;
+const RESTORE = cmd`zkd cluster restore BACKUP --runbook recover.sh`;
+
+const describeCondition = ({ length }: readonly ServerFacts[]): string =>
+  `If ${pluralize(length, 'it is', 'they are')} lost for good, make sure that ${pluralize(length, 'it', 'they')} cannot return`;
+
+const describePreparation = (lost: readonly ServerFacts[]): string =>
+  `${describeCondition(lost)}, and install ${pluralize(lost.length, 'a replacement without starting it', 'replacements without starting them')}. Put any new address into the server.N lines of all members, and into --connect`;
+
+/** Returns the id of the only line with a server's host. The id in the status of such a server may be a guess. */
+function findListedId(server: ServerFacts, { servers }: Facts): number | undefined {
+  const lines = servers.flatMap(readMemberLines).filter(({ host }) => isHostOf(server, host));
+  const [id, other] = new Set(lines.map((line) => line.id));
+  return other === undefined ? id : undefined;
+}
+
+export const HOST_REPLACEMENT: Replacement = {
+  withQuorum(lost, facts) {
+    const [id] = lost.length === 1 ? lost.map((server) => findListedId(server, facts)) : [];
+    const replacement = pluralize(lost.length, 'a replacement', 'one replacement at a time,');
+    const myId = id === undefined ? 'the same myid' : `myid ${id}`;
+    return [
+      `${describeCondition(lost)}. Install ${replacement} with ${myId} and no data, and put any new address into server.${id ?? 'N'} on all members`,
+      'Start the replacement. If its address is new, wait until it serves, and then restart the others one at a time, the leader last',
+    ];
+  },
+  withoutQuorum: (lost) => [advice`${describePreparation(lost)}. ${MAY_MISS_WRITES}. To continue from it: ${RESCUE}`],
+  withoutSurvivor: (lost) => [advice`${describePreparation(lost)}. Then run: ${RESTORE}`],
+};
