@@ -1,6 +1,6 @@
 /** Finds the intact records behind the damage in a transaction log. Pure. */
 import { isAllZeros } from '../../runtime/streams/zeros.js';
-import { indexChecksums } from './adler32.js';
+import { adler32, indexChecksums } from './adler32.js';
 import {
   CHECKSUM_OFFSET,
   END_OF_RECORD,
@@ -52,18 +52,14 @@ export class RecordSearch {
 
   #search({ isComplete }: { readonly isComplete: boolean }): FoundRecord[] {
     const data = Buffer.concat(this.#buffered);
-    const checksumOf = indexChecksums(data);
+    const hasValidChecksum = createChecksumTest(data);
     const records: FoundRecord[] = [];
     let at = isAllZeros(data) ? Math.max(0, data.length - HEADERS_BYTES) : 0;
     while (at + HEADERS_BYTES <= data.length) {
       const end = this.#findEndMark(data, at);
       if (end >= data.length && !isComplete) break;
       const start = at + RECORD_HEADER_BYTES;
-      if (
-        end > 0 &&
-        data[end] === END_OF_RECORD &&
-        data.readUInt32BE(at + CHECKSUM_OFFSET) === checksumOf(start, end)
-      ) {
+      if (end > 0 && data[end] === END_OF_RECORD && hasValidChecksum(at, end)) {
         this.#lastZxid = data.readBigInt64BE(at + ZXID_OFFSET);
         at = end + 1;
         records.push({ content: data.subarray(start, end), end: this.#offset + at });
@@ -85,6 +81,18 @@ export class RecordSearch {
     if (Math.abs(data.readInt32BE(at + TYPE_OFFSET)) > MAX_TYPE) return 0;
     return data.readBigInt64BE(at + ZXID_OFFSET) > this.#lastZxid ? at + RECORD_HEADER_BYTES + length : 0;
   }
+}
+
+/** An index is slower for intact records. It is needed only after a wrong checksum, when records can overlap. */
+function createChecksumTest(data: Buffer): (at: number, end: number) => boolean {
+  let lookUpChecksum: ReturnType<typeof indexChecksums> | undefined;
+  return (at, end) => {
+    const start = at + RECORD_HEADER_BYTES;
+    const checksum = lookUpChecksum?.(start, end) ?? adler32(data, start, end);
+    const isValid = checksum === data.readUInt32BE(at + CHECKSUM_OFFSET);
+    if (!isValid) lookUpChecksum ??= indexChecksums(data);
+    return isValid;
+  };
 }
 
 /** Skips offsets that cannot start a record, because its first four bytes are zeros. */

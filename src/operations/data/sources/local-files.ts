@@ -17,12 +17,15 @@ import {
 import { takeBytes, type DataSource } from './data-source.js';
 import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
+/** Smaller chunks cost more time, and larger ones keep more transactions in memory at once. */
+const CHUNK_BYTES = 256 * 1024;
+
 const unreadableError = (path: string, cause: unknown): ZkdError =>
   new ZkdError('usage', `The ZooKeeper data in "${path}" cannot be read: ${messageOf(cause)}`, { cause });
 
 async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* createReadStream(path) as Bytes;
+    yield* createReadStream(path, { highWaterMark: CHUNK_BYTES }) as Bytes;
   } catch (error) {
     throw unreadableError(path, error);
   }
