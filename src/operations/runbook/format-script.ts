@@ -6,6 +6,7 @@ import { formatPlan } from './format-plan.js';
 import { formatBranchName } from '../../zookeeper/files/index.js';
 import type { Recovery, Rescue, RunbookRemote, RunbookRequest } from './request.js';
 import CHECKS from './script/checks.sh';
+import COMPRESSION from './script/compression.sh';
 import FILES from './script/files.sh';
 import ON_SERVER from './script/on-server.sh';
 import STEPS from './script/steps.sh';
@@ -44,7 +45,7 @@ export function formatScript(request: ScriptRequest, survey: Survey, site: Site)
     assign('UNPACK', commands.unpack),
     assign('COPIES_FLAG', commands.copiesFlag),
     '',
-    ...[STEPS, CHECKS, FILES, UTILITIES, site.functions, ON_SERVER].map(toRunbookCode),
+    ...[STEPS, CHECKS, FILES, COMPRESSION, UTILITIES, site.functions, ON_SERVER].map(toRunbookCode),
     'main "$@"',
     '',
   ].join('\n');

@@ -113,12 +113,13 @@ link_unchanged() {
 
 ## Copies one version-2 to this machine, without the files that are already here.
 download() {
-  local partial=$WORK/partial-$index file options=()
+  local partial=$WORK/partial-$index file options=() compresses=true
   mkdir -p "${2%/*}/data" "${2%/*}/datalog"
   for file in "$partial"/*; do
     if [[ -f $file ]]; then options+=("--exclude=./${file##*/}"); fi
   done
-  call "$1" pack ${options[@]+"${options[@]}"} </dev/null | gzip -dcf |
+  if downloads_faster_uncompressed "$1"; then compresses=false; fi
+  call "$1" pack $compresses ${options[@]+"${options[@]}"} </dev/null | gzip -dcf |
     (cd "$partial" && tar -xof - && cat >/dev/null) || fail "Cannot copy $folder of $server."
   mv "$partial" "$2/version-2" || exit
   if [[ $kind == data ]]; then copy_myid "$@"; fi
@@ -149,28 +150,24 @@ prepare_data() (
   zkd cluster "${UNPACK[@]}" "${options[@]}" | tee prepared.txt
 )
 
-## All servers get the same files, so they are compressed only once.
 upload_all() {
-  local file
-  doing 'compressing the data'
-  mkdir -p "$WORK/prepared/compressed"
-  for file in "$WORK"/prepared/*/version-2/*; do gzip -1 <"$file" >"$WORK/prepared/compressed/${file##*/}"; done
   each_folder_at_once upload
-  rm -r "$WORK/prepared/compressed"
   each_folder_at_once check_upload
 }
 
 ## Puts the data next to version-2, where no server reads it yet.
 upload() {
-  local file name gzip
+  local file name kib gzip
   doing "uploading the data to $folder on $server"
-  on_server create_staging "$(list_new | awk '{ bytes += $2 } END { printf "%.0f", bytes / 1024 }')"
+  kib=$(list_new | awk '{ bytes += $2 } END { printf "%.0f", bytes / 1024 }')
+  on_server create_staging "$kib"
   if [[ $kind == data ]]; then on_server ensure_myid "${IDS[index]}"; fi
   gzip=$(on_server find_gzip)
+  if [[ $gzip ]] && uploads_faster_uncompressed "$kib"; then gzip=''; fi
   for file in "$WORK"/prepared/$parts/version-2/*; do
     name=${file##*/}
     if [[ $gzip ]]; then
-      call file_shell receive "$name" gzip -d <"$WORK/prepared/compressed/$name"
+      gzip -1 <"$file" | call file_shell receive "$name" gzip -d
     else
       call file_shell receive "$name" cat <"$file"
     fi

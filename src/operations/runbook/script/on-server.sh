@@ -55,12 +55,13 @@ classify_folders() {
 
 ## tar exits with 1 if a running server writes meanwhile. An archive of zeros is empty.
 pack() {
+  local compresses=$1
   if [[ -e $folder/version-2 || -L $folder/version-2 ]]; then
     cd "$folder/version-2"
-    tar -chf - "$@" . || (($? == 1))
+    tar -chf - "${@:2}" . || (($? == 1))
   else
     head -c 10240 /dev/zero
-  fi | if command -v gzip >/dev/null; then gzip -1; else cat; fi
+  fi | if $compresses && command -v gzip >/dev/null; then gzip -1; else cat; fi
 }
 
 ## Besides the $1 KiB of the data, a starting server needs room for a snapshot and a log.

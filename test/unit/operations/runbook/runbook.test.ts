@@ -334,6 +334,31 @@ describe('a runbook', () => {
     expect(await run(`${setup}\n${folders}; ${prepare}; upload_all; cat ?/version-2.new-*/*`)).toBe('tree\ntree\ntree');
   });
 
+  describe('a large transfer', { tags: ['linux'] }, () => {
+    const prepare = `SERVERS=(zk-0) IDS=(1) LARGE_KIB=1; mkdir -p version-2 work/prepared/data/version-2
+      head -c 4000000 /dev/zero | tee version-2/snapshot.0 >work/prepared/data/version-2/snapshot.0`;
+    /** Samples have no time limit here. Instead, only 100 bytes of a sample pass through the slow filter. */
+    const slowDown = (filter: string): string => `
+      timeout() { "\${@:3}" | if [[ $call == *_sample*${filter}* ]]; then head -c 100; else cat; fi; }
+      eval "real_$(declare -f call)"; export -f timeout
+      call() { echo "\${*:2}" >>"$BASE/calls"; call="$*" real_call "$@"; }`;
+
+    it.each([
+      ['is compressed if the connection is slower than gzip', 'cat', 'pack true\nreceive snapshot.0 gzip -d'],
+      ['is not compressed if gzip is slower than the connection', 'gzip', 'pack false\nreceive snapshot.0 cat'],
+    ])('%s', async (_title, filter, calls) => {
+      const run = await simulateHosts();
+      const transfer = `copy_all stopped >&2; upload_all; grep -E '^(pack|receive)' calls`;
+      expect(await run(`${prepare}\n${slowDown(filter)}\n${transfer}`)).toBe(calls);
+    });
+
+    it('is compressed if the server cannot time a sample', async () => {
+      const run = await simulateHosts();
+      const transfer = `timeout() { return 127; }; copy_all stopped >&2; upload_all; grep -E '^(pack|receive)' calls`;
+      expect(await run(`${prepare}\n${slowDown('gzip')}\n${transfer}`)).toBe('pack true\nreceive snapshot.0 gzip -d');
+    });
+  });
+
   it.each(['stopped/zk-1', 'stopped/zk-1@0x200000007'])('passes the choice %s to unpack', async (choice) => {
     const run = await simulateHosts();
     const output = await run(`zkd() { printf '<%s>' "$@"; }; begin --choose ${choice}; prepare_data`);
