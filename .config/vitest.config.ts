@@ -3,9 +3,10 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { DEFAULT_SOCKET, selectEndpoint } from '../bin/lib/engine/endpoint.js';
-import { FailedFilesReporter } from '../test/support/run/failed-files.js';
+import { createListRecorder, FailedFilesReporter } from '../test/support/run/failed-files.js';
 import { ALL_GROUPS, describeMissing, findMissingGroups } from '../test/support/run/groups.js';
 import { listExcludedFiles } from '../test/support/run/short-run.js';
+import { listSoakFiles, SoakResults } from '../test/support/run/soak-results.js';
 import { programsAsText } from './programs-as-text.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -111,8 +112,7 @@ export default defineConfig({
     reporters: [
       'default',
       ...(process.env['GITHUB_ACTIONS'] ? ['github-actions'] : []),
-      // `--failed` could not repeat the long forms.
-      ...(process.env['ZKD_SOAK'] ? [] : [new FailedFilesReporter()]),
+      new FailedFilesReporter(process.env['ZKD_SOAK'] ? new SoakResults().createRecorder() : createListRecorder()),
     ],
     // Only `npm run test:coverage` enables this.
     coverage: {
@@ -157,10 +157,7 @@ export default defineConfig({
                 name: 'soak',
                 sequence: { groupOrder: 2 },
                 maxWorkers: 1,
-                include: [
-                  'test/soak/**/*.test.ts',
-                  ...['long-forms.js', 'kill-at-each-step.js'].flatMap(testFilesWith),
-                ],
+                include: listSoakFiles(),
                 globalSetup: ['test/support/run/engine-setup.ts'],
                 testTimeout: 3_600_000,
                 hookTimeout: 120_000,

@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { hasProgram } from '../bin/lib/setup/machine.js';
-import { planRun } from './support/run/plan-run.js';
+import { planRun, planSoakRun } from './support/run/plan-run.js';
+import { SoakResults } from './support/run/soak-results.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -80,15 +81,34 @@ async function runChecks() {
   return code;
 }
 
+/** @param {string} flag */
+const setUp = (flag) => start([process.execPath, 'bin/lib/setup/main.js', '--yes', flag]).end;
+
+/** @param {string[]} args */
+async function runSoak(args) {
+  const results = new SoakResults();
+  const plan = planSoakRun(args, results.listOpenFiles());
+  const setUpCode = await setUp('--with-soak');
+  if (setUpCode !== 0 || receivedSignal) return setUpCode;
+  const startsOver = args.length === 0;
+  if (startsOver) results.clear();
+  const code = plan.runsTests ? await runTests(plan) : 0;
+  if (!startsOver && !args.includes('--failed')) return code;
+  console.log(results.summarize());
+  if (results.listOpenFiles().length > 0) console.log('To run these files: npm run test:soak -- --failed');
+  return code;
+}
+
 async function main() {
-  const plan = planRun(process.argv.slice(2));
+  const args = process.argv.slice(2);
+  if (args[0] === '--soak') return runSoak(args.slice(1));
+  const plan = planRun(args);
   if (plan.error) {
     console.error(plan.error);
     return 2;
   }
   if (plan.notice) console.log(plan.notice);
-  const setUpFlag = plan.part === 'short' ? '--with-short-tests' : '--with-tests';
-  const setUpCode = await start([process.execPath, 'bin/lib/setup/main.js', '--yes', setUpFlag]).end;
+  const setUpCode = await setUp(plan.part === 'short' ? '--with-short-tests' : '--with-tests');
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
   const codes = await Promise.all([plan.runsTests ? runTests(plan) : 0, plan.runsChecks ? runChecks() : 0]);
   const code = Math.max(...codes);

@@ -9,14 +9,27 @@ const LIST = fileURLToPath(new URL('../../../test-results/failed-files.txt', imp
 export const readFailedFiles = (list = LIST) =>
   existsSync(list) ? readFileSync(list, 'utf8').split('\n').filter(Boolean) : [];
 
+/** @typedef {(file: string, hasFailed: boolean) => void} RecordResult */
+
+/** @returns {RecordResult} */
+export function createListRecorder(list = LIST) {
+  return (file, hasFailed) => {
+    const others = readFailedFiles(list).filter((other) => other !== file);
+    const files = hasFailed ? [...others, file] : others;
+    mkdirSync(dirname(list), { recursive: true });
+    writeFileSync(list, files.map((name) => `${name}\n`).join(''));
+  };
+}
+
 /** A reporter for vitest. */
 export class FailedFilesReporter {
-  #list;
+  #recordResult;
   #root = '';
   #isFiltered = false;
 
-  constructor(list = LIST) {
-    this.#list = list;
+  /** @param {RecordResult} recordResult */
+  constructor(recordResult) {
+    this.#recordResult = recordResult;
   }
 
   /** @param {{ config: { root: string, testNamePattern?: RegExp } }} vitest */
@@ -47,10 +60,6 @@ export class FailedFilesReporter {
 
   /** @type {(path: string, hasFailed: boolean) => void} */
   #record(path, hasFailed) {
-    const file = relative(this.#root, path);
-    const others = readFailedFiles(this.#list).filter((other) => other !== file);
-    const files = hasFailed ? [...others, file] : others;
-    mkdirSync(dirname(this.#list), { recursive: true });
-    writeFileSync(this.#list, files.map((name) => `${name}\n`).join(''));
+    this.#recordResult(relative(this.#root, path), hasFailed);
   }
 }

@@ -32,6 +32,25 @@ export function planRun(args, failedFiles = readFailedFiles()) {
   return { part, vitestArgs, runsTests: true, runsChecks: vitestArgs.length === 0, error };
 }
 
+/**
+ * Plans a soak run. With `--failed`, it has those of the selected files that have not passed yet.
+ * @type {(args: string[], openFiles: string[]) => RunPlan}
+ */
+export function planSoakRun(args, openFiles) {
+  const given = args.filter((argument) => !OWN_FLAGS.includes(argument));
+  const project = ['--project', 'soak'];
+  if (!args.includes('--failed'))
+    return { part: 'all', vitestArgs: [...project, ...given], runsTests: true, runsChecks: false };
+  const files = selectFiles(given, openFiles) ?? openFiles;
+  const options = given.filter((argument, index) => !isPath(argument, index, given));
+  return {
+    part: 'all',
+    vitestArgs: [...project, ...files, ...options],
+    runsTests: files.length > 0,
+    runsChecks: false,
+  };
+}
+
 /** @type {(failedFiles: string[], options: string[]) => RunPlan} */
 function planRepetition(failedFiles, options) {
   const files = listTestFiles().filter((file) => failedFiles.includes(file));
@@ -45,12 +64,12 @@ function planRepetition(failedFiles, options) {
  * ignores the case and a line number.
  * @param {string[]} vitestArgs
  */
-function selectFiles(vitestArgs) {
-  const isPath = (argument, index) => !argument.startsWith('-') && !takesValue(vitestArgs[index - 1] ?? '');
+function selectFiles(vitestArgs, files = listTestFiles()) {
   const paths = vitestArgs.filter(isPath).map((path) => relative('.', path.replace(/:\d+$/, '')).toLowerCase());
   if (paths.length === 0) return undefined;
-  return listTestFiles().filter((file) => paths.some((path) => file.includes(path)));
+  return files.filter((file) => paths.some((path) => file.includes(path)));
 }
 
-const OPTIONS_WITH_VALUE = ['-t', '--testNamePattern', '--project', '--reporter', '--shard', '--bail'];
+const OPTIONS_WITH_VALUE = ['-t', '--testNamePattern', '--project', '--reporter', '--shard', '--bail', '--exclude'];
 const takesValue = (argument) => OPTIONS_WITH_VALUE.includes(argument);
+const isPath = (argument, index, args) => !argument.startsWith('-') && !takesValue(args[index - 1] ?? '');

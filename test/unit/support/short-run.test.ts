@@ -2,10 +2,10 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
-import { FailedFilesReporter, readFailedFiles } from '../../support/run/failed-files.js';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { createListRecorder, FailedFilesReporter, readFailedFiles } from '../../support/run/failed-files.js';
 import { ALL_GROUPS } from '../../support/run/groups.js';
-import { planRun } from '../../support/run/plan-run.js';
+import { planRun, planSoakRun } from '../../support/run/plan-run.js';
 import {
   DEFERRED_FILES,
   isInShortRun,
@@ -15,6 +15,7 @@ import {
   SCENARIOS,
   SHORT_RUN_GROUPS,
 } from '../../support/run/short-run.js';
+import { SoakResults } from '../../support/run/soak-results.js';
 
 const MODEL = 'test/unit/zookeeper/zab-model.test.ts';
 const KERBEROS = 'test/e2e/kerberos.test.ts';
@@ -83,7 +84,7 @@ describe('the list of failed files', () => {
 
   /** Reports a run of files with these results. A file without a result does not end. */
   function report(results: Record<string, string | undefined>, testNamePattern?: RegExp): FailedFilesReporter {
-    const reporter = new FailedFilesReporter(list);
+    const reporter = new FailedFilesReporter(createListRecorder(list));
     reporter.onInit({ config: { root: '/repo', testNamePattern } });
     for (const [name, state] of Object.entries(results)) {
       const module = { moduleId: `/repo/${name}`, state: () => state };
@@ -104,5 +105,35 @@ describe('the list of failed files', () => {
     report({ a: 'passed' }, /one test/);
     report({ b: 'passed' });
     expect(readFailedFiles(list)).toEqual(['a']);
+  });
+});
+
+describe('the soak run', () => {
+  it.each([
+    ['', []],
+    ['kafka', ['kafka']],
+    ['--failed', ['soak/kafka', 'soak/solr']],
+    ['--failed solr -t undo', ['soak/solr', '-t', 'undo']],
+  ])('selects for "%s" the arguments %j', (line, selected) => {
+    const plan = planSoakRun(line.split(' ').filter(Boolean), ['soak/kafka', 'soak/solr']);
+    expect(plan).toMatchObject({ vitestArgs: ['--project', 'soak', ...selected], runsTests: true });
+  });
+
+  it('does not start over if all selected files have passed', () => {
+    expect(planSoakRun(['--failed', 'kafka'], ['soak/solr']).runsTests).toBe(false);
+  });
+
+  it('counts the last result of each file, and does not count a file that has not run', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'zkd-soak-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const results = new SoakResults(join(folder, 'results/journal'), ['a', 'b', 'c', 'd']);
+    const first = results.createRecorder('c1');
+    const second = results.createRecorder('c2');
+    for (const file of ['a', 'c', 'removed']) first(file, false);
+    first('b', true);
+    second('b', false);
+    second('c', true);
+    expect(results.listOpenFiles()).toEqual(['c', 'd']);
+    expect(results.summarize()).toMatch(/^2 of 4 .*\n {2}1 on commit c1\n {2}1 on commit c2\n.*: c\n.*: d$/);
   });
 });
