@@ -3,9 +3,10 @@
  * mode, zxid, latency and view of the membership. The formats are those of `FourLetterCommands` and `ServerCnxn` in
  * ZooKeeper 3.5-3.9.
  */
+import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { ZkdError } from '../errors.js';
+import { hasSystemCode, ZkdError } from '../errors.js';
 import type { ProbeFailure } from '../reasons.js';
 import type { TlsOptions, Tunnel } from './port.js';
 import {
@@ -89,10 +90,11 @@ const exchange = (
       respondedAt = performance.now();
     });
     const limitMs = timeoutMs + setupMsOf(address);
-    const timer = setTimeout(
-      () => fail('silent', `${server} did not respond to "${word}" within ${limitMs} ms`),
-      limitMs,
-    );
+    const timer = setTimeout(() => {
+      const isConnecting = !address.tunnel && (socket as Socket).connecting;
+      const cause = isConnecting ? Object.assign(new Error('connect ETIMEDOUT'), { code: 'ETIMEDOUT' }) : undefined;
+      fail('silent', `${server} did not respond to "${word}" within ${limitMs} ms`, cause);
+    }, limitMs);
     const chunks: Buffer[] = [];
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -134,6 +136,12 @@ export function downCauseOf(error: unknown): string | undefined {
   const cause = error instanceof ZkdError ? error.details['downCause'] : undefined;
   return typeof cause === 'string' ? cause : undefined;
 }
+
+const NO_HOST_CODES = ['ETIMEDOUT', 'EHOSTUNREACH', 'EHOSTDOWN', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN'];
+
+/** Returns whether a four-letter word has failed because no host has accepted or refused its connection. */
+export const hasMissedHost = (error: unknown): boolean =>
+  error instanceof ZkdError && hasSystemCode(error.cause, ...NO_HOST_CODES);
 
 export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone';
 

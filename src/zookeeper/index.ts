@@ -13,6 +13,7 @@ export {
   SERVING_MODES,
   tlsProblemOf,
   downCauseOf,
+  hasMissedHost,
   type Address,
   type FourLetterProbe,
   type ServerConfiguration,

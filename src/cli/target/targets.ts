@@ -232,9 +232,11 @@ export class Targets {
   async connect(target: Target, options: ConnectionOptions = {}): Promise<Connection> {
     const { timeoutMs, sessionTimeoutMs, mayBeReadOnly } = options;
     const access = await readTargetAccess(target, options, this.context);
-    const { context, flags, interruption } = this.#options;
+    const { context, flags, interruption, invocation } = this.#options;
     const timeout = flags['timeout'] as number | undefined;
-    const accessOptions = { configFile: target.serverConfig, timeoutMs: timeout, interruption };
+    const isTimeoutExplicit =
+      invocation.isExplicit('timeout') || invocation.variables.some(({ flag }) => flag === 'timeout');
+    const accessOptions = { configFile: target.serverConfig, timeoutMs: timeout, isTimeoutExplicit, interruption };
     return new Connection({ ...access, accessOptions, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, context);
   }
 

@@ -1,8 +1,9 @@
 /** The runbook for servers that `--exec-via` reaches. */
 import { SSH_COMMAND_OPTIONS } from '../../runtime/process/ssh.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { runScript, Unavailable } from '../../servers/access/index.js';
 import { expandExecVia } from '../../servers/connection/index.js';
-import { manualRecoveryError } from './no-runbook.js';
+import { manualRecoveryError, noRunbookError } from './no-runbook.js';
 import ENDS_SHELL from './script/ends-shell.sh';
 import FUNCTIONS from './script/hosts.sh';
 import { assign, type Site } from './site.js';
@@ -13,6 +14,17 @@ const COMMAND_VARIABLES = [
   "# and its client port in place of %p. For example: STOP_COMMAND='ssh %h sudo -n systemctl stop zookeeper'",
   ...['STOP_COMMAND', 'START_COMMAND'].map((name) => `${name}=\${${name}-}`),
 ];
+
+/** Throws if a host cannot be reached. Its server may be serving, or may return with its old data. */
+export function checkHostsRespond({ servers }: Survey): void {
+  const lost = servers.filter(({ unread }) => unread?.machine?.kind === 'host');
+  if (lost.length === 0) return;
+  throw noRunbookError(lost.map(({ name, unread }) => `${name}: ${unread?.reason}`).join('; '), [
+    ...new Set(lost.flatMap(({ unread }) => unread?.fix ?? [])),
+    'Bring back each such host, or make sure that it cannot return, and install a replacement without starting it',
+    advice`For the steps: ${cmd`zkd doctor`}`,
+  ]);
+}
 
 /** Rejects if a shell runs in a container that stops with its server, because nothing could reach the files then. */
 export async function checkShellsSurvive({ servers }: Survey): Promise<void> {

@@ -19,7 +19,7 @@ import { describeContainers } from './container-site.js';
 import { checkRestoredData } from './data-commands.js';
 import { formatScript } from './format-script.js';
 import { checkDataIsOnDisk, checkMembers, checkNodesRespond } from './guards.js';
-import { checkShellsSurvive, describeHosts } from './host-site.js';
+import { checkHostsRespond, checkShellsSurvive, describeHosts } from './host-site.js';
 import { describeKubernetes } from './kubernetes-site.js';
 import type { Recovery, RunbookRequest } from './request.js';
 import { checkRescue, INTERRUPTION, needsAllFiles } from './rescue-choice.js';
@@ -119,6 +119,7 @@ async function describeSite({ route }: RunbookRequest, survey: Survey, context: 
 async function readServers(request: RunbookRequest, context: SourceContext): Promise<Survey> {
   const { recovery } = request;
   const survey = await surveyEnsemble(request, 'recovery', context);
+  checkHostsRespond(survey);
   const isComplete = recovery.kind === 'restore' || !needsAllFiles(recovery, survey);
   return isComplete ? survey : surveyEnsemble(request, 'choice', context);
 }

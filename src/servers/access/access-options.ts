@@ -5,6 +5,10 @@ export interface AccessOptions {
   readonly configFile?: string;
   /** The command's `--timeout`. It raises each limit that is lower. */
   readonly timeoutMs?: number;
+  /** Whether the user has chosen that value. */
+  readonly isTimeoutExplicit?: boolean;
+  /** Returns whether the client port has ignored its latest probe. */
+  readonly isPortSilent?: () => boolean;
   /** Returns the signal that ends scripts. */
   readonly interruption?: () => AbortSignal;
   /** Sends `conf`. The result is empty if the word is not allowed, and undefined without a response. */

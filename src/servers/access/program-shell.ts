@@ -19,13 +19,15 @@ export interface ShellProgram {
   /** Names the shell in errors. */
   readonly description: string;
   readonly options: AccessOptions;
+  /** How long the login may take, if the usual limit does not apply. */
+  readonly limitMs?: number;
   /** Explains why the shell has not started. `exit` is undefined if the program has not responded in time. */
   explainFailure(exit: ChildExit | undefined): Unavailable;
 }
 
 /** Returns the shell after it has run a first command, so that a failed login makes it unavailable. */
 export async function openProgramShell(request: ShellProgram, scope: Scope): Promise<Shell | Unavailable> {
-  const { program, description, options } = request;
+  const { program, description, options, limitMs = shellStartLimitOf(options) } = request;
   let exit: ChildExit | undefined;
   const socket = new ChildSocket(program.child, (result) => {
     exit = result;
@@ -41,7 +43,7 @@ export async function openProgramShell(request: ShellProgram, scope: Scope): Pro
   };
   const shell = new Shell(shellProcess, scope);
   try {
-    const result = await waitAtMost(shellStartLimitOf(options), runFirstCommand(shell));
+    const result = await waitAtMost(limitMs, runFirstCommand(shell));
     if (result !== undefined) return result;
   } catch (error) {
     scope.signal.throwIfAborted();

@@ -24,6 +24,7 @@ import {
 } from '../../zookeeper/index.js';
 import type { AccessOptions, Platform } from '../access/index.js';
 import type { DistinctServer } from './find-servers.js';
+import { SilentServers } from './silent-servers.js';
 import { withTlsDiagnosis } from './tls-mismatch.js';
 import { ignoreError, logIgnoredError } from '../../runtime/ignore-error.js';
 import type { IdentifiedServer, IdentityQuery } from './identify-servers.js';
@@ -52,6 +53,7 @@ export class Connection {
   #access: Access;
   readonly #network: Network;
   readonly #probe: FourLetterProbe;
+  readonly #silentServers = new SilentServers();
   readonly #probeSessions = new WorkPool(1);
 
   constructor(access: Access, network: Network) {
@@ -59,7 +61,7 @@ export class Connection {
     const { refresh } = access;
     this.#access = { ...access, ...(refresh && { refresh: async () => this.#adoptKeys(await refresh()) }) };
     this.#network = network;
-    this.#probe = withTlsDiagnosis((...args) => network.queryServer(...args));
+    this.#probe = withTlsDiagnosis(this.#silentServers.observe((...args) => network.queryServer(...args)));
   }
 
   /** Stores the keys that a session has renewed, so that four-letter words and later sessions use them too. */
@@ -188,6 +190,11 @@ export class Connection {
 
   readonly probe: FourLetterProbe = (address, word, options) =>
     this.#probe({ ...address, ...this.#transport }, word, options);
+
+  /** Returns whether the latest `srvr` to a server got no reaction at all, not even a refused connection. */
+  isSilent(server: ServerAddress): boolean {
+    return this.#silentServers.has(server);
+  }
 
   /** Returns the highest zxid that any server reports within a second, or null if none does. */
   async readZxid(signal: AbortSignal): Promise<string | null> {

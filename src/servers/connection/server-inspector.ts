@@ -35,6 +35,8 @@ export interface InspectorOptions {
   /** Runs a query on the engine. Returns undefined if the engine is unavailable. */
   readonly queryEngine: <T>(query: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
   readonly warn: (text: string) => void;
+  /** Returns the signal that ends scripts, if they may have to end before the command is interrupted. */
+  readonly interruption?: () => AbortSignal;
 }
 
 /** What the caller already knows about where a server runs. */
@@ -114,7 +116,14 @@ export class ServerInspector {
   #accessOptionsOf(server: ServerAddress): AccessOptions {
     const options = this.connection.accessOptions;
     const configFile = options.configFile?.replaceAll('%h', server.host).replaceAll('%p', String(server.port));
-    return { ...options, configFile, readConf: () => this.#readConf(server, options.interruption?.()) };
+    const interruption = this.options.interruption ?? options.interruption;
+    return {
+      ...options,
+      configFile,
+      interruption,
+      readConf: () => this.#readConf(server, interruption?.()),
+      isPortSilent: () => this.connection.isSilent(server),
+    };
   }
 
   async #readConf(server: ServerAddress, signal: AbortSignal | undefined): Promise<string | undefined> {

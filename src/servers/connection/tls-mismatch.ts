@@ -7,6 +7,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import {
   TLS_ONLY,
   formatServer,
+  hasMissedHost,
   NO_TLS,
   tlsProblemOf,
   type Address,
@@ -45,7 +46,7 @@ export function withTlsDiagnosis(probe: FourLetterProbe): FourLetterProbe {
       // The program of a tunnel may not report that the server has closed the connection.
       const mayBeClosed = hasReason(error, 'closed') || (address.tunnel !== undefined && hasReason(error, 'silent'));
       const isSymptom = address.tls ? mayBeClosed : hasReason(error, 'silent');
-      if (!isSymptom || responsive.has(key)) throw error;
+      if (!isSymptom || hasMissedHost(error) || responsive.has(key)) throw error;
       if (!cachedDiagnosis()) {
         const isMismatch = speaksOtherProtocol(address, probe, options.signal);
         diagnoses.set(key, { isMismatch, expiresAt: performance.now() + DIAGNOSIS_TTL_MS });

@@ -4,7 +4,7 @@
  */
 import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { Machine } from '../../../servers/access/index.js';
+import { RAISE_TIMEOUT, type Machine } from '../../../servers/access/index.js';
 import type { Explanation } from '../checks/log.js';
 import { hasQuorumWithout } from '../checks/remaining-quorum.js';
 import type { Facts } from '../facts.js';
@@ -32,7 +32,8 @@ export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Ex
 }
 
 function listSteps(machines: string, steps: Replacement, lost: readonly ServerFacts[], facts: Facts): Suggestion[] {
-  const bringBack = `Check ${machines} and the network`;
+  const mayBeSlow = lost.some(({ unavailable }) => unavailable.process?.fix === RAISE_TIMEOUT);
+  const bringBack = `Check ${machines} and the network${mayBeSlow ? ', or raise --timeout for a slow login' : ''}`;
   if (facts.servers.some(isAvailable))
     return [`${bringBack}. A member that comes back catches up by itself`, ...steps.withQuorum(lost, facts)];
   const reachable = facts.servers.filter((server) => !lost.includes(server));
@@ -45,8 +46,8 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
   const canRecover = hasQuorumWithout([...lost, ...empty], facts);
   // A server that neither responds nor can be read may have lost its data too.
   const areKnown = reachable.every((server) => isResponding(server) || server.processFacts || server.runtime);
-  if (canRecover && areKnown) return [`${bringBack}. Replace no member until the others have a quorum again`];
-  const wait = `${NO_EMPTY_SERVERS}. ${bringBack}: members that come back with their disks lose no write, and may still be serving`;
+  if (canRecover && areKnown) return [`${bringBack}. Start no empty replacement until the others have a quorum again`];
+  const wait = `${NO_EMPTY_SERVERS}. ${bringBack}. Unreachable members may still be serving, and no write is lost if they come back`;
   if (empty.length === reachable.length) return [wait, ...steps.withoutSurvivor(lost, facts)];
   return [SAVE_FILES, wait, ...steps.withoutQuorum(lost, facts)];
 }

@@ -46,7 +46,7 @@ export function findOutageCauses(facts: Facts): Finding[] {
 
 function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
-    report(explainUnreachableMachine(server, facts), { ...FACT, namesServers: true }) ??
+    report(explainUnreachableMachine(server, facts), { ...FACT, isUnreachable: true, namesServers: true }) ??
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??

@@ -12,21 +12,13 @@ import {
   versionFoldersOf,
   type ServerCopy,
 } from '../../../servers/copies/index.js';
-import {
-  chooseCopy,
-  describeCopy,
-  LOG_HEADER,
-  maxZxid,
-  Stock,
-  zxidsOf,
-  type Copy,
-  type Period,
-} from '../../../zookeeper/files/index.js';
+import { chooseCopy, describeCopy, LOG_HEADER, Stock, type Copy, type Period } from '../../../zookeeper/files/index.js';
 import { findPausesOf } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, pass, ranked, unknown, warn, type Finding, type OptionalCheck } from '../finding.js';
 import { hasEmptyTree, isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { hasNoData } from '../unreachable.js';
 import { findOutageFault } from './log.js';
 import {
   describeDropped,
@@ -155,10 +147,8 @@ function warnAboutUnreadCopy(server: ServerFacts, { copies }: Copies, { servers 
 
 function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
   const hasData = stock.copies.some(hasWrites);
-  const isEmptied = (copy: Copy | undefined): boolean =>
-    hasData && copy !== undefined && maxZxid(zxidsOf(copy.inventory)) === 0n;
   const damaged = facts.servers.flatMap((server) => {
-    const cause = findDamage(server, stock) ?? (isEmptied(copyOf(server, stock)) ? 'it has no data' : undefined);
+    const cause = findDamage(server, stock) ?? (hasData && hasNoData(server) ? 'it has no data' : undefined);
     return cause === undefined ? [] : { server, cause, emptyLog: findEmptyLog(server, stock) };
   });
   const hasReadAll = stock.copies.length >= Math.max(facts.voters, facts.servers.length);

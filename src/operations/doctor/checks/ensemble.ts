@@ -5,6 +5,7 @@ import { uniqueSuggestions, type Suggestion } from '../../../runtime/text/sugges
 import type { Reason } from '../../../servers/server-log/elections/index.js';
 import { joinLiveLogs } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
+import { isResponding } from '../members.js';
 import { SLOW_WRITE_MS, type ServerFacts } from '../server-facts.js';
 import {
   checkEachServer,
@@ -59,6 +60,8 @@ export function explainClosedPort({ status, metrics, listensOnLoopback }: Server
 export function explainFailure(server: ServerFacts, facts: Facts): Explanation {
   const podOutage = explainPodOutage(server, facts);
   if (podOutage) return podOutage;
+  const { process } = server.unavailable;
+  if (process?.machine && !isResponding(server)) return { cause: process.reason, fixes: [] };
   const probedCause = server.cause ?? 'no write succeeds';
   const logged = explainOutage(server, facts);
   if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };

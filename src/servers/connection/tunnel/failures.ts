@@ -1,5 +1,6 @@
 /** Tells a broken tunnel from a server that the far end of the tunnel cannot reach. Pure. */
 import { ZkdError } from '../../../errors.js';
+import { UNREACHABLE, UNRESOLVED } from '../../../runtime/network-errors.js';
 import type { ChildExit } from '../../../runtime/process/child-socket.js';
 import { summarizeErrorOutput } from '../../../runtime/text/error-output.js';
 import { linesOf } from '../../../runtime/text/lines.js';
@@ -7,8 +8,6 @@ import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import type { Route } from './route.js';
 
 const REFUSED = /connection refused/i;
-const UNRESOLVED = /name or service not known|nodename nor servname|name resolution|no address associated|bad address/i;
-const UNREACHABLE = /no route to host|is unreachable|timed out|cannot assign requested address/i;
 const RESET = /reset by peer|broken pipe/i;
 /** The start of a message from a program that connects to the server, and not from one that carries the tunnel. */
 const RELAY_MESSAGE = /^(nc|ncat|netcat): | socat\[\d+\] E |\/dev\/tcp\/|open failed: connect failed/i;
@@ -28,6 +27,7 @@ export function tunnelError(route: Route, cause: string, suggestions: readonly S
 export function serverError(message: string): NodeJS.ErrnoException {
   if (REFUSED.test(message)) return Object.assign(new Error(message), { code: 'ECONNREFUSED' });
   if (UNRESOLVED.test(message)) return Object.assign(new Error(message), { code: 'ENOTFOUND' });
+  if (UNREACHABLE.test(message)) return Object.assign(new Error(message), { code: 'EHOSTUNREACH' });
   return new Error(message);
 }
 

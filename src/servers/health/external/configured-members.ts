@@ -38,8 +38,16 @@ export async function withConfiguredMembers(
 }
 
 /** Returns an inspector that reaches only the platform of the connection, if it has one. */
-export async function inspectPlatform(connection: Connection): Promise<ServerInspector | undefined> {
+export async function inspectPlatform(
+  connection: Connection,
+  interruption?: () => AbortSignal,
+): Promise<ServerInspector | undefined> {
   if (!connection.platform) return undefined;
   const { ServerInspector: Inspector } = await loadServerInspector();
-  return new Inspector(connection, { adminUrls: [], queryEngine: async () => undefined, warn: () => undefined });
+  return new Inspector(connection, {
+    adminUrls: [],
+    queryEngine: async () => undefined,
+    warn: () => undefined,
+    interruption,
+  });
 }

@@ -20,7 +20,14 @@ import { findOtherMembers } from './find-other-members.js';
 import { checkGuessedPort } from './guessed-port.js';
 import { inspectMembers } from './inspect-members.js';
 import { probeMember } from '../probes/probe-member.js';
-import { assignIds, listedServers, probeServers, type NumberedServer, type ProbedServer } from './probe-servers.js';
+import {
+  assignIds,
+  listedServers,
+  probeServers,
+  type NumberedServer,
+  type ProbedServer,
+  type ServerProbeOptions,
+} from './probe-servers.js';
 import { findMissingVoterWarning } from './unchecked-voters.js';
 import { findLeader } from '../leader.js';
 import type { LearnerCounts } from '../probes/learners.js';
@@ -49,7 +56,7 @@ interface ExternalCheck extends HealthCheck {
   readonly view: HealthCheck['view'] & { readonly survey: Survey };
 }
 
-interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'> {
+interface ExternalOptions extends Omit<VerifyOptions, 'timeoutMs'>, Pick<ServerProbeOptions, 'skipsSilent'> {
   readonly after?: HealthCheck['view'] & { readonly survey?: Survey };
   /** Reaches the configuration files of servers without a quorum, also in containers of the engine. */
   readonly inspector?: ServerInspector;
@@ -89,7 +96,7 @@ export async function checkExternalServers(connection: Connection, options: Exte
 async function surveyServers(
   connection: Connection,
   earlier: Survey | undefined,
-  probe: VerifyOptions & Pick<ExternalOptions, 'inspector'>,
+  probe: VerifyOptions & Pick<ExternalOptions, 'inspector' | 'skipsSilent'>,
 ): Promise<Omit<Survey, 'identity'>> {
   const { inspector, signal } = probe;
   if (earlier && performance.now() - earlier.foundAt < RESOLVE_INTERVAL_MS) {

@@ -25,6 +25,11 @@ export interface NumberedServer extends Omit<ProbedServer, 'identified'> {
   readonly isGuess: boolean;
 }
 
+export interface ServerProbeOptions extends ProbeOptions {
+  /** Whether the short probes that have found the servers are enough to report one as silent. */
+  readonly skipsSilent?: boolean;
+}
+
 /** How long zkd waits for all members to apply a reconfiguration, if their lists of members differ. */
 const RECONFIGURATION_MS = 300;
 
@@ -32,7 +37,7 @@ const RECONFIGURATION_MS = 300;
 export async function probeServers(
   connection: Connection,
   servers: readonly DistinctServer[],
-  options: ProbeOptions,
+  options: ServerProbeOptions,
   earlier: readonly ProbedServer[] = [],
 ): Promise<ProbedServer[]> {
   const probed = await probeOnce(connection, servers, options, earlier);
@@ -45,21 +50,23 @@ export async function probeServers(
 async function probeOnce(
   connection: Connection,
   servers: readonly DistinctServer[],
-  options: ProbeOptions,
+  options: ServerProbeOptions,
   earlier: readonly ProbedServer[],
 ): Promise<ProbedServer[]> {
   const { probe } = connection;
+  const isSilent = ({ address, isBalanced }: DistinctServer): boolean => !isBalanced && connection.isSilent(address);
   const readStatus = async (server: DistinctServer): Promise<ServerReport> => {
+    if (options.skipsSilent && isSilent(server))
+      return { server, health: { ...unprobedHealth(0, 'participant'), probeFailure: 'silent' } };
     const target = { id: 0, role: 'participant', address: server.address } as const;
     return { server, health: await probeMember(target, { ...options, probe }, []) };
   };
   const reports = await Promise.all(servers.map(readStatus));
-  const silent = reports.filter(({ health }) => health.probeFailure === 'silent').map(({ server }) => server.name);
   const identifiedServers = await connection.identifyServers(reports.map(withCurrentState), {
     probe,
     timeoutMs: probeTimeoutOf(connection.addresses[0], options.timeoutMs),
     signal: options.signal,
-    isSkipped: ({ name, isBalanced }) => !isBalanced && silent.includes(name),
+    isSkipped: isSilent,
     sessionTimeoutMs: options.timeoutMs * WRITE_TIMEOUT_FACTOR,
     earlier: earlier.map(({ identified }) => identified),
   });

@@ -3,12 +3,14 @@ import type { ActionContext } from '../../../action-context.js';
 import type { Connection } from '../../connection/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
+import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
 import { step } from '../../../runtime/step-observer.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatServer } from '../../../zookeeper/index.js';
 import { formatCauses, summarizeCauses, type MemberCause } from '../evaluate.js';
 import type { HealthStatus } from '../status-document.js';
+import { inspectPlatform } from './configured-members.js';
 import { checkExternalServers } from './external-status.js';
 
 interface ReadyResult {
@@ -16,6 +18,20 @@ interface ReadyResult {
   readonly for: 'ready';
   readonly tookMs: number;
 }
+
+type PollResult = HealthStatus | ZkdError;
+type PollOptions = Pick<ActionContext, 'probe' | 'signal'> & { readonly skipsSilent: boolean };
+
+interface PollDescription {
+  readonly findings: readonly string[];
+  readonly causes: readonly MemberCause[];
+  readonly suggestions: readonly Suggestion[];
+}
+
+/** Even the shortest wait has time to check the servers once. */
+const FIRST_POLL_MS = 5000;
+/** The poll that starts at the timeout still notices servers that have become ready during the last pause. */
+const LAST_POLL_MS = 300;
 
 /**
  * Returns the pause between polls. Each poll takes several requests, so polls are frequent only at first, when
@@ -40,18 +56,17 @@ export async function waitForServers(
   const cluster =
     connection.tunnel?.leadsTo === 'containers' ? connection.name : connection.servers.map(formatServer).join();
   const stepName = `wait until ${cluster} is ready`;
-  let causes: readonly MemberCause[] = [];
-  let suggestions: readonly Suggestion[] = [cmd`zkd doctor`];
-  let portError: ZkdError | undefined;
+  let latest: PollResult | undefined;
+  let pollCount = 0;
   const poll = async (): Promise<HealthStatus | undefined> => {
-    const check = await checkExternalServers(connection, { probe, signal }).catch(keepPortError);
-    portError = check instanceof ZkdError ? check : undefined;
-    if (check instanceof ZkdError) return undefined;
-    const { status } = check;
-    causes = status.causes;
-    suggestions = status.suggestions;
-    observer.update(stepName, summarizeCauses(causes));
-    return status.healthy ? status : undefined;
+    pollCount += 1;
+    const isFirst = pollCount === 1;
+    const limitMs = Math.max(startedAt + timeoutMs - performance.now(), isFirst ? FIRST_POLL_MS : LAST_POLL_MS);
+    // An explicit timeout raises the limit of probes, so a silent server could keep every poll from finding a cause.
+    latest = (await pollWithin(limitMs, connection, { probe, signal, skipsSilent: isFirst })) ?? latest;
+    if (!latest || latest instanceof ZkdError) return undefined;
+    observer.update(stepName, summarizeCauses(latest.causes));
+    return latest.healthy ? latest : undefined;
   };
   const remainingMs = Math.max(0, timeoutMs - (performance.now() - startedAt));
   const wait = (): Promise<HealthStatus | undefined> =>
@@ -59,12 +74,44 @@ export async function waitForServers(
   const ready = await step({ observer, signal }, stepName, wait, { isSuccess: (status) => status !== undefined });
   if (!ready) {
     const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
-    const findings = portError ? [portError.message] : formatCauses(causes);
+    const { findings, causes, suggestions } = describePoll(latest, connection);
     throw new ZkdError('timeout', [headline, ...findings].join('\n  '), {
-      suggestions: portError?.suggestions ?? suggestions,
+      suggestions,
       details: { cluster, causes },
     });
   }
   for (const warning of ready.warnings ?? []) observer.warn(warning);
   return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
+}
+
+/** Checks the servers once. After `limitMs`, it ends its probes and scripts, and returns undefined. */
+async function pollWithin(
+  limitMs: number,
+  connection: Connection,
+  options: PollOptions,
+): Promise<PollResult | undefined> {
+  const finished = new AbortController();
+  const signal = AbortSignal.any([options.signal, finished.signal]);
+  try {
+    const inspector = await inspectPlatform(connection, () => signal);
+    const checking = checkExternalServers(connection, { ...options, inspector, signal });
+    return await waitAtMost(
+      limitMs,
+      checking.then(({ status }) => status, keepPortError),
+    );
+  } finally {
+    finished.abort();
+  }
+}
+
+function describePoll(result: PollResult | undefined, connection: Connection): PollDescription {
+  if (result instanceof ZkdError) return { findings: [result.message], causes: [], suggestions: result.suggestions };
+  if (result) return { ...result, findings: formatCauses(result.causes) };
+  const silent = connection.servers.filter((server) => connection.isSilent(server));
+  const findings = silent.map((server) => `${formatServer(server)} does not respond`);
+  return {
+    findings: ['The first check of the servers has not finished', ...findings],
+    causes: [],
+    suggestions: [cmd`zkd doctor`],
+  };
 }
