@@ -93,6 +93,7 @@ function findStarts(sources: readonly Source[], isRelated: (range: LoggedRange) 
 function listConfirmed(server: Pick<Evidence, 'ranges' | 'snapshots'> & Pick<Source, 'isObserver'>): bigint[] {
   const { ranges, snapshots, isObserver } = server;
   if (isObserver) return ranges.map(({ last }) => last);
-  const zxids = snapshots.map(({ zxid }) => zxid);
-  return zxids.filter((zxid) => ranges.some(({ first, last }) => first - 1n <= zxid && zxid < last));
+  return snapshots
+    .filter(({ zxid }) => ranges.some(({ first, last }) => first - 1n <= zxid && zxid < last))
+    .map(({ zxid, lastChange }) => (isTransaction(zxid) ? zxid : lastChange));
 }

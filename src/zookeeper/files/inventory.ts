@@ -24,6 +24,10 @@ export interface SnapshotEntry extends FileEntry {
   readonly maxZxid: bigint;
   /** The last change to a znode in the snapshot, or 0 if there is none. */
   readonly lastChange: bigint;
+  /** The last transaction whose time a znode in the snapshot shows. */
+  readonly lastModification?: Stamp;
+  /** Whether a znode was created before the first election, by a standalone server. */
+  readonly hasStandalonePast?: boolean;
   readonly isIntact: boolean;
   /** The list of members, as it is stored in the snapshot. */
   readonly config?: string;
@@ -106,8 +110,16 @@ async function readSnapshotEntry(name: string, content: Bytes): Promise<Snapshot
   const snapshot = await readSnapshot(content, (node) => noteApplication(names, node)).catch(catchDamage);
   const file = { name, zxid, applications: [...names] };
   if (snapshot instanceof DamageError) return { ...file, maxZxid: zxid, lastChange: 0n, isIntact: false };
-  const { lastChange, config } = snapshot;
-  return { ...file, maxZxid: snapshot.maxZxid, lastChange, isIntact: true, config };
+  const { lastChange, lastModification, hasStandalonePast, config } = snapshot;
+  return {
+    ...file,
+    maxZxid: snapshot.maxZxid,
+    lastChange,
+    lastModification,
+    hasStandalonePast,
+    isIntact: true,
+    config,
+  };
 }
 
 async function readLogEntry(name: string, content: Bytes): Promise<TransactionLogEntry> {

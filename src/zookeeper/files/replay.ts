@@ -35,7 +35,9 @@ export interface Histories {
 export function listBases(inventory: Inventory): (SnapshotEntry | undefined)[] {
   const snapshots = inventory.snapshots.filter(({ isIntact }) => isIntact).reverse();
   const [oldest] = rangesOf(inventory);
-  const hasFirstTransaction = oldest !== undefined && isFirstTransaction(oldest.first);
+  const hasStandalonePast = snapshots.some((snapshot) => snapshot.hasStandalonePast);
+  const first = oldest?.first ?? 0n;
+  const hasFirstTransaction = hasStandalonePast ? first === 1n : isFirstTransaction(first);
   const hasEmptySnapshot = snapshots.at(-1)?.zxid === 0n || inventory.unreadSnapshots?.includes(0n);
   return hasFirstTransaction && !hasEmptySnapshot ? [...snapshots, undefined] : snapshots;
 }

@@ -10,7 +10,7 @@ import { adler32 } from './adler32.js';
 import type { StoredNode } from './changes.js';
 import { DamageError, decompress } from './compressed.js';
 import { CONFIG_NODE } from './data-files.js';
-import { MAX_RECORD_BYTES } from './transaction-log.js';
+import { MAX_RECORD_BYTES, type Transaction } from './transaction-log.js';
 import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 
 export interface Snapshot {
@@ -20,6 +20,10 @@ export interface Snapshot {
   readonly lastChange: bigint;
   /** The latest time at which a znode in the snapshot was created or changed. */
   readonly changedAtMs: number;
+  /** The last transaction that has created a znode in the snapshot or set its data. A delete leaves no time. */
+  readonly lastModification: Pick<Transaction, 'zxid' | 'timeMs'> | undefined;
+  /** Whether a znode was created before the first election, by a standalone server. */
+  readonly hasStandalonePast: boolean;
   readonly sessions: ReadonlySet<bigint>;
   /** The value of the znode with the list of members. */
   readonly config: string;
@@ -39,6 +43,7 @@ export interface Snapshot {
 
 /** The first four bytes of a snapshot: "ZKSN". */
 export const SNAPSHOT_MAGIC = 0x5a4b534e;
+const ZXIDS_PER_EPOCH = 2 ** 32;
 const SEAL_RECORD_BYTES = 13;
 const CONTAINER_OWNER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
@@ -64,12 +69,14 @@ export async function readSnapshot(
     const acls = await input.readMap((record) => record.aclEntries());
     let maxZxid = 0n;
     let changedAtMs = 0;
+    let lastModification: Snapshot['lastModification'];
+    let hasStandalonePast = false;
     let hasLegacyTtl = false;
     let config = '';
     await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
-      const { data, aclId, owner, zxid, nextSequence, version, createdMs, modifiedMs } = readNode(record);
+      const { data, aclId, owner, zxid, czxid, mzxid, nextSequence, version, createdMs, modifiedMs } = readNode(record);
       treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
       // The zxid of the config znode is the version of the list of members, not a change of the tree.
       if (path === CONFIG_NODE) {
@@ -77,6 +84,9 @@ export async function readSnapshot(
       } else {
         if (zxid > maxZxid) maxZxid = zxid;
         changedAtMs = Math.max(changedAtMs, modifiedMs);
+        hasStandalonePast ||= czxid > 0 && czxid < ZXIDS_PER_EPOCH;
+        if (modifiedMs > 0 && mzxid > (lastModification?.zxid ?? 0n))
+          lastModification = { zxid: mzxid, timeMs: modifiedMs };
       }
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
@@ -109,6 +119,8 @@ export async function readSnapshot(
       maxZxid,
       lastChange,
       changedAtMs,
+      lastModification,
+      hasStandalonePast,
       sessions,
       config,
       sizeBytes,
@@ -124,6 +136,9 @@ export async function readSnapshot(
 }
 
 interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence' | 'version' | 'createdMs'> {
+  /** It is rounded in very high epochs. */
+  readonly czxid: number;
+  readonly mzxid: bigint;
   readonly modifiedMs: number;
   readonly aclId: bigint;
   readonly owner: bigint;
@@ -134,7 +149,7 @@ interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence' | 'version
 function readNode(record: PacketReader): NodeRecord {
   const data = record.buffer();
   const aclId = record.long();
-  record.number();
+  const czxid = record.number();
   const mzxid = record.long();
   const createdMs = record.number();
   const modifiedMs = record.number();
@@ -145,7 +160,8 @@ function readNode(record: PacketReader): NodeRecord {
   record.int();
   const owner = record.sessionId();
   const pzxid = record.long();
-  return { data, aclId, owner, nextSequence, version, createdMs, modifiedMs, zxid: mzxid > pzxid ? mzxid : pzxid };
+  const zxid = mzxid > pzxid ? mzxid : pzxid;
+  return { data, aclId, owner, nextSequence, version, createdMs, modifiedMs, czxid, mzxid, zxid };
 }
 
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {

@@ -10,7 +10,7 @@ import { findEpochStarts, isEmptyAt, isFirstTransaction } from './epoch-starts.j
 import { allRangesOf, maxZxid, type Inventory, type SnapshotEntry, type Stamp } from './inventory.js';
 import { secondOf, timeAt, type LoggedRange } from './logged-range.js';
 
-/** Logged transactions that are known to belong to one history. */
+/** Transactions that are known to belong to one history. */
 export interface Timeline {
   /** They are ordered by their first zxids. */
   readonly ranges: readonly LoggedRange[];
@@ -34,13 +34,15 @@ export class Timelines {
   readonly #unrelated = new Map<Timeline, Map<Timeline, bigint>>();
 
   constructor(inventories: readonly Inventory[]) {
-    const timelines = mergeParts(inventories.flatMap(splitIntoParts));
+    const logged = mergeParts(inventories.flatMap(splitIntoParts));
+    for (const timeline of logged) for (const range of timeline.ranges) this.#byFile.set(range, timeline);
+    const unlogged = inventories.flatMap((inventory) => this.#assignSnapshots(inventory, logged));
+    this.#separateSnapshots(unlogged, logged);
+    const timelines = [...new Set(this.#byFile.values())];
     for (const timeline of timelines) {
-      for (const range of timeline.ranges) this.#byFile.set(range, timeline);
       const unrelated = timelines.filter((other) => other !== timeline && areUnrelated(timeline, other));
       this.#unrelated.set(timeline, new Map(unrelated.map((other) => [other, findLastCommonZxid(timeline, other)])));
     }
-    for (const inventory of inventories) this.#assignSnapshots(inventory, timelines);
   }
 
   of(file: LoggedRange | SnapshotEntry | undefined): Timeline {
@@ -64,8 +66,12 @@ export class Timelines {
     );
   }
 
-  /** A snapshot belongs to the logs that lead to it or continue it, preferably those of its own server. */
-  #assignSnapshots(inventory: Inventory, timelines: readonly Timeline[]): void {
+  /**
+   * Assigns each snapshot to the logs that lead to it or continue it, preferably those of its own server. Returns the
+   * snapshots for which that server has no such log.
+   */
+  #assignSnapshots(inventory: Inventory, timelines: readonly Timeline[]): SnapshotEntry[] {
+    const unlogged: SnapshotEntry[] = [];
     const ranges = allRangesOf(inventory);
     const starts = findEpochStarts(inventory);
     for (const snapshot of inventory.snapshots) {
@@ -75,8 +81,29 @@ export class Timelines {
       const [only, ...others] = own ? [this.of(own)] : timelines.filter((timeline) => timeline.ranges.some(touches));
       const nearest = this.of(ranges.findLast(({ last }) => last < zxid) ?? ranges[0]);
       this.#byFile.set(snapshot, only && others.length === 0 ? only : nearest);
+      if (!own) unlogged.push(snapshot);
+    }
+    return unlogged;
+  }
+
+  /** Gives a snapshot a timeline of its own if its time rules out a history to which its zxid has related it. */
+  #separateSnapshots(snapshots: readonly SnapshotEntry[], logged: readonly Timeline[]): void {
+    const dated = new Map(snapshots.map((snapshot) => [snapshot, toTimeline(snapshot)]));
+    const all = [...logged, ...dated.values()];
+    for (const [snapshot, own] of dated) {
+      const assigned = this.of(snapshot);
+      const ruledOut = all.filter((other) => areUnrelated(own, other) && findLastCommonZxid(own, other) === 0n);
+      if (ruledOut.some((other) => other === assigned || !areUnrelated(assigned, other)))
+        this.#byFile.set(snapshot, own);
     }
   }
+}
+
+/** Returns the timeline of a log that has only the last transaction whose time the snapshot shows. */
+function toTimeline({ lastModification }: SnapshotEntry): Timeline {
+  if (!lastModification) return UNKNOWN_TIMELINE;
+  const { zxid, timeMs } = lastModification;
+  return { ...UNKNOWN_TIMELINE, ranges: [{ first: zxid, last: zxid, lastChange: zxid, timeMs, end: 0 }] };
 }
 
 /** Splits the logs of a server wherever it may have received a snapshot. */

@@ -10,7 +10,8 @@ const STEPS = { none: client.open(), acl: client.readOnly('/app'), znodes: clien
 
 export function foldersOf({ inventory, logs }: Server): ServerFolders {
   const files = new Map<string, Buffer>();
-  for (const { name, lastChange } of inventory.snapshots) files.set(name, snapshotOf('', { mzxid: lastChange }));
+  for (const { name, lastChange, lastModification } of inventory.snapshots)
+    files.set(name, snapshotOf('', { mzxid: lastChange, mtime: lastModification?.timeMs }));
   for (const [index, { name }] of inventory.logs.entries()) {
     const txns = logs[index]?.txns ?? [];
     files.set(name, formatLog(txns.map(({ zxid, timeMs, effect }) => ({ ...STEPS[effect], zxid, timeMs }))));

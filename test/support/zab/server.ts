@@ -118,9 +118,20 @@ export class Server {
 
   get inventory(): Inventory {
     const snapshots = this.snapshots.map(({ zxid, tree, isIntact }) => {
-      const lastChange = historyOf(tree).findLast(({ effect }) => effect === 'znodes')?.zxid ?? 0n;
+      const writes = isIntact ? historyOf(tree).filter(({ effect }) => effect === 'znodes') : [];
+      const hasStandalonePast = writes.some((each) => each.zxid < 1n << 32n);
+      const write = writes.at(-1);
+      const lastModification = write && { zxid: write.zxid, timeMs: write.timeMs };
       const name = `snapshot.${zxid.toString(16)}`;
-      return { name, zxid, maxZxid: tree?.zxid ?? 0n, lastChange: isIntact ? lastChange : 0n, isIntact };
+      return {
+        name,
+        zxid,
+        maxZxid: tree?.zxid ?? 0n,
+        lastChange: write?.zxid ?? 0n,
+        lastModification,
+        hasStandalonePast,
+        isIntact,
+      };
     });
     const logs = this.logs.map((log) => {
       const { txns, damagedAt } = log;

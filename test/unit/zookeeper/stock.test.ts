@@ -13,7 +13,16 @@ import {
 import { formatLog } from '../../../src/zookeeper/files/transaction-log.js';
 import type { KnownHistory } from '../../../src/zookeeper/files/evidence.js';
 import { OP, PacketWriter } from '../../../src/zookeeper/jute/index.js';
-import { flipped, logOf, RESERVE_BYTES, snapshotOf, stepsOf, type Files, type Step } from '../../support/data-files.js';
+import {
+  flipped,
+  logOf,
+  RESERVE_BYTES,
+  snapshotOf,
+  START_MS,
+  stepsOf,
+  type Files,
+  type Step,
+} from '../../support/data-files.js';
 
 const zxid = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
 const EMPTY: Files = { 'snapshot.0': formatEmptySnapshot() };
@@ -341,5 +350,23 @@ describe('a server with damaged or missing files', () => {
     const stock = await stockOf([FIRST_EPOCH, { ...EMPTY, ...log(zxid(1, 1), 60), ...damagedSnapshot(zxid(1, 70)) }]);
     const omissions = listOmissions(stock, stock.copies[0]?.state);
     expect(omissions).toMatchObject([{ kind: 'lost', writes: { count: 10, isCountComplete: false } }]);
+  });
+});
+
+describe('a snapshot without logs', () => {
+  const modifiedAt = (mzxid: bigint, mtime: number): Files => ({
+    [`snapshot.${mzxid.toString(16)}`]: snapshotOf('', { mzxid, mtime }),
+  });
+
+  it('belongs to a log that has its last write at the same time', async () => {
+    expect(await bestOf([modifiedAt(zxid(1, 30), START_MS + 30_000), FIRST_EPOCH])).toEqual([[2, zxid(1, 50)]]);
+  });
+
+  it.each([
+    ['a log that has passed its zxid', 30, FIRST_EPOCH],
+    ['a log that has not reached its zxid', 90, FIRST_EPOCH],
+    ['a snapshot with a lower zxid', 90, modifiedAt(zxid(1, 30), START_MS)],
+  ])('is another history if it is older than %s', async (_, counter, other) => {
+    expect(await bestOf([modifiedAt(zxid(1, counter), START_MS - 60_000), other])).toHaveLength(2);
   });
 });

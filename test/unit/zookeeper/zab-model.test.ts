@@ -31,8 +31,10 @@ const HISTORIES = isSoak ? 20_000 : 750;
 
 /** Histories that only the soak run would reach, such as those with an epoch without transactions. */
 const RARE_SEEDS: Partial<Record<Accident, number[]>> = {
-  'an emptied majority': [1633, 2010, 4971, 7127, 14_353],
-  'a majority with older data': [6019, 11_394],
+  'an emptied majority': [
+    1270, 1633, 2010, 4971, 7127, 7854, 7896, 8085, 9846, 10_905, 11_870, 13_585, 14_185, 14_353, 14_509, 16_486,
+  ],
+  'a majority with older data': [6019, 11_394, 100_343, 105_384],
   'a reused epoch': [16_772],
 };
 
@@ -120,19 +122,6 @@ function showsLoss({ servers, leader }: Ensemble): boolean {
   });
 }
 
-/**
- * Only the times in the logs distinguish histories with the same zxids. A server that has received a snapshot and
- * logged nothing since shows none. docs/repair.md lists this limit.
- */
-function hasUndatedHistory({ servers, leader }: Ensemble): boolean {
-  const [first] = historyOf(leader?.tree);
-  return servers.some((server) => {
-    const tree = server.snapshots.at(-1)?.tree;
-    if (!first?.followsAccident || !tree || tree.followsAccident) return false;
-    return first.zxid <= tree.zxid && loggedBy(server).every(({ zxid }) => zxid < tree.zxid);
-  });
-}
-
 /** Without the log, such a snapshot looks like the only remains of acknowledged writes, so the user has to choose. */
 const hasProposalOnlyInSnapshot = (server: Server): boolean =>
   server.snapshots.some(({ tree }) =>
@@ -204,7 +193,6 @@ describe.each<Accident>(['an emptied majority', 'a majority with older data'])(
       checkHistories(accident, (conclusion) => {
         const { ensemble, histories, stock } = conclusion;
         if (showsLoss(ensemble)) expect(isAlarmed(stock), 'an alarm').toBe(true);
-        if (hasUndatedHistory(ensemble)) return;
         expectEveryStateIn(conclusion.offered, ensemble);
         if (histories.length === 1) expectEveryOmissionCounted(conclusion);
       }));
