@@ -17,6 +17,8 @@ export interface ZooKeeperOptions {
   readonly jvmFlags?: readonly string[];
   /** The default is `claim`. */
   readonly storage?: 'claim' | 'emptyDir';
+  /** The node that has the local volume of each pod. A new claim gets an empty volume on the first node, `localhost`. */
+  readonly nodes?: readonly string[];
   /** The client ports do not listen on loopback, so `kubectl port-forward` cannot reach them. */
   readonly listensOnPodAddress?: boolean;
   /** Adds the port `client-tls`, which requires a client certificate. With `only`, no object has the plain port. */

@@ -27,7 +27,9 @@ const importArgs = (container: string): string[] => [
 export async function loadImages(container: string, folder: string): Promise<void> {
   await Promise.all([
     loadImage(container, IMAGE),
-    buildPauseImage(folder).then((input) => execa('docker', importArgs(container), { input })),
+    buildPauseImage(join(folder, `${container}.pause`)).then((input) =>
+      execa('docker', importArgs(container), { input }),
+    ),
   ]);
 }
 
@@ -36,9 +38,8 @@ export async function loadImage(container: string, image: string): Promise<void>
   await execa('docker', ['save', image], { buffer: { stdout: false } }).pipe('docker', importArgs(container));
 }
 
-/** Returns the image in the format of `docker save`. */
-async function buildPauseImage(folder: string): Promise<Buffer> {
-  const program = join(folder, 'pause');
+/** Returns the image in the format of `docker save`. `program` is the path for the compiled program. */
+async function buildPauseImage(program: string): Promise<Buffer> {
   await execa('gcc', ['-static', '-Os', '-o', program, '-x', 'c', '-'], { input: PAUSE_SOURCE });
   const layer = await archive({ pause: await readFile(program) });
   const config = {

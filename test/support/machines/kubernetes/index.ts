@@ -10,4 +10,5 @@ export { loadImage } from './images.js';
 export { LOST_KUBELET_PORT, moveToLostNode } from './lost-node.js';
 export { CONTEXT } from './node-files.js';
 export { startKubernetes, type KubernetesNode } from './node.js';
+export { addWorker, type Worker } from './worker.js';
 export { applyZooKeeper, deployZooKeeper, type DeployedZooKeeper } from './zookeeper.js';

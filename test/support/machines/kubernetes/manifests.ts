@@ -7,7 +7,6 @@ import { hasTls, portsOf, renderZooCfg, servicePortOf, TLS_FOLDER, type Chart } 
 const START_SCRIPT = new URL('inside/start-member.sh', import.meta.url);
 const STORAGE = { storage: '8Gi' };
 const ACCESS_MODES = ['ReadWriteOnce'];
-const CLAIM_SPEC = { accessModes: ACCESS_MODES, resources: { requests: STORAGE } };
 /** By default, Java remembers for ten seconds that the name of another member did not resolve. */
 const JAVA_SECURITY = 'networkaddress.cache.negative.ttl=0\nnetworkaddress.cache.ttl=1\n';
 const JVM_FLAGS = [
@@ -26,13 +25,22 @@ export const secretNameOf = ({ layout }: Chart): string => `${layout.name}-tls`;
 export const claimNameOf = ({ layout }: Chart, pod: string): string => `${layout.claim.name}-${pod}`;
 /** Returns the folder on the node that holds the volume of a pod. */
 export const volumeFolderOf = ({ namespace }: Chart, pod: string): string => `/var/lib/volumes/${namespace}/${pod}`;
+export const spareNameOf = (pod: string): string => `${pod}-spare`;
+
+const claimSpecOf = ({ nodes, namespace }: Chart): object => ({
+  accessModes: ACCESS_MODES,
+  resources: { requests: STORAGE },
+  storageClassName: nodes && namespace,
+});
 
 const metadataOf = ({ namespace, layout }: Chart, name: string): object => ({ name, namespace, labels: layout.labels });
 
 /** Returns all objects except the Secret. */
 export function renderManifests(chart: Chart): object[] {
   const podsWithClaims = chart.storage === 'emptyDir' ? [] : chart.pods;
-  const volumes = podsWithClaims.flatMap((pod) => [persistentVolume(chart, pod), claimOf(chart, pod)]);
+  const volumes = chart.nodes
+    ? localVolumes(chart, chart.nodes)
+    : podsWithClaims.flatMap((pod) => [persistentVolume(chart, pod), claimOf(chart, pod)]);
   const { podManagement, usesEnvFrom } = chart.layout;
   const variables = usesEnvFrom ? [variablesMap(chart)] : [];
   const workload =
@@ -67,6 +75,40 @@ function persistentVolume(chart: Chart, pod: string): object {
       accessModes: ACCESS_MODES,
       hostPath: { path: volumeFolderOf(chart, pod) },
       claimRef: { namespace: chart.namespace, name: claimNameOf(chart, pod) },
+    },
+  };
+}
+
+/** Like those of a provisioner of local disks, these volumes are bound when a pod first needs them. */
+function localVolumes(chart: Chart, nodes: readonly string[]): object[] {
+  const { namespace, pods } = chart;
+  const storageClass = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: namespace },
+    provisioner: 'kubernetes.io/no-provisioner',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  };
+  const volumes = pods.flatMap((pod, index) => [
+    localVolume(chart, pod, nodes[index], { namespace, name: claimNameOf(chart, pod) }),
+    localVolume(chart, spareNameOf(pod)),
+  ]);
+  return [storageClass, ...volumes, ...pods.map((pod, index) => claimOf(chart, pod, nodes[index]))];
+}
+
+function localVolume(chart: Chart, name: string, node = 'localhost', claimRef?: object): object {
+  const isOnNode = { key: 'kubernetes.io/hostname', operator: 'In', values: [node] };
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: `${chart.namespace}-${name}` },
+    spec: {
+      capacity: STORAGE,
+      accessModes: ACCESS_MODES,
+      storageClassName: chart.namespace,
+      local: { path: volumeFolderOf(chart, name) },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [isOnNode] }] } },
+      claimRef,
     },
   };
 }
@@ -108,7 +150,7 @@ function services(chart: Chart): object[] {
 
 function statefulSet(chart: Chart): object {
   const { name, labels, claim, headlessService } = chart.layout;
-  const claimTemplate = { metadata: { name: claim.name }, spec: CLAIM_SPEC };
+  const claimTemplate = { metadata: { name: claim.name }, spec: claimSpecOf(chart) };
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
@@ -125,9 +167,11 @@ function statefulSet(chart: Chart): object {
   };
 }
 
-function claimOf(chart: Chart, pod: string): object {
-  const metadata = metadataOf(chart, claimNameOf(chart, pod));
-  return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: CLAIM_SPEC };
+function claimOf(chart: Chart, pod: string, node?: string): object {
+  // The scheduler leaves this annotation on a claim whose volume a provisioner has created.
+  const annotations = { 'volume.kubernetes.io/selected-node': node };
+  const metadata = { ...metadataOf(chart, claimNameOf(chart, pod)), annotations };
+  return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: claimSpecOf(chart) };
 }
 
 function podWithClaim(chart: Chart, pod: string): object {

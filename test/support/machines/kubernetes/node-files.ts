@@ -1,5 +1,5 @@
 /** The configuration files of the node, and the kubeconfig files that lead to it. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeCertificates } from '../../certificates.js';
 import { PAUSE_IMAGE } from './images.js';
@@ -16,7 +16,7 @@ sandbox_image = "${PAUSE_IMAGE}"
 restrict_oom_score_adj = true
 disable_apparmor = true
 cni.bin_dir = "/usr/lib/cni"
-cni.conf_dir = "/state/cni"
+cni.conf_dir = "/run/cni-config"
 `;
 
 const POD_NETWORK = {
@@ -28,7 +28,7 @@ const POD_NETWORK = {
       bridge: 'cni0',
       isDefaultGateway: true,
       hairpinMode: true,
-      ipam: { type: 'host-local', subnet: '10.244.0.0/24' },
+      ipam: { type: 'host-local', subnet: '@NETWORK@/24' },
     },
   ],
 };
@@ -52,6 +52,19 @@ const KUBELET = {
   imageGCHighThresholdPercent: 100,
   evictionHard: { 'memory.available': '1Mi' },
   podPidsLimit: 1024,
+  // The kubelet renews its lease after a quarter of this time, which allows a short grace period.
+  nodeLeaseDurationSeconds: 12,
+};
+
+/** The API server reaches a worker over the network, so this kubelet requires its certificate. */
+const WORKER_KUBELET = {
+  ...KUBELET,
+  address: '0.0.0.0',
+  authentication: {
+    anonymous: { enabled: false },
+    webhook: { enabled: false },
+    x509: { clientCAFile: '/state/ca.pem' },
+  },
 };
 
 export interface Login {
@@ -88,6 +101,6 @@ export function writeNodeFiles(folder: string, token: string): void {
   writeFileSync(join(folder, 'tokens.csv'), `${token},admin,admin,system:masters\n`);
   writeFileSync(join(folder, 'containerd.toml'), CONTAINERD);
   writeFileSync(join(folder, 'kubelet.json'), JSON.stringify(KUBELET));
-  mkdirSync(join(folder, 'cni'));
-  writeFileSync(join(folder, 'cni/pods.conflist'), JSON.stringify(POD_NETWORK));
+  writeFileSync(join(folder, 'worker.json'), JSON.stringify(WORKER_KUBELET));
+  writeFileSync(join(folder, 'pods.conflist'), JSON.stringify(POD_NETWORK));
 }

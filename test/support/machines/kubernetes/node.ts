@@ -39,7 +39,7 @@ export class KubernetesNode {
     readonly container: string,
     /** A temporary folder, which the node sees as /state. */
     readonly folder: string,
-    private readonly address: string,
+    readonly address: string,
     token: string,
   ) {
     this.env = this.envOf('admin', token);
@@ -106,8 +106,16 @@ export class KubernetesNode {
   }
 }
 
+interface KubernetesOptions {
+  /** How long a node may be silent before Kubernetes marks it as unreachable. */
+  readonly nodeGracePeriod?: string;
+}
+
 /** Starts a node that is removed with the ensembles of the test file. Its tests belong to the group `kubernetes`. */
-export async function startKubernetes({ name, defer }: Pick<Ensembles, 'name' | 'defer'>): Promise<KubernetesNode> {
+export async function startKubernetes(
+  { name, defer }: Pick<Ensembles, 'name' | 'defer'>,
+  { nodeGracePeriod = '10m' }: KubernetesOptions = {},
+): Promise<KubernetesNode> {
   const container = `${name()}-kubernetes`;
   const folder = await mkdtemp(join(tmpdir(), 'zkd-kubernetes-'));
   defer(() => rm(folder, { recursive: true, force: true }));
@@ -117,12 +125,9 @@ export async function startKubernetes({ name, defer }: Pick<Ensembles, 'name' | 
   await docker('network', 'create', '--internal', container);
   defer(() => docker('network', 'rm', container));
   defer(() => docker('rm', '--force', '--volumes', container));
-  await runContainer(container, folder);
-  const address = await docker(
-    'inspect',
-    '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}',
-    container,
-  );
+  const env = { GATEWAY, NODE_GRACE_PERIOD: nodeGracePeriod };
+  await runContainer({ name: container, network: container, folder, env });
+  const address = await readAddress(container);
 
   const node = new KubernetesNode(container, folder, address, token);
   await node.retry(() => node.exec('test', '-S', '/run/containerd/containerd.sock'));
@@ -131,7 +136,18 @@ export async function startKubernetes({ name, defer }: Pick<Ensembles, 'name' | 
   return node;
 }
 
-async function runContainer(name: string, folder: string): Promise<void> {
+export const readAddress = (container: string): Promise<string> =>
+  docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', container);
+
+interface NodeContainer {
+  readonly name: string;
+  readonly network: string;
+  readonly folder: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** Runs inside/boot.sh with these arguments. */
+export async function runContainer({ name, network, folder, env }: NodeContainer, ...args: string[]): Promise<void> {
   const borrowed = [
     '/usr:/usr',
     '/etc/alternatives:/etc/alternatives',
@@ -142,9 +158,9 @@ async function runContainer(name: string, folder: string): Promise<void> {
   ];
   const options = [
     `--name=${name}`,
-    `--network=${name}`,
+    `--network=${network}`,
     '--hostname=node',
-    `--env=GATEWAY=${GATEWAY}`,
+    ...Object.entries(env).map(([key, value]) => `--env=${key}=${value}`),
     ...PRIVILEGES,
     ...borrowed.map((mount) => `--volume=${mount}:ro`),
     '--volume=/var/lib',
@@ -152,5 +168,5 @@ async function runContainer(name: string, folder: string): Promise<void> {
     '--tmpfs=/run:exec',
     '--entrypoint=bash',
   ];
-  await docker('run', '--detach', ...options, IMAGE, '/opt/inside/boot.sh');
+  await docker('run', '--detach', ...options, IMAGE, '/opt/inside/boot.sh', ...args);
 }

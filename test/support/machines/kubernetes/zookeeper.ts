@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeCertificates } from '../../certificates.js';
+import { docker } from '../../scenario.js';
 import {
   hasTls,
   podHostOf,
@@ -12,8 +13,9 @@ import {
   type Chart,
   type ZooKeeperOptions,
 } from './chart.js';
-import { renderManifests, renderSecret, secretNameOf, volumeFolderOf } from './manifests.js';
+import { renderManifests, renderSecret, secretNameOf, spareNameOf, volumeFolderOf } from './manifests.js';
 import type { KubernetesNode } from './node.js';
+import { containerOf } from './worker.js';
 
 export interface DeployedZooKeeper {
   readonly namespace: string;
@@ -42,11 +44,7 @@ export async function deployZooKeeper(node: KubernetesNode, options: ZooKeeperOp
 export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOptions): Promise<DeployedZooKeeper> {
   const chart = resolveChart(options);
   const { namespace, layout, pods } = chart;
-  const volumeFolders = pods.map((pod) => volumeFolderOf(chart, pod));
-  await Promise.all([
-    node.createNamespace(namespace),
-    node.exec('install', '--directory', `--owner=${layout.user}`, `--group=${layout.user}`, ...volumeFolders),
-  ]);
+  await Promise.all([node.createNamespace(namespace), createVolumeFolders(node, chart)]);
   const tlsFolder = join(node.folder, tlsFolderNameOf(chart));
   const secrets = hasTls(chart) ? [createSecret(chart, tlsFolder)] : [];
   await applyPodsLast(node, namespace, [...secrets, ...renderManifests(chart)]);
@@ -67,6 +65,15 @@ export async function applyZooKeeper(node: KubernetesNode, options: ZooKeeperOpt
       for (const pod of selected) await node.retry(() => checkServing(node, chart, pod));
     },
   };
+}
+
+async function createVolumeFolders(node: KubernetesNode, chart: Chart): Promise<void> {
+  const { layout, pods, nodes } = chart;
+  const volumes = nodes ? [...pods, ...pods.map(spareNameOf)] : pods;
+  const folders = volumes.map((name) => volumeFolderOf(chart, name));
+  const install = ['install', '--directory', `--owner=${layout.user}`, `--group=${layout.user}`, ...folders];
+  for (const name of new Set(['localhost', ...(nodes ?? [])]))
+    await docker('exec', containerOf(node, name), ...install);
 }
 
 /** The scheduler may miss that a claim was bound just after it has tried a pod, and then waits for minutes. */

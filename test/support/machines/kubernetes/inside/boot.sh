@@ -1,5 +1,6 @@
 #!/bin/bash
 # Process 1 of the node's container. It starts the programs of Kubernetes with the files in /state.
+# A worker gets its name as the argument, and runs only pods.
 set -euo pipefail
 export PATH=/opt/kubernetes/bin:$PATH
 cd /state
@@ -42,7 +43,17 @@ ip link add cni0 type bridge
 ip address add "$GATEWAY/24" dev cni0
 ip link set cni0 up
 
+mkdir /run/cni-config
+sed "s/@NETWORK@/${GATEWAY%.*}.0/" pods.conflist >/run/cni-config/pods.conflist
 start containerd --config containerd.toml
+
+if (($# > 0)); then
+  until ctr version >/dev/null 2>&1; do sleep 0.3; done
+  start kubelet --kubeconfig admin.kubeconfig --config worker.json --hostname-override "$1" --node-ip "$address"
+  wait
+  exit
+fi
+
 # Without this variable, older releases of etcd do not start on Arm.
 ETCD_UNSUPPORTED_ARCH=arm64 start etcd --data-dir /run/etcd --unsafe-no-fsync \
   --heartbeat-interval 20 --election-timeout 100
@@ -50,13 +61,14 @@ start kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$
   --tls-cert-file cert.pem --tls-private-key-file key.pem --token-auth-file tokens.csv --authorization-mode RBAC \
   --service-account-key-file cert.pem --service-account-signing-key-file key.pem \
   --service-account-issuer https://node.invalid --service-cluster-ip-range 10.96.0.0/24 \
-  --kubelet-preferred-address-types Hostname
+  --kubelet-preferred-address-types Hostname --kubelet-client-certificate cert.pem --kubelet-client-key key.pem
 
 until kubectl --kubeconfig node.kubeconfig get --raw /readyz >/dev/null 2>&1; do sleep 0.3; done
 
 start kubelet --kubeconfig node.kubeconfig --config kubelet.json --hostname-override localhost --node-ip "$address"
 start kube-controller-manager --kubeconfig node.kubeconfig --leader-elect=false --secure-port 0 \
-  --root-ca-file cert.pem --node-monitor-grace-period 10m --node-monitor-period 500ms --kube-api-qps 200
+  --root-ca-file cert.pem --node-monitor-grace-period "$NODE_GRACE_PERIOD" --node-monitor-period 500ms --kube-api-qps 200 \
+  --node-eviction-rate 10 --unhealthy-zone-threshold 1
 start kube-scheduler --kubeconfig node.kubeconfig --leader-elect=false --secure-port 0
 # With these zeros, kube-proxy leaves the connection tracking of the machine as it is.
 start kube-proxy --kubeconfig node.kubeconfig --hostname-override localhost --conntrack-max-per-core 0 \
