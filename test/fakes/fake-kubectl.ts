@@ -8,6 +8,9 @@ import { inShellQuotes } from '../../src/runtime/text/encode-text.js';
 /** A text or an object for stdout, or an error. */
 export type KubectlResponse = string | { readonly error: string } | object;
 
+/** kubectl hangs until it is stopped. */
+export const NO_RESPONSE: KubectlResponse = {};
+
 export const notFound = (resource: string, name: string): KubectlResponse => ({
   error: `Error from server (NotFound): ${resource} "${name}" not found`,
 });
@@ -27,6 +30,7 @@ export const statefulSet = (name: string, replicas = 3, containers: object[] = [
 
 function toCase([text, response]: [string, KubectlResponse]): string {
   const pattern = `*${inShellQuotes(text)}*`;
+  if (response === NO_RESPONSE) return `${pattern}) exec sleep 600 ;;`;
   if (typeof response === 'object' && 'error' in response)
     return `${pattern}) echo ${inShellQuotes(response.error)} >&2; exit 1 ;;`;
   const output = typeof response === 'string' ? response : JSON.stringify(response);

@@ -31,7 +31,7 @@ export function checkNodesRespond({ servers }: Survey): void {
   for (const { name, unread } of servers) {
     if (!unread || !isNodeUnavailable(unread)) continue;
     throw noRunbookError(`it needs the files of every server, but cannot get those of ${name}: ${unread.reason}`, [
-      'Repair the node of that pod, or move the pod and its volume to another one. Then run the same command again',
+      advice`Bring the node of that pod back, and delete no claim. For the steps if it is lost for good: ${cmd`zkd doctor`}`,
       'If the node is only slow, run the same command with a higher --timeout',
     ]);
   }

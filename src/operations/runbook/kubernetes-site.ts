@@ -89,7 +89,10 @@ function listCommands(set: StatefulSet, { scope }: Reader): Site['commands'] {
     notes: [`kubectl always gets ${String(cmd`${scopeOptions(scope)}`)}`, PAUSE_ANY],
     rehearse: ['kubectl create, kubectl delete: the pods SERVER-rehearsal and SERVER-recovery, if a quorum serves'],
     stop: [stop, 'kubectl delete pod SERVER'],
-    openFiles: ['kubectl create: the pod SERVER-recovery, which mounts the claims of SERVER'],
+    openFiles: [
+      'kubectl create: the pod SERVER-recovery, which mounts the claims of SERVER',
+      'kubectl create: an empty claim for each one that you have deleted',
+    ],
     shell: 'kubectl exec SERVER-recovery --',
     start: ['kubectl delete pod SERVER-recovery', start],
   };

@@ -12,6 +12,9 @@ import {
 import { isServed } from './guards.js';
 import type { Survey } from './survey.js';
 
+const REPLACE_CLAIMS_LATER =
+  'After the stop, the script tells you how to continue without that volume, which may have the last writes';
+
 /** Such a server does not prevent a stop if another one has its data on disk. */
 export function findUnloadableFiles({ servers }: Survey): string[] {
   return servers.filter(isServing).flatMap(({ name, copy, status }) => {
@@ -44,6 +47,7 @@ function findObstacles({ servers }: Survey): Suggestion[] {
   return servers.flatMap(({ runtime }) => {
     const obstacle = runtime?.pod?.obstacle;
     if (!obstacle || obstacle.kind === 'held-back') return [];
+    if (obstacle.kind === 'lost-node') return `${runtime.name}: ${obstacle.cause}. ${REPLACE_CLAIMS_LATER}`;
     const consequence = 'The recovery needs every server, so it cannot finish until that is fixed';
     return joinSuggestions([`${runtime.name}: ${obstacle.cause}`, consequence, ...obstacle.fixes], '. ');
   });

@@ -14,7 +14,7 @@ export { BEHIND_TUNNEL, NO_CONTAINER, NOT_SELECTED, ON_THIS_MACHINE, withoutAcce
 export { withOpenShell } from './open-shell-access.js';
 export type { ClientPods, Platform, PodAtAddress, ReplacedClaims } from './platform.js';
 export { describeCrashLoop, describeExit } from './pod-crash.js';
-export type { ContainerExit, PodMount, PodObstacle, PodState, ProbeFailure } from './pod-state.js';
+export type { ContainerExit, PodMount, PodObstacle, PodPlacement, PodState, ProbeFailure } from './pod-state.js';
 export { openProgramShell } from './program-shell.js';
 export { parseDisk, readProcessFacts, type ProcessFacts } from './process-facts.js';
 export type { Disk, ServerSetup } from './server-setup.js';

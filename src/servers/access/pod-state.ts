@@ -5,6 +5,8 @@ import type { Unavailable } from './unavailable.js';
 export interface PodState {
   /** Why the pod cannot run the server's container. A crash of that container is no obstacle. */
   readonly obstacle: PodObstacle | undefined;
+  /** Undefined if the pod does not exist. */
+  readonly placement?: PodPlacement;
   /** How a pod that is not ready gets the current template, if it has an earlier one. */
   readonly replacement: readonly Suggestion[];
   /** How to get the earlier template back, if the pod has a changed one with which no pod is ready. */
@@ -24,12 +26,24 @@ export interface PodState {
   readonly suggestRepair: (script: string) => Suggestion[];
 }
 
+/** What ties a pod to its node. */
+export interface PodPlacement {
+  readonly name: string;
+  readonly isScheduled: boolean;
+  /** Whether zkd has read that the node of the pod, or that of its volume, is unreachable or deleted. */
+  readonly isLossConfirmed: boolean;
+  /** The claims that only this pod uses. */
+  readonly claims: readonly string[];
+  readonly suggestKubectl: (args: readonly string[]) => Suggestion;
+}
+
 export interface PodObstacle {
   /** A pod is `excluded` if it is missing because the ordinals of its StatefulSet have been moved. */
   readonly kind:
     | 'missing'
     | 'excluded'
     | 'held-back'
+    | 'lost-node'
     | 'terminating'
     | 'failed'
     | 'unscheduled'

@@ -18,6 +18,7 @@ export {
   smallResourcesOf,
 } from './helper-pod.js';
 export type { Kubectl, KubectlEnvironment } from './kubectl.js';
+export { LostNode } from './lost-node.js';
 export type { Claim, List, Metadata, Owner, Pod, StatefulSet, Volume, VolumeMount } from './objects.js';
 export { findUnfinishedRunbook, listMemberPods, RUNBOOK_ANNOTATION } from './runbook-record.js';
 export { describeContext, scopeOptions, suggestKubectl, type KubeScope } from './scope.js';

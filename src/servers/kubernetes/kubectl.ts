@@ -10,6 +10,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 import { summarizeKubectlOutput, toKubectlError, unreachableError, type KubectlExit } from './failures.js';
 import { chooseKuberc } from './kuberc.js';
+import { NodeWatch } from './node-watch.js';
 import { scopeOptions, suggestKubectl, type KubeScope } from './scope.js';
 
 export interface KubectlEnvironment {
@@ -25,6 +26,8 @@ const TIMEOUT_MS = 30_000;
 export class Kubectl {
   /** The kuberc that kubectl gets in place of the user's. It is empty if kubectl needs none. */
   readonly kuberc: string;
+  /** The tunnel and the access to the pods share this, so that they wait only once for a lost node. */
+  readonly nodes = new NodeWatch((args) => this.get(args));
 
   constructor(
     readonly scope: KubeScope,

@@ -92,6 +92,25 @@ export interface ControllerRevision {
 
 export interface Claim {
   readonly metadata: Metadata;
+  readonly spec?: { readonly volumeName?: string };
+}
+
+export interface PersistentVolume {
+  readonly spec: {
+    readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms: readonly NodeTerm[] } };
+  };
+}
+
+interface NodeTerm {
+  readonly matchExpressions?: readonly {
+    readonly key: string;
+    readonly operator: string;
+    readonly values?: readonly string[];
+  }[];
+}
+
+export interface KubeNode {
+  readonly status?: Pick<PodStatus, 'conditions'>;
 }
 
 export interface Service {

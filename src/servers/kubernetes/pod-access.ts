@@ -1,10 +1,11 @@
 /** Reaches a server that runs in a pod, through kubectl. It changes no object, and writes no file in the pod. */
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import type { ChildExit } from '../../runtime/process/child-socket.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
   collectLog,
   createLogCursor,
+  ifAvailable,
   limitOf,
   openFilesThroughShell,
   openProgramShell,
@@ -24,6 +25,7 @@ import {
 } from '../access/index.js';
 import { HELPER_CONTAINER } from './helper-pod.js';
 import type { Kubectl } from './kubectl.js';
+import { LostNode } from './lost-node.js';
 import { streamPodLog } from './pod-log.js';
 import type { PodReader } from './pod-reader.js';
 import { findContainerStatus, toPodRuntime } from './pod-runtime.js';
@@ -31,7 +33,7 @@ import SHELL_SCRIPT from './pod-shell.sh';
 import { describeWaitingHelper, helperNameOf } from './repair-pod.js';
 import { suggestKubectl } from './scope.js';
 import { isReady } from './stateful-set.js';
-import { toUnavailable } from './unavailable.js';
+import { onLostNode, toUnavailable } from './unavailable.js';
 import type { ServerPod } from './workload.js';
 
 /** The node of a pod may be unreachable. */
@@ -57,36 +59,57 @@ export class PodAccess implements ServerAccess {
     const [pod, warnings] = await Promise.all([this.reader.find(this.pod.name), this.reader.readWarnings()]);
     if (pod instanceof Unavailable) return pod;
     // Only a pod that is not ready needs its StatefulSet for an explanation.
-    const replicas = pod && isReady(pod) ? undefined : await this.reader.findReplicas(this.pod.name);
-    return toPodRuntime(this.pod, this.reader.workload, { pod, warnings, replicas });
+    const [replicas, lostNode] = await Promise.all([
+      pod && isReady(pod) ? undefined : this.reader.findReplicas(this.pod.name),
+      pod && this.kubectl.nodes.findLostNode(pod),
+    ]);
+    return toPodRuntime(this.pod, this.reader.workload, { pod, warnings, replicas, lostNode });
   }
 
   async readLog(options: LogOptions = {}): Promise<ServerLog | Unavailable> {
     const limitMs = limitOf(this.options, LOG_TIMEOUT_MS);
     const timeout = AbortSignal.timeout(limitMs);
-    const signal = AbortSignal.any([timeout, ...(options.signal ? [options.signal] : [])]);
+    const done = new AbortController();
+    const signal = AbortSignal.any([timeout, done.signal, ...(options.signal ? [options.signal] : [])]);
     try {
-      const lines = await collectLog(this.streamLog(createLogCursor(), { ...options, signal }));
+      const lines = await this.#throughNode(collectLog(this.streamLog(createLogCursor(), { ...options, signal })));
       return lines instanceof Unavailable ? lines : { lines, readClock: async () => Date.now() };
     } catch (error) {
       if (!timeout.aborted) throw error;
       return new Unavailable(`its log did not arrive within ${limitMs / 1000}s`);
+    } finally {
+      done.abort();
     }
   }
 
   async *streamLog(cursor: LogCursor, options: LogStreamOptions): LogStream {
     const pod = await this.reader.find(this.pod.name);
-    yield* streamPodLog({ kubectl: this.kubectl, server: this.pod, pod }, cursor, options);
+    const lostNode = pod instanceof Unavailable ? undefined : pod && (await this.kubectl.nodes.findLostNode(pod));
+    if (lostNode) yield onLostNode(lostNode);
+    else yield* streamPodLog({ kubectl: this.kubectl, server: this.pod, pod }, cursor, options);
   }
 
-  openShell(scope: Scope): Promise<Shell | Unavailable> {
+  async openShell(scope: Scope): Promise<Shell | Unavailable> {
     const { name, container } = this.pod;
     const command = ['bash', '-c', SHELL_SCRIPT, 'zkd-shell'];
     const program = this.kubectl.start(['exec', '--stdin', name, `--container=${container}`, '--', ...command]);
     const explainFailure = (exit: ChildExit | undefined): Unavailable =>
       exit ? toUnavailable(this.kubectl.toError(exit)) : toUnavailable(noResponseError());
     const description = `the shell in pod ${name}`;
-    return openProgramShell({ program, description, options: this.options, explainFailure }, scope);
+    const opening = openProgramShell({ program, description, options: this.options, explainFailure }, scope);
+    const shell = await this.#throughNode(opening);
+    if (shell instanceof Unavailable) await program.stop();
+    return shell;
+  }
+
+  /** Does not wait for a node that is lost, and names a node that the attempt has failed to reach. */
+  async #throughNode<T>(attempt: Promise<T | Unavailable>): Promise<T | Unavailable> {
+    const result = await this.kubectl.nodes.unlessLost(this.pod.name, attempt);
+    if (result instanceof LostNode) return onLostNode(result);
+    if (!(result instanceof Unavailable) || !hasReason(result.cause, 'kube-node-unreachable')) return result;
+    const name = ifAvailable(await this.reader.find(this.pod.name))?.spec.nodeName;
+    if (name === undefined) return result;
+    return new Unavailable(result.reason, { cause: result.cause, machine: { kind: 'node', name } });
   }
 
   openFiles(roots: readonly string[], scope: Scope): Promise<DataLocation | Unavailable> {

@@ -1,6 +1,7 @@
 /** Explains why a pod does not run its server, and what would change that. Pure. */
 import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { PodObstacle } from '../access/index.js';
+import type { LostNode } from './lost-node.js';
 import type { ContainerStatus, Explained, KubeEvent, Pod, StatefulSet } from './objects.js';
 import { findLastExit, toDetail } from './pod-status.js';
 import { findUnfinishedRunbook } from './runbook-record.js';
@@ -17,9 +18,10 @@ interface ExaminedPod {
   /** The pod's warnings, or those of the namespace if it does not exist. The newest is the last. */
   readonly events: readonly KubeEvent[];
   readonly replicas: Replicas | undefined;
+  readonly lostNode?: LostNode;
 }
 
-type Kind = Exclude<PodObstacle['kind'], 'excluded' | 'held-back'>;
+type Kind = Exclude<PodObstacle['kind'], 'excluded' | 'held-back' | 'lost-node'>;
 
 interface Symptom {
   readonly kind: Kind;
@@ -50,14 +52,18 @@ const TEXTS: Readonly<Record<Kind, { readonly cause: string; readonly fix?: stri
 const TEMPLATE_KINDS: readonly Kind[] = ['unscheduled', 'image', 'init', 'blocked'];
 const RESET_ORDINALS =
   'If a runbook was interrupted, run it again. Otherwise, set spec.ordinals and spec.replicas so that each member has a pod';
+const CHECK_NODE =
+  'Check that node, and delete no claim yet. The doctor has the steps for a node that is lost for good';
 const IMAGE_REASON = /Image|^RegistryUnavailable$/;
 const STARTING_REASONS = ['ContainerCreating', 'PodInitializing'];
 
 const detailOf = (source: Explained | undefined): string | undefined => toDetail(source?.message ?? source?.reason);
 
 export function findObstacle(examined: ExaminedPod, scope: KubeScope): PodObstacle | undefined {
-  const { pod } = examined;
+  const { pod, lostNode } = examined;
   if (!pod) return explainMissingPod(examined, scope);
+  // Such a node no longer updates the state of its pods, and never confirms their deletion.
+  if (lostNode) return { kind: 'lost-node', cause: lostNode.cause, fixes: [CHECK_NODE] };
   const symptom = findSymptom(pod, examined);
   if (!symptom) return undefined;
   return toObstacle(symptom, adviseOnTemplate(symptom.kind, examined, scope));

@@ -3,19 +3,20 @@ import { Unavailable } from '../access/index.js';
 import { getByNames } from './get-by-names.js';
 import type { Kubectl } from './kubectl.js';
 import type { ControllerRevision, KubeEvent, List, Pod, StatefulSet } from './objects.js';
+import { shareBriefly } from './share-briefly.js';
 import { findWorkingRevision, statefulSetNameOf, type Replicas } from './stateful-set.js';
 import { toUnavailable } from './unavailable.js';
 import type { Workload } from './workload.js';
 
-/** How long a response is reused. */
-const MAX_AGE_MS = 1000;
+const share = <T>(read: () => Promise<T>): (() => Promise<T | Unavailable>) =>
+  shareBriefly(() => read().catch(toUnavailable));
 
 export class PodReader {
-  readonly #readPods = shareBriefly(() => this.#getPods(this.workload.pods.map(({ name }) => name)));
-  readonly #readSets = shareBriefly(() => this.#getSets());
+  readonly #readPods = share(() => this.#getPods(this.workload.pods.map(({ name }) => name)));
+  readonly #readSets = share(() => this.#getSets());
   readonly #revisionReaders = new Map<string, () => Promise<ControllerRevision | Unavailable>>();
   /** Returns the warnings in the namespace. */
-  readonly readWarnings = shareBriefly(() => this.#getWarnings());
+  readonly readWarnings = share(() => this.#getWarnings());
 
   constructor(
     private readonly kubectl: Kubectl,
@@ -44,7 +45,7 @@ export class PodReader {
   /** A rollback gives a revision a new number, so that is not kept for long either. */
   async #numberOf(name: string): Promise<number | undefined> {
     const get = (): Promise<ControllerRevision> => this.kubectl.get(['controllerrevisions.apps', name]);
-    const read = this.#revisionReaders.get(name) ?? shareBriefly(get);
+    const read = this.#revisionReaders.get(name) ?? share(get);
     this.#revisionReaders.set(name, read);
     const found = await read();
     return found instanceof Unavailable ? undefined : found.revision;
@@ -62,20 +63,4 @@ export class PodReader {
   async #getWarnings(): Promise<readonly KubeEvent[]> {
     return (await this.kubectl.get<List<KubeEvent>>(['events', '--field-selector=type=Warning'])).items;
   }
-}
-
-/** Returns a function whose callers share one call of `read` while that is in flight or recent. */
-function shareBriefly<T>(read: () => Promise<T>): () => Promise<T | Unavailable> {
-  let response: Promise<T | Unavailable> | undefined;
-  let expiresAt = 0;
-  return () => {
-    if (response && performance.now() < expiresAt) return response;
-    expiresAt = Infinity;
-    response = read()
-      .catch(toUnavailable)
-      .finally(() => {
-        expiresAt = performance.now() + MAX_AGE_MS;
-      });
-    return response;
-  };
 }

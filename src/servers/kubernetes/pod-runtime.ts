@@ -1,6 +1,7 @@
 /** Converts a pod and its events to the runtime state of its server. Pure. */
 import { Unavailable, type PodState, type ProbeFailure, type ServerRuntime } from '../access/index.js';
 import { suggestRepair } from './repair-pod.js';
+import { listOwnClaims, type LostNode } from './lost-node.js';
 import type { ContainerStatus, KubeEvent, Pod } from './objects.js';
 import { findObstacle } from './pod-obstacle.js';
 import { findHeap, findMemoryLimit, findMounts, readVariables } from './pod-spec.js';
@@ -17,12 +18,13 @@ export interface PodReport {
   readonly warnings: readonly KubeEvent[] | Unavailable;
   /** The pod's StatefulSet, if it has one and zkd has read it. */
   readonly replicas?: Replicas;
+  readonly lostNode?: LostNode;
 }
 
 const PROBE_MESSAGE = /^(Liveness|Readiness|Startup) probe (?:failed|errored[^:]*):?(.*)$/s;
 
 export function toPodRuntime(server: ServerPod, workload: Workload, report: PodReport): ServerRuntime {
-  const { pod, warnings, replicas } = report;
+  const { pod, warnings, replicas, lostNode } = report;
   const { name } = server;
   const container = pod?.spec.containers.find((candidate) => candidate.name === server.container) ?? { name };
   const status = pod && findContainerStatus(pod, server);
@@ -30,9 +32,16 @@ export function toPodRuntime(server: ServerPod, workload: Workload, report: PodR
   const ownEvents = events.filter(({ involvedObject }) => pod && involvedObject.uid === pod.metadata.uid);
   const running = status?.state?.running;
   const lastExit = findLastExit(status);
-  const examined = { name, pod, status, events: pod ? ownEvents : events, replicas };
+  const examined = { name, pod, status, events: pod ? ownEvents : events, replicas, lostNode };
   const state: PodState = {
     obstacle: findObstacle(examined, workload),
+    placement: pod && {
+      name,
+      isScheduled: pod.spec.nodeName !== undefined,
+      isLossConfirmed: lostNode?.isConfirmed === true,
+      claims: listOwnClaims(pod),
+      suggestKubectl: (args) => suggestKubectl(workload, args),
+    },
     replacement: pod && replicas ? suggestReplacement(pod, replicas.set, workload) : [],
     rollback: pod && replicas && suggestRollback(pod, replicas, workload),
     startedAtMs: running && Date.parse(running.startedAt ?? ''),

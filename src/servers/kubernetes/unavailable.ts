@@ -1,6 +1,14 @@
 /** Explains why kubectl cannot reach a part of a server. Pure. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { Unavailable } from '../access/index.js';
+import type { LostNode } from './lost-node.js';
+
+export function onLostNode({ name, cause: reason }: LostNode): Unavailable {
+  const cause = new ZkdError('zookeeper-unavailable', `The server cannot be read: ${reason}`, {
+    details: { reason: 'kube-node-unreachable' },
+  });
+  return new Unavailable(reason, { cause, machine: { kind: 'node', name } });
+}
 
 /** Converts an error of kubectl about a pod. Any other error, such as an interruption, is thrown again. */
 export function toUnavailable(cause: unknown): Unavailable {

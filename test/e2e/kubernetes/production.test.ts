@@ -75,7 +75,7 @@ it('a pod on a lost node is unavailable, and the other servers can still be used
   const causes = [{ member: 3, cause: expect.stringContaining(cause) as string }];
   await expect.poll(readStatus, { timeout: 60_000, interval: 500 }).toMatchObject({ causes });
   expect(await succeed('znode', 'history', '/app/config', '--kube', 'prod')).toContain('deleted');
-  expect((await run('doctor')).stdout).toContain(`Cause: zk-zookeeper-2: ${cause}`);
+  expect((await run('doctor')).stdout).toContain('Cause: the node lost cannot be reached');
   const purge = await run('cluster', 'purge', '--dry-run');
   expect(purge.stdout + purge.stderr).toContain(cause);
   expect(await run('cluster', 'rescue', '--runbook', join(node.folder, 'recover.sh'))).toMatchObject({

@@ -12,17 +12,18 @@ import { isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findUnreachableMachine, hasNoData, type Replacement } from '../unreachable.js';
 import { HOST_REPLACEMENT } from './replace-hosts.js';
+import { NODE_REPLACEMENT } from './replace-nodes.js';
 
-const REPLACEMENTS: Readonly<Record<Machine['kind'], Replacement>> = { host: HOST_REPLACEMENT, node: HOST_REPLACEMENT };
+const REPLACEMENTS: Readonly<Record<Machine['kind'], Replacement>> = { host: HOST_REPLACEMENT, node: NODE_REPLACEMENT };
 
 const SAVE_FILES = advice`Save the files that zkd can reach: ${cmd`zkd cluster backup --allow-unconfirmed`}`;
 const NO_EMPTY_SERVERS = 'Do not start empty servers: they can elect each other, and discard all data';
 
 /** Returns the same explanation for all servers whose machines cannot be reached. It names those machines. */
 export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Explanation | undefined {
-  const kind = findUnreachableMachine(server)?.kind;
-  if (kind === undefined) return undefined;
   const lost = facts.servers.filter(findUnreachableMachine);
+  const kind = isHeldBackBy(lost, server) ? 'node' : findUnreachableMachine(server)?.kind;
+  if (kind === undefined) return undefined;
   const names = new Set(lost.flatMap((each) => findUnreachableMachine(each)?.name ?? []));
   const machines = `the ${pluralize(names.size, kind)}`;
   return {
@@ -31,19 +32,26 @@ export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Ex
   };
 }
 
+/** With OrderedReady, Kubernetes does not create a pod while an earlier one waits for its node. */
+function isHeldBackBy(lost: readonly ServerFacts[], { runtime }: ServerFacts): boolean {
+  const awaited = runtime?.pod?.obstacle?.waitsFor;
+  return awaited !== undefined && lost.some((server) => server.runtime?.name === awaited);
+}
+
 function listSteps(machines: string, steps: Replacement, lost: readonly ServerFacts[], facts: Facts): Suggestion[] {
   const mayBeSlow = lost.some(({ unavailable }) => unavailable.process?.fix === RAISE_TIMEOUT);
   const bringBack = `Check ${machines} and the network${mayBeSlow ? ', or raise --timeout for a slow login' : ''}`;
   if (facts.servers.some(isAvailable))
     return [`${bringBack}. A member that comes back catches up by itself`, ...steps.withQuorum(lost, facts)];
-  const reachable = facts.servers.filter((server) => !lost.includes(server));
+  const absent = facts.servers.filter((server) => lost.includes(server) || isHeldBackBy(lost, server));
+  const reachable = facts.servers.filter((server) => !absent.includes(server));
   if (reachable.length === 0)
     return [
       'Check the addresses and the network of this machine, because the servers may still be serving',
       ...steps.withoutSurvivor(lost, facts),
     ];
   const empty = reachable.filter(hasNoData);
-  const canRecover = hasQuorumWithout([...lost, ...empty], facts);
+  const canRecover = hasQuorumWithout([...absent, ...empty], facts);
   // A server that neither responds nor can be read may have lost its data too.
   const areKnown = reachable.every((server) => isResponding(server) || server.processFacts || server.runtime);
   if (canRecover && areKnown) return [`${bringBack}. Start no empty replacement until the others have a quorum again`];

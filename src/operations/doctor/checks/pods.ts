@@ -1,6 +1,5 @@
 /** Checks what Kubernetes knows about the pods of the servers. Pure. */
-import { hasReason } from '../../../errors.js';
-import { advice, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { Suggestion } from '../../../runtime/text/suggestion.js';
 import {
   describeCrashLoop,
   describeExit,
@@ -26,8 +25,9 @@ import {
   type Finding,
   type OptionalCheck,
 } from '../finding.js';
-import { isAvailable, isResponding } from '../members.js';
+import { isAvailable } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findUnreachableMachine } from '../unreachable.js';
 import { formatAgo } from './age.js';
 import { withLastLines } from './crashes.js';
 import { explainOutage, type Explanation } from './log.js';
@@ -65,7 +65,7 @@ function checkPod(server: ServerFacts, facts: Facts): Finding {
   const { pod } = runtime;
   const outage = explainPodOutage(server, facts);
   if (outage) {
-    const isPassing = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) && !findLostNode(server);
+    const isPassing = pod.obstacle && PASSING_OBSTACLES.includes(pod.obstacle.kind) && !findUnreachableMachine(server);
     const report = isPassing ? warn : fail;
     const finding = report(outage.cause, ...outage.fixes);
     // Without a quorum, that check already leads with the causes of all pods.
@@ -102,20 +102,15 @@ export function explainPodOutage(server: ServerFacts, facts: Facts): Explanation
   const { runtime } = server;
   if (!runtime?.pod) return undefined;
   const { obstacle, describeCommand, replacement, rollback } = runtime.pod;
-  // Such a node no longer updates the state of its pods, and never confirms their deletion.
-  const lostNode = findLostNode(server);
-  if (lostNode)
-    return { cause: lostNode.reason, fixes: [advice`Check the pod's node. To find its name: ${describeCommand}`] };
+  // Kubernetes needs most of a minute to notice a lost node.
+  const node = findUnreachableMachine(server);
+  if (node) {
+    const cause = obstacle?.kind === 'lost-node' ? obstacle.cause : `Kubernetes cannot reach its node ${node.name}`;
+    return { cause, fixes: [describeCommand] };
+  }
   if (obstacle) return { cause: obstacle.cause, fixes: [...obstacle.fixes, describeCommand] };
   const crash = explainCrashLoop(server, facts);
   return crash && { ...crash, fixes: [...(rollback ? [rollback] : []), ...crash.fixes, ...replacement] };
-}
-
-/** Returns why Kubernetes cannot reach the node of a server that does not respond. */
-export function findLostNode(server: ServerFacts): Unavailable | undefined {
-  if (isResponding(server)) return undefined;
-  const { log, process } = server.unavailable;
-  return [log, process].find((part) => hasReason(part?.cause, 'kube-node-unreachable'));
 }
 
 function explainCrashLoop(server: ServerFacts, facts: Facts): Explanation | undefined {

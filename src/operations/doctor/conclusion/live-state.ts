@@ -2,12 +2,12 @@
 import { formatCount, pluralize } from '../../../runtime/text/plural.js';
 import { isQuorum, quorumOf } from '../../../zookeeper/index.js';
 import { keepsCrashing } from '../checks/crashes.js';
-import { findLostNode } from '../checks/pods.js';
 import { describeVotes, hasUnequalVotes } from '../checks/quorum.js';
 import { rejectsConnections } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { metricOf } from '../finding.js';
 import { isAvailable, isResponding } from '../members.js';
+import { findUnreachableMachine } from '../unreachable.js';
 import type { State } from './conclude.js';
 import { measureOutage } from './outage.js';
 import type { CheckFinding, Problem } from './ranking.js';
@@ -39,7 +39,7 @@ function describeOutage(facts: Facts): string {
   const { servers, voters, membership } = facts;
   const voting = servers.filter(({ isVoter }) => isVoter);
   const crashing = voting.filter((server) => keepsCrashing(server, facts));
-  const known = voting.filter((server) => isResponding(server) || (server.runtime && !findLostNode(server)));
+  const known = voting.filter((server) => isResponding(server) || (server.runtime && !findUnreachableMachine(server)));
   const running = known.filter(
     (server) => isResponding(server) || (server.runtime?.state === 'running' && !crashing.includes(server)),
   );

@@ -28,11 +28,36 @@ open_files() {
   local server
   if $has_helpers; then return; fi
   close_files
+  has_reached installing || create_missing_claims
   has_helpers=true
   doing 'creating the helper pods'
   for server in "${SERVERS[@]}"; do create_pod helper_pod || fail "The pod $server-recovery was rejected."; done
-  wait_for $helper_seconds describe_unless Running "${SERVERS[@]/%/-recovery}" ||
-    fail "The files of some servers cannot be reached:$(as_list "$awaited")"
+  wait_for_helpers 30 && return
+  [[ $(list_stranded_claims) ]] || wait_for_helpers $helper_seconds || true
+  [[ -z $awaited ]] ||
+    fail "The files of some servers cannot be reached:$(as_list "$awaited")$(advise_on_stranded_claims)"
+}
+
+wait_for_helpers() { wait_for "$1" describe_unless Running "${SERVERS[@]/%/-recovery}"; }
+
+## Prints the claims whose helpers wait for the node of a volume. A server that ran until the stop has not lost its node.
+list_stranded_claims() {
+  local server
+  if has_reached installing; then return; fi
+  for server in "${SERVERS[@]}"; do
+    if grep -qsxF -e "$server" "$WORK/were-running"; then continue; fi
+    if grep -qE "^$server-recovery .*(volume|PersistentVolume's) node affinity" <<<"$awaited"; then list_own_claims; fi
+  done
+}
+
+advise_on_stranded_claims() {
+  local claims
+  claims=$(list_stranded_claims)
+  [[ $claims ]] || return 0
+  printf '\n%s\n' 'If the nodes of these volumes can come back, wait for them, because they may have the last writes.'
+  echo 'If they are lost for good, delete their claims now, while no server can start, and do not scale up yourself:'
+  # shellcheck disable=SC2086 # the name of a claim has no spaces
+  show "${KUBECTL[@]}" delete pvc $claims
 }
 
 list_helpers() { list_pods "${SERVERS[@]/%/-recovery}" "${SERVERS[@]/%/-rehearsal}" | as_remaining; }

@@ -94,12 +94,45 @@ list_claims() {
     awk -v claims=" ${CLAIMS[*]} " 'index(claims, " " $1 " ")'
 }
 
+## Prints the claims that the StatefulSet has created for the current server.
+list_own_claims() { printf '%s\n' "${CLAIMS[@]}" | grep -e "-$server\$" || true; }
+
+## The StatefulSet would create them only together with a server, which would start empty.
+create_missing_claims() {
+  local existing server claim manifest
+  existing=$(list_claims | awk '{ print $1 }')
+  for server in "${SERVERS[@]}"; do
+    for claim in $(list_own_claims); do
+      if grep -qxF -e "$claim" <<<"$existing"; then continue; fi
+      echo "$claim has been deleted, so $server gets an empty claim"
+      echo "$claim" >>"$WORK/empty-claims"
+      manifest=$(format_claim "$claim")
+      run_kubectl create --filename=- <<<"$manifest" || fail "Cannot create the claim $claim."
+    done
+  done
+}
+
+format_claim() {
+  local template=".spec.volumeClaimTemplates[?(@.metadata.name=='${1%-"$server"}')]" selector labels annotations spec
+  selector=$(read_field .spec.selector.matchLabels) || exit
+  labels=$(read_field "$template.metadata.labels") || exit
+  annotations=$(read_field "$template.metadata.annotations") || exit
+  spec=$(read_field "$template.spec") || exit
+  printf '%s\n' 'apiVersion: v1' 'kind: PersistentVolumeClaim' "spec: $spec" 'metadata:' "  name: $1" \
+    "  annotations: $annotations" "  labels: {<<: [${selector:+$selector,} $labels]}"
+}
+
 ## Kubernetes gives a pod an empty claim if its own is gone, and empty servers can outvote one that has the data.
 confirm_lost_claims() {
   local intact claim lost=''
   intact=$(list_claims | awk 'NF == 1 { print $1 }')
+  if [[ -s $WORK/empty-claims ]] && ! has_reached installed; then
+    intact=$(grep -vxF -f "$WORK/empty-claims" <<<"$intact" || true)
+  fi
   for claim in "${CLAIMS[@]}"; do grep -qxF -e "$claim" <<<"$intact" || lost+=$'\n'$claim; done
   [[ $lost ]] || return 0
   warn "these claims have been deleted, so their servers would start without data:$(as_list "${lost:1}")"
+  echo 'Empty servers can elect each other, and discard the data of the others.'
   ask 'Start the servers anyway?'
+  rm -f "$WORK/empty-claims"
 }

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import { hasReason, type ZkdError } from '../../../errors.js';
-import type { Kubectl, ServerPod } from '../../kubernetes/index.js';
+import { LostNode, type Kubectl, type ServerPod } from '../../kubernetes/index.js';
 import { ChildSocket, type ChildExit } from '../../../runtime/process/child-socket.js';
 import type { GuardedProcess } from '../../../runtime/process/guarded-process.js';
 import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
@@ -40,6 +40,7 @@ export class PodEntrance {
     if (this.#forwardDenial || this.#relayedPorts.has(port)) return this.#relay(port, OWN_HOSTS);
     const forward = this.#forwardTo(port);
     try {
+      await this.#throughNode(forward.waitUntilListening());
       const stream = await forward.connect();
       return {
         stream,
@@ -62,18 +63,25 @@ export class PodEntrance {
   async checkReachable(): Promise<void> {
     const { name, container, port } = this.pod;
     try {
-      await this.#forwardTo(port).waitUntilListening();
+      await this.#throughNode(this.#forwardTo(port).waitUntilListening());
     } catch (error) {
       if (!hasReason(error, 'kube-forbidden')) throw error;
       await this.kubectl.read(['exec', name, `--container=${container}`, '--', 'true']);
     }
   }
 
+  /** Waits for an attempt to reach the pod, but rejects as soon as its node is known to be lost. */
+  async #throughNode(attempt: Promise<unknown>): Promise<void> {
+    const result = await this.kubectl.nodes.unlessLost(this.pod.name, attempt);
+    if (result instanceof LostNode) throw new ServerDownError(result.cause);
+  }
+
   /** A lost node or an exiting container affects one server. If no pod is reachable, Kubernetes may be at fault. */
   async #attributeFailure(error: Error): Promise<Error> {
     if (this.#isClosed || !hasReason(error, 'kube-node-unreachable', 'kube-exec-failed')) return error;
     if (await this.isAnyPodReachable()) return new ServerDownError(error.message);
-    return this.kubectl.toTunnelError(error.message);
+    const lostNode = await this.kubectl.nodes.checkPod(this.pod.name);
+    return lostNode ? new ServerDownError(lostNode.cause) : this.kubectl.toTunnelError(error.message);
   }
 
   #forwardTo(port: number): PortForward {
@@ -101,6 +109,8 @@ export class PodEntrance {
     this.#programs.add(program);
     const stream = new ChildSocket(program.child, (exit) => this.#explainRelayExit(exit));
     stream.once('close', () => this.#stop(program));
+    const response = new Promise((resolve) => stream.once('response', resolve).once('close', resolve));
+    this.#throughNode(response).catch((error: unknown) => stream.destroy(error as Error));
     return { stream, explainEnd: async (error) => error && this.#attributeFailure(error) };
   }
 

@@ -10,8 +10,6 @@ import type {
 } from '../../../../src/servers/kubernetes/objects.js';
 import { toPodRuntime, type PodReport } from '../../../../src/servers/kubernetes/pod-runtime.js';
 import { findHeap, findMemoryLimit } from '../../../../src/servers/kubernetes/pod-spec.js';
-import { toKubectlError } from '../../../../src/servers/kubernetes/failures.js';
-import { toUnavailable } from '../../../../src/servers/kubernetes/unavailable.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import {
@@ -60,12 +58,11 @@ const killedAt = (finishedAt: string): Pod =>
   });
 
 describe('a pod whose node Kubernetes cannot reach', () => {
-  const stderr = 'Error from server: error dialing backend: dial tcp 10.0.0.3:10250: connect: no route to host';
-  const unavailable = { log: toUnavailable(toKubectlError({ status: 1, stderr }, WORKLOAD)) };
+  const unavailable = { log: new Unavailable('no route to host', { machine: { kind: 'node', name: 'node-1' } }) };
 
   it('fails although it is still marked as ready, and gets no command that needs the node', () => {
     const checks = check('healthy', { ...DOWN, unavailable });
-    expect(checks['pods']).toMatch(/^fail: .*cannot reach the pod's node .*no route to host.* describe /);
+    expect(checks['pods']).toMatch(/^fail: .*cannot reach its node node-1/);
     expect(checks['quorum']).not.toContain(`${KUBECTL} logs`);
   });
 
