@@ -31,8 +31,8 @@ export interface Significance {
   /** Whether the fault is over. It still explains its symptoms, but the conclusion does not name it. */
   readonly isOver?: boolean;
   /**
-   * Whether the server's machine is unreachable. Without a quorum, the conclusion starts with these fixes. It has only
-   * the first if the other servers could form a quorum, so that one must be harmless and complete in itself.
+   * Whether the server's machine is unreachable. Without a quorum, the conclusion starts with these fixes. A single fix
+   * is a precaution, which the fixes of other servers may follow. Several are a recovery, to which nothing is added.
    */
   readonly isUnreachable?: boolean;
   /** Whether `cause` already names the servers. */

@@ -18,6 +18,10 @@ export interface ProcessFacts extends ServerSetup {
   /** When each data folder last changed, in Unix milliseconds. The first start does that by adding version-2. */
   readonly folderTimes: ReadonlyMap<string, number>;
   readonly hostMemoryBytes: number | undefined;
+  /** The pid file of a stopped server on a host, if another program now has the process id in it. */
+  readonly stalePidFile?: string;
+  /** Whether the shell finds no Java for a stopped server on a host. */
+  readonly isJavaMissing?: boolean;
   /** The ports that listen on the loopback address. */
   readonly loopbackPorts: readonly number[];
   /** All sockets that listen in the server's network. */
@@ -58,6 +62,8 @@ export function parseProcessFacts(pairs: ReadonlyMap<string, string>): ProcessFa
       ]),
     ),
     hostMemoryBytes: readNumber('host memory', KIB),
+    stalePidFile: pairs.get('stale pid file'),
+    isJavaMissing: pairs.has('missing java'),
     loopbackPorts: selectPairs(pairs, 'loopback ').map(([port]) => Number(port)),
     listeningSockets: pairs.get('listening sockets')?.split(' ').filter(Boolean).map(parseKernelSocket) ?? [],
     listeningHosts: readAddresses('listening addresses') ?? [],
@@ -76,7 +82,7 @@ export function parseDisk(folder: string, line: string): Disk {
   return { folder, device, mountPoint, usedBytes: KIB * Number(used), freeBytes: KIB * Number(free) };
 }
 
-function parseKernelSocket(text: string): ServerAddress {
+export function parseKernelSocket(text: string): ServerAddress {
   const [address = '', port = ''] = text.split(':');
   return { host: parseKernelAddress(address), port: Number.parseInt(port, 16) };
 }

@@ -36,6 +36,29 @@ if [[ $process ]]; then
   started=$(sed -E 's/.*\) //' "$process/stat" | cut -d ' ' -f 20)
   if [[ $uptime && $started ]]; then echo "process age=$((10 * (10#${uptime/./} - started)))"; fi
 fi
+# Succeeds if zkServer.sh would take another program for the server, because it may signal the process in the file $1.
+is_stale() {
+  local pid='' owner
+  [[ -f $1 ]] && read -r -n 16 pid <"$1"
+  [[ $pid =~ ^[0-9]+$ && -r /proc/$pid/cmdline && " ${servers[*]} " != *" /proc/$pid "* ]] || return
+  owner=$(stat -c %u "$1")
+  [[ $owner == 0 || $owner == "$(stat -c %u "/proc/$pid")" ]]
+}
+# Looks for Java like the start scripts. Their files are not executed, because this shell may have more privileges.
+has_java() {
+  local file home
+  [[ -x $JAVA_HOME/bin/java && $JAVA_HOME ]] || type -P java >/dev/null && return
+  for file in "${config%/*}"/{java.env,zookeeper-env.sh,environment}; do
+    home=$(sed -nE 's/^\s*(export\s+)?JAVA_HOME=(\S+).*/\2/p' "$file" | tail -n 1 | tr -d "\"'")
+    # A computed value may be right.
+    [[ $home == *[\$\`]* || ($home && -x $home/bin/java) ]] && return
+  done
+}
+if [[ $host && $config && ! $process ]]; then
+  pid_file=${ZOOPIDFILE:-$data/zookeeper_server.pid}
+  if is_stale "$pid_file" 2>/dev/null; then echo "stale pid file=$pid_file"; fi
+  has_java 2>/dev/null || echo 'missing java=yes'
+fi
 # Listening sockets have the state 0A. Their addresses and ports are hexadecimal.
 echo "listening sockets=$(sed -nE 's/^ *[0-9]+: (\S+) \S+ 0A .*/\1/p' /proc/net/tcp{,6} 2>/dev/null | tr '\n' ' ')"
 loopback='(0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000'

@@ -1,19 +1,10 @@
-/** Follows the way to a server on a host: its process, its listening address, and the address that zkd dials. Pure. */
+/** Follows the way to a server on a host: its listening address, and the address that zkd dials. Pure. */
 import { isIP } from 'node:net';
 import { isLoopback } from '../../../runtime/loopback.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { isWildcardHost } from '../../../zookeeper/index.js';
 import type { Explanation } from '../checks/log.js';
-import { isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-
-/** Explains the outage of a server whose configuration was found on its host, but not its process. */
-export function explainMissingProcess(server: ServerFacts): Explanation | undefined {
-  const { runsIn, processFacts, name } = server;
-  if (runsIn !== 'host' || isResponding(server) || !processFacts?.configFile) return undefined;
-  if (processFacts.process || processFacts.listeningHosts.length > 0) return undefined;
-  return { cause: 'its process is not running', fixes: [`Start the server ${name}, with systemctl or zkServer.sh`] };
-}
 
 /** Explains why zkd cannot reach a server that responds on its own host. */
 export function explainUnreachablePort({

@@ -21,7 +21,8 @@ import {
   suggestStartAfter,
 } from './container.js';
 import { explainFailedLogin, explainUnreachableMachine } from './machines.js';
-import { explainMissingProcess, explainUnreachablePort } from './network.js';
+import { explainUnreachablePort } from './network.js';
+import { reportStoppedProcess } from './stopped-process.js';
 import { explainWrongFolder } from './storage.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
@@ -57,7 +58,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
-    report(findOutageFault(server) ? undefined : explainMissingProcess(server), FACT) ??
+    reportStoppedProcess(server) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
     reportIsolation(server, facts) ??
     describeSymptom(server, facts)

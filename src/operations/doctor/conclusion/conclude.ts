@@ -38,7 +38,7 @@ type Planner = (groups: Groups) => Suggestion[];
 
 /** The lines for causes and steps, after the one for the state. */
 export const MAX_LINES = 5;
-const MAX_CAUSES = 2;
+const MAX_CAUSES = 3;
 const LIKELY = ' (a likely cause)';
 /** These commands of docker take several containers, and follow the repairs. */
 const START_COMMANDS = ['unpause', 'start', 'restart'];
@@ -62,19 +62,25 @@ export function conclude(
   };
 }
 
-/** All unreachable machines share one line. */
 function groupByCause(problems: readonly Problem[]): Groups {
-  const keyOf = ({ cause, isUnreachable }: Problem): string => (isUnreachable ? '' : cause);
-  return [...new Set(problems.map(keyOf))].map((key) => problems.filter((problem) => keyOf(problem) === key));
+  const causes = new Set(problems.map(({ cause }) => cause));
+  return [...causes].map((cause) => problems.filter((problem) => problem.cause === cause));
 }
 
-/** Returns the first group, and the next if all their steps fit, or if the first does not explain the outage. */
+/** Returns the groups that are needed to explain the state, and at least two if all their steps fit. */
 function takeFitting(groups: Groups, plan: Planner, outage: Outage | undefined): Groups {
-  const [first = []] = groups;
-  // Without any cause, only the best evidence is named.
-  const chosen = groups.slice(0, first.some(isCause) ? MAX_CAUSES : 1);
-  const isPartial = first.every(({ server }) => server !== undefined) && outage?.exceeds(listServers(first));
-  return isPartial || chosen.length + plan(chosen).length <= MAX_LINES ? chosen : [first];
+  // Only the best evidence is named.
+  const causeCount = groups.filter((group) => group.some(isCause)).length;
+  const best = groups.slice(0, Math.min(causeCount + 1, MAX_CAUSES));
+  const needed = best.filter((_, index) => index === 0 || isPartial(best.slice(0, index).flat(), outage));
+  const pair = best.slice(0, 2);
+  return needed.length < pair.length && pair.length + plan(pair).length <= MAX_LINES ? pair : needed;
+}
+
+/** Returns whether these causes leave a lost quorum unexplained. The steps that save data yield to no other cause. */
+function isPartial(causes: readonly Problem[], outage: Outage | undefined): boolean {
+  if (causes.some(({ server, rank }) => server === undefined || rank === 'data')) return false;
+  return outage?.exceeds(listServers(causes)) === true;
 }
 
 /** Puts the likely faults of the chosen servers before the fixes that may start them, but after those that save data. */
@@ -87,12 +93,10 @@ function withObstacles(chosen: readonly Problem[], relevant: readonly Problem[])
 }
 
 function describeGroup(group: readonly Problem[], labelOf: ServerLabel): string {
-  const texts = [...new Set(group.map(({ cause }) => cause))].map((cause) => {
-    const unnamed = group.filter((problem) => problem.cause === cause && !problem.namesServers);
-    const labels = new Set(listServers(unnamed).flatMap((server) => labelOf(server) ?? []));
-    return labels.size === 0 ? cause : `${[...labels].join(', ')}: ${cause}`;
-  });
-  return texts.join('; ') + (group.every(({ isLikely }) => isLikely) ? LIKELY : '');
+  const cause = (group[0]?.cause ?? '') + (group.every(({ isLikely }) => isLikely) ? LIKELY : '');
+  const unnamed = listServers(group.filter(({ namesServers }) => !namesServers));
+  const labels = new Set(unnamed.flatMap((server) => labelOf(server) ?? []));
+  return labels.size === 0 ? cause : `${[...labels].join(', ')}: ${cause}`;
 }
 
 function limitSteps(steps: Suggestion[], chosen: Groups): Suggestion[] {

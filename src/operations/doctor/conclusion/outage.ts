@@ -1,7 +1,7 @@
 /** Describes the extent of an outage, against which the conclusion tests its causes. Pure. */
+import { hasNoProcess } from '../causes/stopped-process.js';
 import { keepsCrashing } from '../checks/crashes.js';
 import { hasQuorumWithout } from '../checks/remaining-quorum.js';
-import { explainMissingProcess } from '../causes/network.js';
 import type { Facts } from '../facts.js';
 import { isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
@@ -34,4 +34,4 @@ export function measureOutage(facts: Facts): Outage {
 }
 
 const hasExited = (server: ServerFacts, facts: Facts): boolean =>
-  server.runtime?.state === 'stopped' || keepsCrashing(server, facts) || explainMissingProcess(server) !== undefined;
+  server.runtime?.state === 'stopped' || keepsCrashing(server, facts) || hasNoProcess(server);

@@ -3,6 +3,7 @@
  * candidate, unless it is known to be unable to stop that server. Pure.
  */
 import { suggestsCommand, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { replacesData } from '../../../servers/server-log/catalog/index.js';
 import type { FindingName } from '../ids.js';
 import type { Outage } from './outage.js';
 import { causesOutage, explains, isCause, listServers, type Problem } from './ranking.js';
@@ -50,10 +51,7 @@ function listCandidates(problems: readonly Problem[], outage: Outage): Problem[]
     .filter(({ server }) => server !== undefined || symptoms.length > 0)
     .map(asLikely);
   const evidence = symptoms.filter((symptom) => !likely.some((cause) => accountsFor(cause, symptom, outage)));
-  if (!outage.exceeds(listServers(certain))) return [...certain, ...likely, ...evidence];
-  // The certain causes are not enough, so they must not take all lines.
-  const first = certain.filter(({ cause, rank }) => rank === 'data' || cause === certain[0]?.cause);
-  return [...new Set([...first, ...likely, ...certain, ...evidence])];
+  return [...certain, ...likely, ...evidence];
 }
 
 const canStopServers = ({ check, kind }: Problem): boolean =>
@@ -72,7 +70,8 @@ function accountsFor({ server }: Problem, symptom: Problem, { unresponsive }: Ou
   return !unresponsive.includes(server) && symptom.peers?.includes(server) === true;
 }
 
-const removesData = (fix: Suggestion): boolean => REMOVALS.some((word) => suggestsCommand(fix, word));
+const removesData = (fix: Suggestion): boolean =>
+  replacesData(String(fix)) || REMOVALS.some((word) => suggestsCommand(fix, word));
 
 function asLikely(problem: Problem): Problem {
   const removal = problem.fixes.findIndex(removesData);
@@ -86,7 +85,7 @@ function leadWithUnreachable(candidates: readonly Problem[], outage: Outage): Pr
   const unreachable = candidates.filter(({ isUnreachable }) => isUnreachable);
   const others = candidates.filter(({ isUnreachable }) => !isUnreachable);
   if (unreachable.length === 0 || outage.serving.length > 0) return [...candidates];
-  if (others.length === 0 || !outage.exceeds(listServers(unreachable))) return unreachable;
-  // The other servers can form a quorum, so repairing them comes before replacing a machine.
-  return [...unreachable.map((problem) => ({ ...problem, fixes: problem.fixes.slice(0, 1) })), ...others];
+  // Another step, such as the start of an empty server, could undo a recovery.
+  const needsRecovery = unreachable.some(({ fixes }) => fixes.length > 1) || !outage.exceeds(listServers(unreachable));
+  return needsRecovery ? unreachable : [...unreachable, ...others];
 }

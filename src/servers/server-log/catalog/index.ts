@@ -2,3 +2,4 @@
 export type { Classification } from './classify.js';
 export { findWindowStart, groupMessages, groupServerMessages, type LogGroup } from './groups.js';
 export { refineFindings } from './refine.js';
+export { replacesData } from './replaces-data.js';

@@ -2,7 +2,6 @@ import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { renderConclusion, renderOutage } from '../../../../src/cli/render/doctor.js';
 import type { Style } from '../../../../src/cli/terminal/style.js';
-import { ZkdError } from '../../../../src/errors.js';
 import { createReport, mapAdvice, type Facts, type ServerFacts } from '../../../../src/operations/doctor/index.js';
 import { Unavailable, type ServerRuntime } from '../../../../src/servers/access/index.js';
 import { findSupersededSnapshot } from '../../../../src/operations/doctor/replaced-logs.js';
@@ -124,8 +123,8 @@ describe('a container whose start script has failed', () => {
 });
 
 it('servers on a lost node do not count as running', () => {
-  const cause = new ZkdError('failure', 'lost', { details: { reason: 'kube-node-unreachable' } });
-  const lost = { ...down({ state: 'running' }), unavailable: { log: new Unavailable('lost', { cause }) } };
+  const log = new Unavailable('lost', { machine: { kind: 'node', name: 'worker' } });
+  const lost = { ...down({ state: 'running' }), unavailable: { log, process: log } };
   expect(concludeFrom([looking([]), lost, lost])).toContain('Down: 1 of 3 servers is responding');
 });
 

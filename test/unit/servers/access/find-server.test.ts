@@ -1,11 +1,11 @@
 /** Tells the servers of one host apart, through a real shell. */
 // @module-tag linux
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { basename, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkExecVia } from '../../../../src/cli/target/route.js';
 import { HostAccess, readProcessFacts, Unavailable } from '../../../../src/servers/access/index.js';
 import { parseConnectString } from '../../../../src/zookeeper/index.js';
@@ -49,6 +49,49 @@ it("--server-config does not accept a neighbour's file", async () => {
 it('--server-config accepts the file of a server behind a forwarded port', async () => {
   const file = join(configure(['clientPort=12', 'clientPortAddress=192.0.2.1']), 'zoo.cfg');
   expect(await findId('127.0.0.1', 11, file)).toBe('2');
+});
+
+describe('a stopped server', () => {
+  function readFacts(folder: string, env = process.env): ReturnType<typeof readProcessFacts> {
+    const options = { configFile: join(folder, 'zoo.cfg') };
+    return readProcessFacts(new HostAccess('env', { host: '127.0.0.1', port: 13 }, env, options));
+  }
+
+  it.each([
+    ['another program', String(process.pid), true],
+    ['no process', '99999999', false],
+    ['no number', 'self', false],
+  ])('is checked for a pid file that names %s', async (_, pid, isStale) => {
+    const folder = configure(['clientPort=13']);
+    const file = join(folder, 'data/zookeeper_server.pid');
+    writeFileSync(file, pid);
+    expect(await readFacts(folder)).toMatchObject({ stalePidFile: isStale ? file : undefined });
+  });
+
+  it('keeps a pid file that names any ZooKeeper server', async () => {
+    const folder = configure(['clientPort=13']);
+    const server = spawn('bash', ['-c', 'read', MAIN_CLASS, 'other.cfg'], { argv0: 'java', cwd: folder });
+    onTestFinished(() => void server.kill());
+    await once(server, 'spawn');
+    writeFileSync(join(folder, 'data/zookeeper_server.pid'), String(server.pid));
+    expect(await readFacts(folder)).toMatchObject({ process: undefined, stalePidFile: undefined });
+  });
+
+  it('is missing Java unless PATH, JAVA_HOME or java.env leads to it', async () => {
+    const folder = configure(['clientPort=13']);
+    const programs = execFileSync('bash', ['-c', 'type -P env sh bash timeout sed tail head tr grep cat'], {
+      encoding: 'utf8',
+    });
+    for (const program of programs.trim().split('\n')) symlinkSync(program, join(folder, basename(program)));
+    mkdirSync(join(folder, 'bin'));
+    writeFileSync(join(folder, 'bin/java'), '', { mode: 0o755 });
+    writeFileSync(join(folder, 'java.env'), 'JAVA_HOME=/removed\n');
+    expect(await readFacts(folder, { PATH: folder })).toMatchObject({ isJavaMissing: true });
+    expect(await readFacts(folder, { PATH: `${folder}:${folder}/bin` })).toMatchObject({ isJavaMissing: false });
+    expect(await readFacts(folder, { PATH: folder, JAVA_HOME: folder })).toMatchObject({ isJavaMissing: false });
+    writeFileSync(join(folder, 'java.env'), `export JAVA_HOME="${folder}"\n`);
+    expect(await readFacts(folder, { PATH: folder })).toMatchObject({ isJavaMissing: false });
+  });
 });
 
 it('--exec-via env reaches several hosts only on loopback', () => {
