@@ -7,6 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../support/clients/kafka-client.js';
 import type { Kafka } from '../support/clients/kafka.js';
 import { succeed, up, useEnsembles } from '../support/scenario.js';
+import type { KafkaPage } from '../support/scenarios/kafka-page.js';
 import { KafkaPast } from '../support/scenarios/kafka-past.js';
 import { startKafkaSite } from '../support/scenarios/kafka-site.js';
 import { Random } from '../support/zab/random.js';
@@ -25,34 +26,59 @@ async function startBrokers(kafka: Kafka, firstId: number): Promise<void> {
   await kafka.client.waitUntilInSync();
 }
 
+/** Follows step 3, in which the operator knows that only reused-0 has a leftover folder. */
+async function correctDespiteLeftover(page: KafkaPage): Promise<void> {
+  const output = await page.follow('3. Correct the metadata').catch(String);
+  const disputed = /--trust-folders (\S+)/.exec(output)?.[1]?.split(',') ?? [];
+  expect(disputed, output).toContain('reused-0');
+  const flags = disputed.map((name) => `--trust-${name === 'reused-0' ? 'zookeeper' : 'folders'} ${name}`);
+  await page.follow('3. Correct the metadata', flags.join(' '));
+}
+
 describe("the manual's steps keep every acknowledged message, with and without the previous data,", () => {
   for (let seed = firstSeed; seed < firstSeed + SEED_COUNT; seed += 1)
     it(`in round ${seed} of a random past`, async () => {
       const random = new Random(seed);
-      const { kafka, page } = await startKafkaSite(ensembles, 3, seed % 2 === 0 ? '/apps/kafka' : '');
+      const hasLeftover = seed % 3 === 0;
+      // Up to this version, the folders have no topic ids that would reveal a leftover.
+      const settings = hasLeftover ? ['inter.broker.protocol.version=2.7'] : [];
+      const { kafka, page } = await startKafkaSite(ensembles, 3, seed % 2 === 0 ? '/apps/kafka' : '', settings);
       const { client } = kafka;
       const past = new KafkaPast(kafka, random);
+      if (hasLeftover) await past.leaveFolderBehind();
       await past.runUntilBackup();
       await page.backUp();
       await past.runAfterBackup();
       const resetBrokers = await kafka.saveState();
 
-      const recover = async (situation: string, corrections: ReadonlyMap<string, number>): Promise<void> => {
+      const recover = async (situation: string): Promise<void> => {
         await page.follow(situation);
-        await page.follow('3. Correct the metadata');
+        await (hasLeftover ? correctDespiteLeftover(page) : page.follow('3. Correct the metadata'));
         await startBrokers(kafka, 1 + random.below(3));
         await client.send();
-        await page.correctRetentions(corrections);
-        await page.follow('5. Let Kafka delete again');
+      };
+      const release = async (): Promise<void> => {
+        expect(await page.follow('5. Let Kafka delete again')).toMatch(/No topic is on hold\.$/);
         await kafka.expectLedgerAfterRestart();
         expect(await client.readCommitted('orders')).toEqual([past.committedOffset]);
         for (const topic of client.ledger.keys())
-          expect(await client.readSetting(topic, 'retention.ms'), topic).toBe(String(LONG_RETENTION_MS));
+          await client.waitForSetting(topic, 'retention.ms', topic === 'accounts' ? DAY_MS : LONG_RETENTION_MS);
       };
-      await recover('If the previous data is at hand', new Map());
+      await recover('If the previous data is at hand');
+      await release();
       await kafka.stop('SIGKILL');
       await resetBrokers();
-      await recover('If all volumes were lost', past.laterRetentions);
+
+      await recover('If all volumes were lost');
+      const preferredLeaders = (await client.describe('later')).map(({ replicas }) => replicas[0]);
+      expect(new Set(preferredLeaders).size).toBeGreaterThan(1);
+      const held = await page.releaseExpectingHolds();
+      expect(held).toEqual(expect.arrayContaining(['accounts', 'audit', 'later']));
+      expect(held).not.toContain('orders');
+      expect(held.includes('metrics')).toBe(past.hasRaisedDefault);
+      if (past.hasRaisedDefault) await client.setDefaultRetention(LONG_RETENTION_MS);
+      await page.correctSettings(past.laterSettings);
+      await release();
     });
 });
 
@@ -98,6 +124,21 @@ it('the steps keep every acknowledged message after the restore of a removed /br
   await kafka.client.send();
   await page.follow('5. Let Kafka delete again');
   await kafka.expectLedgerAfterRestart();
+});
+
+it("the steps keep a group's offset if the brokers allow unclean elections, and a lagging one starts first", async () => {
+  const { kafka, page } = await startKafkaSite(ensembles, 2, '', ['unclean.leader.election.enable=true']);
+  const { client } = kafka;
+  await client.create('orders', [[1, 2]]);
+  await client.commit('orders', 1);
+  await page.backUp();
+  await kafka.broker(1).stop();
+  await client.commit('orders', 2);
+  await kafka.stop();
+  await page.follow('If all volumes were lost');
+  await page.follow('3. Correct the metadata');
+  await startBrokers(kafka, 1);
+  expect(await client.readCommitted('orders')).toEqual([2]);
 });
 
 it("the restore of a topic's removed settings keeps its messages", async () => {

@@ -16,11 +16,13 @@ it("the manual's steps keep Kafka's messages after all volumes were lost", { tim
     [1, 2],
   ]);
   await client.create('audit', [[2]], DAY_MS);
+  await client.create('accounts', [[2]], DAY_MS);
   await page.backUp();
 
   await client.send('orders');
   await client.move('orders', 1, [2]);
   await client.configure('audit', 'retention.ms', LONG_RETENTION_MS);
+  await client.configure('accounts', 'cleanup.policy', 'compact');
   await client.create('later', [[1, 2]]);
   await client.commit('orders', 3);
   await kafka.broker(1).stop();
@@ -34,6 +36,8 @@ it("the manual's steps keep Kafka's messages after all volumes were lost", { tim
 
   await client.waitUntilInSync();
   await client.send();
+  expect(await page.releaseExpectingHolds()).toEqual(['accounts', 'audit', 'later']);
+  await client.waitForSetting('orders', 'retention.ms', LONG_RETENTION_MS);
   await kafka.expectLedgerAfterRestart();
   expect(await client.readCommitted('orders')).toEqual([3]);
 });

@@ -3,17 +3,17 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { writeLogDir, type ReplicaFiles } from '../../support/kafka-folders.js';
 import { ZKD } from '../../support/machines/machine.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { succeed, useEnsembles } from '../../support/scenario.js';
+import { KAFKA_SCRIPTS } from '../../support/scenarios/kafka-page.js';
 import { zkd } from '../../support/zkd.js';
 
-const SCRIPTS = fileURLToPath(new URL('../../../docs/examples/kafka', import.meta.url));
 const ORDERS = { 'orders-0': { epochs: [0] } };
+const ALTER = 'kafka-configs.sh "$@" --alter --entity-type topics --entity-name';
 const STATE = '/brokers/topics/orders/partitions/0/state';
 
 const ensembles = useEnsembles();
@@ -38,7 +38,7 @@ async function exportTree(): Promise<string[]> {
 
 function runScript(script: string, args: readonly string[]) {
   const env = { PATH: `${folder}:${process.env['PATH']}` };
-  return execa('python3', [join(SCRIPTS, script), ...args], { cwd: folder, env, reject: false });
+  return execa('python3', [join(KAFKA_SCRIPTS, script), ...args], { cwd: folder, env, reject: false });
 }
 
 /** Writes and lists one folder for each broker, starting with broker 1. */
@@ -115,19 +115,59 @@ describe('reconcile.py', () => {
     await set('/brokers/topics/orders', { version: 3, topic_id: 'first-id', partitions: { 0: [1], 1: [1] } });
     const outdated = ['/admin/delete_topics/orders', '/admin/reassign_partitions', STATE.replace('0', '1')];
     for (const path of outdated) await set(path, {});
-    await writeFile(join(folder, 'release-topics.sh'), 'kafka-configs.sh --entity-name removed\n');
+    await writeFile(join(folder, 'release-topics.sh'), `${ALTER} removed\n`);
     await set('/config/topics/orders', { version: 1, config: { 'retention.ms': '5000' } });
     const leftovers = { 'orders-1.0a1b-delete': { epochs: [9] }, 'orders-0.0a1b-future': { epochs: [9] } };
     await listBrokers(leftovers, { 'orders-0': { topicId: 'second-id', epochs: [0] } });
-    await reconcile();
+    expect(await reconcile()).toContain('the replaced topic: retention.ms=5000');
     const topic = { topic_id: 'second-id', partitions: { 0: [2] }, adding_replicas: {}, removing_replicas: {} };
     expect(await get('/brokers/topics/orders')).toEqual({ version: 3, ...topic });
     for (const path of outdated) expect(await get(path), path).toBeUndefined();
     const releases = await readFile(join(folder, 'release-topics.sh'), 'utf8');
-    expect(releases).toMatch(
-      /^# .* orders --add-config retention.ms=MILLISECONDS,.* --delete-config retention.bytes,/m,
-    );
+    expect(releases).toMatch(/^# .* orders --add-config retention.ms=5000 --delete-config retention.bytes,/m);
     expect(releases).not.toContain('removed');
+  });
+
+  it('spreads the preferred leaders of a rebuilt topic, and keeps a lagging replica out of sync', async () => {
+    const later = (epochs: number[]) => ({ 'later-0': { epochs }, 'later-1': { epochs } });
+    await listBrokers({ ...ORDERS, ...later([0, 0]) }, { ...ORDERS, ...later([0]) });
+    const plan = await reconcile('--dry-run');
+    expect(plan).toContain('later-0: replicas [1, 2], in sync [1],');
+    expect(plan).toContain('later-1: replicas [2, 1], in sync [1],');
+    expect(plan).toContain('orders-0: replicas [1, 2]');
+  });
+
+  it("keeps the settings of a topic with another id, and protects Kafka's own topics", async () => {
+    await set('/config/topics/orders', { version: 1, config: { 'max.message.bytes': '9' } });
+    await set('/config/topics/__consumer_offsets', { version: 1, config: { 'cleanup.policy': 'compact' } });
+    const replica = { topicId: 'second-id', epochs: [0] };
+    const replicas = { 'orders-0': replica, '__consumer_offsets-0': replica, '__transaction_state-0': replica };
+    await listBrokers(replicas, replicas);
+    await reconcile();
+    const expected = {
+      orders: { 'max.message.bytes': '9' },
+      __consumer_offsets: { 'unclean.leader.election.enable': 'false' },
+      __transaction_state: { 'min.insync.replicas': '2' },
+    };
+    for (const [topic, config] of Object.entries(expected))
+      expect(await get(`/config/topics/${topic}`)).toMatchObject({ config });
+  });
+
+  it('continues with the listings and the release-topics.sh of 0.7.0', async () => {
+    const progress = { endOffset: 1, lastMessageEpoch: 0, maxEpoch: 0, maxProducerId: -1 };
+    const replicas = [{ topic: 'orders', partition: 0, topicId: 'first-id', ...progress }];
+    await writeFile(join(folder, '1.json'), JSON.stringify({ broker: 1, clusterId: 'shop', listedAt: 1, replicas }));
+    const line = `${ALTER} orders --add-config retention.ms=5000 --delete-config min.compaction.lag.ms\n`;
+    await writeFile(join(folder, 'release-topics.sh'), `# Correct the values\nset -e\n${line}`);
+    await set('/config/topics/orders', { version: 1, config: { 'min.compaction.lag.ms': String(2n ** 63n - 1n) } });
+    await reconcile('--without-broker', '2');
+    expect(await readFile(join(folder, 'release-topics.sh'), 'utf8')).toContain(`\n${line}`);
+  });
+
+  itInSoak('follows a move without topic ids if the folders share messages', async () => {
+    const moved = { 'orders-0': { topicId: null, epochs: [0, 1] } };
+    await listBrokers({}, { 'orders-0': { topicId: null, epochs: [0] } }, moved);
+    expect(await reconcile('--dry-run')).toContain('replicas [2, 3], in sync [3]');
   });
 
   itInSoak('gives new znodes the ACL of their parent', async () => {
@@ -161,6 +201,31 @@ describe('reconcile.py changes nothing', () => {
     expect(await get('/brokers/topics/orders')).toMatchObject({ partitions: { 0: [1] } });
   });
 
+  it('if an unassigned folder may be a leftover, until the user has chosen', async () => {
+    await set('/brokers/topics/orders', { version: 2, partitions: { 0: [2] } });
+    const leftover = { topicId: null, epochs: [0, 0], checksum: 7 };
+    await listBrokers({ 'orders-0': leftover, 'orders-1': leftover }, { 'orders-0': { topicId: null, epochs: [0] } });
+    await expectRejection('replicas [2]\n  broker 1: topic id none, leader epoch 0, end offset 2');
+    await expectRejection('orders-1\n  ZooKeeper: no such partition', '--trust-zookeeper', 'orders-0');
+    expect(await reconcile('--dry-run', '--trust-folders', 'orders-0,orders-1')).toContain('[2, 1], in sync [1]');
+    await reconcile('--trust-zookeeper', 'orders-0,orders-1');
+    expect(await get('/brokers/topics/orders')).toHaveProperty('partitions', { 0: [2] });
+  });
+
+  it('if the brokers got a new cluster id, until it may be set', async () => {
+    await set('/cluster/id', { version: '1', id: 'earlier' });
+    await listBrokers(ORDERS, ORDERS);
+    await expectRejection('Pass --set-cluster-id');
+    await reconcile('--set-cluster-id');
+    expect(await get('/cluster/id')).toMatchObject({ id: 'shop' });
+  });
+
+  it('for Kafka 2.3, which stores no cluster id', async () => {
+    await writeFile(join(folder, 'meta.properties'), 'version=0\nbroker.id=1\n');
+    await writeFile(join(folder, '1.json'), (await runScript('list-partitions.py', [folder])).stdout);
+    await expectRejection('need Kafka 2.4 to 3.9');
+  });
+
   itInSoak('if no broker has the folder of a partition, until it may start empty', async () => {
     await listBrokers({ 'orders-1': { epochs: [0] } }, {});
     await expectRejection('No listing has orders-0');
@@ -176,7 +241,7 @@ describe('reconcile.py changes nothing', () => {
 
   itInSoak('in the znodes of another cluster', async () => {
     await set('/cluster/id', { version: '1', id: 'billing' });
-    await listBrokers(ORDERS, ORDERS);
+    await listBrokers({ 'orders-0': { topicId: 'second-id', epochs: [0] } }, {});
     await expectRejection('belong to the cluster billing', '--set-cluster-id');
   });
 
@@ -188,7 +253,7 @@ describe('reconcile.py changes nothing', () => {
 
   itInSoak('if the folders of a topic have different ids', async () => {
     await listBrokers(ORDERS, { 'orders-0': { topicId: 'second-id', epochs: [0] } });
-    await expectRejection('second-id: orders-0 on broker 2');
+    await expectRejection('broker 2: topic id second-id');
   });
 
   itInSoak('during a migration to KRaft', async () => {

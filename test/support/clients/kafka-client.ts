@@ -92,6 +92,19 @@ export class KafkaClient {
     await this.#run('configure', topic, key, value);
   }
 
+  async unset(topic: string, key: string): Promise<void> {
+    await this.#run('unset', topic, key);
+  }
+
+  /** Sets the retention of the topics that have none of their own. Kafka stores it in ZooKeeper. */
+  async setDefaultRetention(retentionMs: number): Promise<void> {
+    await this.#run('default', 'log.retention.ms', retentionMs);
+  }
+
+  async waitForSetting(topic: string, key: string, value: string | number): Promise<void> {
+    await expect.poll(() => this.readSetting(topic, key), KAFKA_POLL).toBe(String(value));
+  }
+
   /** Returns the value that a broker reports for a setting of a topic. */
   async readSetting(topic: string, key: string): Promise<string> {
     return (await this.#run('setting', topic, key)).join(' ');

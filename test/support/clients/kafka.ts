@@ -85,10 +85,10 @@ export async function createKafka(size: number): Promise<Kafka> {
   return kafka;
 }
 
-/** Starts brokers with this value of `zookeeper.connect`. */
-export async function startKafka(size: number, connect: string): Promise<Kafka> {
+/** Starts brokers with this value of `zookeeper.connect`, and these lines of server.properties. */
+export async function startKafka(size: number, connect: string, lines: readonly string[] = []): Promise<Kafka> {
   const kafka = await createKafka(size);
-  await kafka.configure([`zookeeper.connect=${connect}`]);
+  await kafka.configure([`zookeeper.connect=${connect}`, ...lines]);
   await kafka.start();
   return kafka;
 }

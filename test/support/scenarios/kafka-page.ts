@@ -1,4 +1,5 @@
 /** Follows docs/kafka.md as an operator would, in the folder of a test's Kafka. */
+import { readFileSync } from 'node:fs';
 import { appendFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +13,7 @@ import { succeed } from '../scenario.js';
 import { sectionOf } from './manual-section.js';
 
 const DOCS = fileURLToPath(new URL('../../../docs', import.meta.url));
+export const KAFKA_SCRIPTS = join(DOCS, 'examples/kafka');
 /** Stands in for ssh: it runs the command here, with the server.properties in the folder of that host. */
 const SSH = 'host=$1; shift; exec $(echo "$@" | sed "s|/etc/kafka/|$host/|")';
 
@@ -22,13 +24,19 @@ export interface KafkaSite {
   readonly chroot: string;
 }
 
+/** Returns the blocks of commands in a section of the page. */
+export function readKafkaBlocks(heading: string): string[] {
+  const section = sectionOf(readFileSync(join(DOCS, 'kafka.md'), 'utf8'), heading);
+  const blocks = Array.from(section.matchAll(/^```sh\n(.*?)^```/gms), ([, block = '']) => block);
+  expect(blocks, `the commands of "${heading}"`).not.toEqual([]);
+  return blocks;
+}
+
 export class KafkaPage {
   readonly #site: KafkaSite;
-  readonly #markdown: string;
 
-  private constructor(site: KafkaSite, markdown: string) {
+  private constructor(site: KafkaSite) {
     this.#site = site;
-    this.#markdown = markdown;
   }
 
   /** Puts the page's scripts, and the programs that its commands call, into the folder. */
@@ -43,8 +51,8 @@ export class KafkaPage {
     await mkdir(join(folder, 'bin'));
     for (const [name, script] of Object.entries(programs))
       await writeFile(join(folder, 'bin', name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    await cp(join(DOCS, 'examples/kafka'), folder, { recursive: true });
-    return new KafkaPage(site, await readFile(join(DOCS, 'kafka.md'), 'utf8'));
+    await cp(KAFKA_SCRIPTS, folder, { recursive: true });
+    return new KafkaPage(site);
   }
 
   /** Takes the backup that the page restores. */
@@ -57,7 +65,7 @@ export class KafkaPage {
   async follow(heading: string, addedFlags = ''): Promise<string> {
     const { kafka, name } = this.#site;
     const hosts = kafka.brokers.map(({ id }) => `kafka${id}`).join(' ');
-    const blocks = this.#readBlocks(heading).map((block) =>
+    const blocks = readKafkaBlocks(heading).map((block) =>
       block
         .replaceAll(/(?<=[ =])zk(?=\s)/g, name)
         .replaceAll('zk-before-restore-TIME', `${name}-before-restore-*`)
@@ -79,24 +87,22 @@ export class KafkaPage {
     return all;
   }
 
-  /** Gives topics their retention in the file for step 5, and enables their lines. */
-  async correctRetentions(retentions: ReadonlyMap<string, number>): Promise<void> {
+  /** Puts a KEY=VALUE into the line of each of these topics in the file for step 5, and enables those lines. */
+  async correctSettings(settings: ReadonlyMap<string, string>): Promise<void> {
     const file = join(this.#site.kafka.folder, 'release-topics.sh');
     const correct = (line: string): string => {
-      const retentionMs = retentions.get(/--entity-name (\S+)/.exec(line)?.[1] ?? '');
-      if (retentionMs === undefined) return line;
-      if (line.startsWith('# '))
-        return line.slice(2).replace('MILLISECONDS', String(retentionMs)).replace('POLICY', 'delete');
-      const withoutRetention = line.replace(/ --add-config retention\.ms=\d+|retention\.ms,/, '');
-      return withoutRetention.replace(' --delete-config', ` --add-config retention.ms=${retentionMs} --delete-config`);
+      const setting = settings.get(/--entity-name (\S+)/.exec(line)?.[1] ?? '');
+      if (setting === undefined) return line;
+      const enabled = line.replace(/^# /, '').replace('POLICY', 'delete');
+      return `${enabled} --add-config ${setting}`;
     };
     await writeFile(file, (await readFile(file, 'utf8')).split('\n').map(correct).join('\n'));
   }
 
-  #readBlocks(heading: string): string[] {
-    const matches = sectionOf(this.#markdown, heading).matchAll(/^```sh\n(.*?)^```/gms);
-    const blocks = Array.from(matches, ([, block = '']) => block);
-    expect(blocks, `the commands of "${heading}"`).not.toEqual([]);
-    return blocks;
+  /** Follows step 5, which must fail. Returns the topics that it leaves on hold. */
+  async releaseExpectingHolds(): Promise<string[]> {
+    const { address } = this.#site.kafka.broker(1);
+    const output = await this.run(`! sh release-topics.sh --bootstrap-server ${address}`);
+    return output.match(/(?<=^ {2})\S+(?=: )/gm) ?? [];
   }
 }

@@ -10,8 +10,10 @@ const BROKERS = [1, 2, 3];
 
 /** The seed fixes the events, but not their timing. They are listed in `events.log` in Kafka's folder. */
 export class KafkaPast {
-  /** The retentions that were set after the backup. */
-  readonly laterRetentions = new Map<string, number>();
+  /** The KEY=VALUE that each topic got after the backup. */
+  readonly laterSettings = new Map<string, string>();
+  /** Whether the topic "metrics" exists, which relies on a default retention that was raised after the backup. */
+  hasRaisedDefault = false;
   committedOffset = 0;
   readonly #kafka: Kafka;
   readonly #random: Random;
@@ -21,12 +23,32 @@ export class KafkaPast {
     this.#random = random;
   }
 
+  /** Leaves a long folder of reused-0 on one broker, and creates that topic again on the others. */
+  async leaveFolderBehind(): Promise<void> {
+    const { client } = this.#kafka;
+    const [stopped = 1, first = 2, second = 3] = this.#random.sample(BROKERS, 3);
+    this.#record(`leave reused-0 on broker ${stopped}`);
+    await client.create('reused', [[first, stopped]]);
+    await client.send(...Array.from({ length: 15 }, () => 'reused'));
+    await this.#kafka.broker(stopped).stop();
+    await client.move('reused', 0, [first]);
+    await client.delete('reused');
+    await vi.waitFor(() => client.create('reused', [[first, second]]), KAFKA_POLL);
+    await this.#kafka.start();
+  }
+
   async runUntilBackup(): Promise<void> {
     const { client } = this.#kafka;
     await client.create('orders', this.#assign(3));
     await client.create('events', this.#assign(1 + this.#random.below(3)));
     await client.send();
     await client.create('audit', this.#assign(1), DAY_MS);
+    await client.create('accounts', this.#assign(1), DAY_MS);
+    this.hasRaisedDefault = this.#random.chance(0.5);
+    if (this.hasRaisedDefault) {
+      await client.create('metrics', this.#assign(1));
+      await client.unset('metrics', 'retention.ms');
+    }
     if (this.#random.chance(0.5)) await this.#commit();
     if (this.#random.chance(0.5)) await this.#moveReplica();
     if (this.#random.chance(0.3)) await this.#restartLeader();
@@ -35,7 +57,9 @@ export class KafkaPast {
   /** Ends with all brokers stopped, one of which lags behind. */
   async runAfterBackup(): Promise<void> {
     this.#record('backup');
-    await this.#raiseRetention();
+    await this.#configure('audit', 'retention.ms', LONG_RETENTION_MS);
+    await this.#configure('accounts', 'cleanup.policy', 'compact');
+    if (this.hasRaisedDefault) await this.#raiseDefault();
     const always = [
       () => this.#moveReplica(),
       () => this.#restartLeader(),
@@ -62,11 +86,18 @@ export class KafkaPast {
     return Array.from({ length: partitions }, () => this.#random.sample(BROKERS, 2));
   }
 
-  async #raiseRetention(): Promise<void> {
+  async #configure(topic: string, key: string, value: string | number): Promise<void> {
     const { client } = this.#kafka;
-    await client.configure('audit', 'retention.ms', LONG_RETENTION_MS);
-    this.laterRetentions.set('audit', LONG_RETENTION_MS);
-    await expect.poll(() => client.readSetting('audit', 'retention.ms'), KAFKA_POLL).toBe(String(LONG_RETENTION_MS));
+    await client.configure(topic, key, value);
+    this.laterSettings.set(topic, `${key}=${value}`);
+    await client.waitForSetting(topic, key, value);
+  }
+
+  async #raiseDefault(): Promise<void> {
+    const { client } = this.#kafka;
+    this.#record('raise the default retention');
+    await client.setDefaultRetention(LONG_RETENTION_MS);
+    await client.waitForSetting('metrics', 'retention.ms', LONG_RETENTION_MS);
   }
 
   async #commit(): Promise<void> {
@@ -98,10 +129,12 @@ export class KafkaPast {
 
   async #createTopic(topic = 'later'): Promise<void> {
     const assignment = this.#assign(1 + this.#random.below(2));
+    // With two partitions on the same brokers, one broker need not lead the whole topic.
+    assignment.push(...assignment.slice(0, 1));
     this.#record(`create ${topic} on ${assignment.join(' ')}`);
     // Kafka rejects the name of a topic until its deletion has finished.
     await vi.waitFor(() => this.#kafka.client.create(topic, assignment), KAFKA_POLL);
-    this.laterRetentions.set(topic, LONG_RETENTION_MS);
+    this.laterSettings.set(topic, `retention.ms=${LONG_RETENTION_MS}`);
   }
 
   async #recreateTopic(): Promise<void> {

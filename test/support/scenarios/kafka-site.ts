@@ -9,6 +9,7 @@ export async function startKafkaSite(
   ensembles: Ensembles,
   brokers: number,
   chroot: string,
+  brokerSettings: readonly string[] = [],
 ): Promise<KafkaSite & { readonly page: KafkaPage; readonly settings: readonly string[] }> {
   const name = ensembles.name();
   const port = String(await freePort());
@@ -24,6 +25,6 @@ export async function startKafkaSite(
     ...WITHOUT_SYNC,
   ];
   const { cluster } = await up(name, ...settings);
-  const site = { kafka: await startKafka(brokers, cluster.connect + chroot), name, chroot };
+  const site = { kafka: await startKafka(brokers, cluster.connect + chroot, brokerSettings), name, chroot };
   return { ...site, page: await KafkaPage.open(site), settings };
 }

@@ -88,6 +88,15 @@ public class KafkaPrograms {
           var operation = new AlterConfigOp(new ConfigEntry(words[2], words[3]), AlterConfigOp.OpType.SET);
           yield admin.incrementalAlterConfigs(Map.of(resourceOf(topic), List.of(operation))).all();
         }
+        case "unset" -> {
+          var operation = new AlterConfigOp(new ConfigEntry(words[2], ""), AlterConfigOp.OpType.DELETE);
+          yield admin.incrementalAlterConfigs(Map.of(resourceOf(topic), List.of(operation))).all();
+        }
+        case "default" -> {
+          var operation = new AlterConfigOp(new ConfigEntry(words[1], words[2]), AlterConfigOp.OpType.SET);
+          var allBrokers = new ConfigResource(ConfigResource.Type.BROKER, "");
+          yield admin.incrementalAlterConfigs(Map.of(allBrokers, List.of(operation))).all();
+        }
         case "commit" -> {
           var offset = new OffsetAndMetadata(Long.parseLong(words[2]));
           yield admin.alterConsumerGroupOffsets(topic, Map.of(partitionOf(topic, "0"), offset)).all();
