@@ -40,7 +40,7 @@ open_files() {
 
 wait_for_helpers() { wait_for "$1" describe_unless Running "${SERVERS[@]/%/-recovery}"; }
 
-## Prints the claims whose helpers wait for the node of a volume. A server that ran until the stop has not lost its node.
+## Prints the claims whose helpers wait for the node of a volume. A server that ran until the stop still has its node.
 list_stranded_claims() {
   local server
   if has_reached installing; then return; fi

@@ -104,7 +104,7 @@ create_missing_claims() {
   for server in "${SERVERS[@]}"; do
     for claim in $(list_own_claims); do
       if grep -qxF -e "$claim" <<<"$existing"; then continue; fi
-      echo "$claim has been deleted, so $server gets an empty claim"
+      warn "$claim has been deleted, so $server gets an empty one. zkd cannot count writes that only it had."
       echo "$claim" >>"$WORK/empty-claims"
       manifest=$(format_claim "$claim")
       run_kubectl create --filename=- <<<"$manifest" || fail "Cannot create the claim $claim."

@@ -17,7 +17,7 @@ export interface ZooKeeperOptions {
   readonly jvmFlags?: readonly string[];
   /** The default is `claim`. */
   readonly storage?: 'claim' | 'emptyDir';
-  /** The node that has the local volume of each pod. A new claim gets an empty volume on the first node, `localhost`. */
+  /** The node that has the local volume of each pod. A new claim gets an empty volume on `localhost`. */
   readonly nodes?: readonly string[];
   /** The client ports do not listen on loopback, so `kubectl port-forward` cannot reach them. */
   readonly listensOnPodAddress?: boolean;
