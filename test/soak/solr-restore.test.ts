@@ -9,14 +9,13 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SOLR_POLL, type SolrNode } from '../support/clients/solr-node.js';
 import { useEnsembles } from '../support/scenario.js';
 import { LATER_ALIAS, LATER_CONFIGSET, LATER_SECURITY, playPast } from '../support/scenarios/solr/random-past.js';
-import { SolrSite } from '../support/scenarios/solr/solr-site.js';
+import { REBUILD, SolrSite } from '../support/scenarios/solr/solr-site.js';
 import { Random } from '../support/zab/random.js';
 import { zkd } from '../support/zkd.js';
 
 const SEED_COUNT = 10;
 const RESTORE = '2. Restore the data';
 const COPY_PREVIOUS = "3. Copy Solr's znodes from the previous data";
-const REBUILD = '4. Rebuild the collections from the cores';
 
 const ensembles = useEnsembles();
 const seedSetting = process.env['ZKD_SEED'] ?? '1';
@@ -53,14 +52,16 @@ describe('the steps for Solr keep every acknowledged document, with and without 
   for (let seed = firstSeed; seed < firstSeed + SEED_COUNT; seed += 1)
     it(`in round ${seed}`, async () => {
       const site = await SolrSite.create(ensembles, { chroot: seed % 2 === 0 ? '' : '/solr' });
-      const lagging = await playPast(site, new Random(seed));
+      const { lagging, leftover } = await playPast(site, new Random(seed));
       await site.stopAndCopy();
 
       await site.follow(RESTORE, /--replace/);
       await site.follow(COPY_PREVIOUS);
       await startLaggingFirst(site, lagging);
-      if (await isElectionStuck(site, lagging)) {
+      const isStuck = await isElectionStuck(site, lagging);
+      if (isStuck) {
         await site.cloud.stop();
+        await site.removeLeftover(leftover);
         await site.follow(REBUILD);
         await startLaggingFirst(site, lagging);
       }
@@ -69,6 +70,7 @@ describe('the steps for Solr keep every acknowledged document, with and without 
 
       await site.resetNodes();
       await site.loseVolumesAndRestore();
+      if (!isStuck) await site.removeLeftover(leftover);
       await site.follow(REBUILD);
       await site.uploadConfigset(LATER_CONFIGSET);
       await startLaggingFirst(site, lagging);

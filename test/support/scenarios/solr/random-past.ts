@@ -1,6 +1,8 @@
 /** Gives a SolrCloud a random past, a backup of its ZooKeeper, and changes that this backup does not have. */
 import type { SolrNode } from '../../clients/solr-node.js';
+import type { Replica } from '../../clients/solr.js';
 import type { Random } from '../../zab/random.js';
+import { placeLeftover, prepareLeftover } from './leftover.js';
 import type { SolrSite } from './solr-site.js';
 
 export const LATER_CONFIGSET = 'orders';
@@ -41,14 +43,24 @@ async function leaveBehind({ cloud, ledger }: SolrSite, node: SolrNode, random: 
   await ledger.add('shop', pickCount(random));
 }
 
-/** Plays the past. Returns the node whose replicas are behind at its end, which is stopped. */
-export async function playPast(site: SolrSite, random: Random): Promise<SolrNode> {
+interface Past {
+  /** The node whose replicas are behind at the end. It is stopped. */
+  readonly lagging: SolrNode;
+  /** A replica that was deleted before or after the backup, and whose folder is still there. */
+  readonly leftover: Replica;
+}
+
+export async function playPast(site: SolrSite, random: Random): Promise<Past> {
   const { cloud, ledger } = site;
   await cloud.start();
   await cloud.createCollection('shop', { configset: 'shop', shards: 1 + random.below(2), replicas: 2 });
   await cloud.createCollection('logs', { configset: 'shop', shards: 1 + random.below(2), replicas: 1 });
   for (const collection of ['shop', 'logs']) await ledger.add(collection, pickCount(random));
   for (const change of random.sample([replaceLeader, moveOnlyReplica], random.below(2))) await change(site, random);
+
+  await cloud.createCollection('archive', { configset: 'shop', shards: 1, replicas: 1 });
+  await ledger.add('archive', 50);
+  let leftover = random.chance(0.5) ? await prepareLeftover(site, 'archive') : undefined;
 
   // In the worst case, the backup says that only the node which later falls behind may lead.
   const lagging = random.pick(cloud.nodes);
@@ -58,7 +70,9 @@ export async function playPast(site: SolrSite, random: Random): Promise<SolrNode
   await cloud.waitUntilActive();
 
   for (const change of random.sample([replaceLeader, moveOnlyReplica, addCollection], 3)) await change(site, random);
+  leftover ??= await prepareLeftover(site, 'archive');
   await leaveBehind(site, lagging, random);
   await site.run('znode', 'set', `${site.chroot}/security.json`, LATER_SECURITY);
-  return lagging;
+  await placeLeftover(site, leftover);
+  return { lagging, leftover };
 }

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { SolrLedger } from '../../clients/solr-ledger.js';
 import { SOLR_POLL } from '../../clients/solr-node.js';
-import { CONFIGSET, SolrCloud } from '../../clients/solr.js';
+import { CONFIGSET, SolrCloud, type Replica } from '../../clients/solr.js';
 import { IMAGE, SMALL_LOGS, succeed, up, WITHOUT_SYNC, type Ensembles } from '../../scenario.js';
 import { zkd } from '../../zkd.js';
 import { sectionOf } from '../manual-section.js';
@@ -13,6 +13,7 @@ import { followSteps, readSteps } from '../manual-steps.js';
 
 const DOCS = fileURLToPath(new URL('../../../../docs', import.meta.url));
 export const REBUILD_SCRIPT = join(DOCS, 'examples/solr/rebuild-collections.py');
+export const REBUILD = '4. Rebuild the collections from the cores';
 
 export interface SiteOptions {
   readonly chroot: '' | '/solr';
@@ -72,6 +73,14 @@ export class SolrSite {
     await this.#runCommands(commands);
   }
 
+  /** Checks that step 4 stops because of this core and imports nothing. Then removes the core, as advised. */
+  async removeLeftover({ core, node }: Replica): Promise<void> {
+    const failures = await this.#tryCommands(await this.#readCommands(REBUILD));
+    expect(failures).toEqual([expect.stringContaining(`--keep ${core}`), expect.stringMatching(/^zkd znode import/)]);
+    for (const home of [node.home, this.#copyOf(this.cloud.nodes.indexOf(node))])
+      await rm(join(home, core), { recursive: true });
+  }
+
   /** Follows step 1. */
   async stopAndCopy(): Promise<void> {
     await this.cloud.stop();
@@ -120,7 +129,12 @@ export class SolrSite {
   }
 
   async #runCommands(commands: readonly string[]): Promise<void> {
+    expect(await this.#tryCommands(commands)).toEqual([]);
+  }
+
+  /** Returns the commands that have failed, with their output. */
+  #tryCommands(commands: readonly string[]): Promise<string[]> {
     const steps = [`cd ${this.cloud.folder}`, ...commands].map((command) => ({ command, shown: [] }));
-    expect(await followSteps(steps, { ZKD_CLUSTER: this.name, no_proxy: '127.0.0.1' })).toEqual([]);
+    return followSteps(steps, { ZKD_CLUSTER: this.name, no_proxy: '127.0.0.1' });
   }
 }
