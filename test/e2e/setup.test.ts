@@ -53,6 +53,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         'kerberos',
         'compose',
         'actionlint',
+        'python',
         'kubernetes',
         'solr',
         ...[20, 22, 24, 26].map((major) => `node/${major}`),
@@ -127,6 +128,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^docker +the docker CLI is there$/m,
         /^compose +docker compose is in \S+$/m,
         /^actionlint +it is in /m,
+        /^python +Ruff and mypy are in /m,
         /^kubernetes +its programs are in /m,
         /^solr +Solr and Kafka are in /m,
       ]) {
@@ -245,6 +247,24 @@ describe('bin/setup', { tags: ['root'] }, () => {
       await sandbox.shim('curl', `while [ "$1" != --output ]; do shift; done; cp "${release}/\${3##*/}" "$2"`);
       expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await readdir(join(cache, 'actionlint/bin'))).toEqual(['actionlint']);
+    });
+
+    it('installs Ruff and mypy with pip if conda-forge is unavailable, and retries after a failure', async () => {
+      const cache = await cacheWithout('python');
+      await rm(join(sandbox.folder, 'shims/micromamba'), { force: true });
+      onTestFinished(() => rm(join(sandbox.folder, 'shims/python3')));
+      const env = { ...machineEngine, ZKD_CACHE_DIR: cache, PATH: await sandbox.pathWithout(['micromamba']) };
+      await sandbox.shim('python3', `mkdir -p "\${3:?}/bin" && cp ${sandbox.folder}/shims/pip "$3/bin"`);
+
+      await sandbox.shim('pip', 'exit 1');
+      expect((await sandbox.setup(['--with-tests'], env)).stdout).toMatch(/^python +left out: \S+ exited with 1$/m);
+      await sandbox.calls();
+      await sandbox.shim('pip', 'exit 0');
+      expect(await sandbox.setup(['--with-tests'], env)).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(await sandbox.calls()).toEqual([
+        `python3 -m venv ${cache}/python`,
+        expect.stringMatching(/^pip install .* ruff==\S+ mypy==\S+$/),
+      ]);
     });
 
     it('downloads the official Kubernetes and etcd, and rejects a program with a wrong checksum', async () => {

@@ -32,9 +32,9 @@ node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
                 ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
                 python3 and the kazoo client, the npm package zookeeper, the
                 docker CLI, docker compose, sshd and a Kerberos KDC (neither
-                is started), zsh, ShellCheck, actionlint, the programs of a
-                Kubernetes node, Solr, Kafka, the supported releases of Node,
-                and Chromium (only on Debian)
+                is started), zsh, ShellCheck, actionlint, Ruff, mypy, the
+                programs of a Kubernetes node, Solr, Kafka, the supported
+                releases of Node, and Chromium (only on Debian)
   --with-soak   like --with-tests, plus Go, Traefik and journald for the soak run
 
 Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints

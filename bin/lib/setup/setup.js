@@ -13,6 +13,7 @@ import { compileNpmClient, linkNpmClient } from './npm-client.js';
 import { parseOptions, USAGE } from './options.js';
 import { printError, report, SetupError, UNAVAILABLE } from './output.js';
 import { installPackages } from './packages.js';
+import { providePythonCheckers } from './python-checkers.js';
 import { provideActionlint, provideTraefik } from './released-programs.js';
 import { provideSolr } from './solr.js';
 import { removeOldFolders, runSteps, stopProgramsOnSignal } from './steps.js';
@@ -108,8 +109,9 @@ function stepsForRemainingTests({ isPartial: isOptional, forbidsSkipping }) {
     { name: 'node', isOptional, run: provideNodeReleases },
     // The downloads are large, so a partial run leaves them out.
     ...(isOptional ? [] : [kubernetes, solr]),
-    // It only checks an example, so not even root on Debian has to be able to download it.
+    // These only check examples, so not even root on Debian has to be able to download them.
     { name: 'actionlint', isOptional: !forbidsSkipping, run: provideActionlint },
+    { name: 'python', isOptional: !forbidsSkipping, run: providePythonCheckers },
   ];
 }
 

@@ -1,8 +1,8 @@
 /**
  * Groups of tests that need more than Node. A test names its groups as tags. As root on Debian, or with
  * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Without that variable, root may skip what apt
- * does not have: Kubernetes, Solr, Kafka, actionlint, an official Node, and Chromium on Ubuntu. Elsewhere, groups with
- * missing requirements are skipped.
+ * does not have: Kubernetes, Solr, Kafka, actionlint, Ruff and mypy, an official Node, and Chromium on Ubuntu.
+ * Elsewhere, groups with missing requirements are skipped.
  */
 import { spawnSync } from 'node:child_process';
 import { findPortableNode } from '../../../bin/lib/release/portable-node.js';
@@ -79,6 +79,7 @@ const GROUPS = {
     `${isInstalled('solr')} && command -v javac && command -v python3`,
   ],
   actionlint: ['the workflow for GitHub Actions', 'actionlint from bin/setup', isInstalled('actionlint')],
+  python: ['lint and types of the Python scripts', 'Ruff and mypy from bin/setup', isInstalled('python')],
 } as const;
 
 export type Group = keyof typeof GROUPS;
@@ -86,7 +87,7 @@ export const ALL_GROUPS = Object.keys(GROUPS) as Group[];
 
 export function findMissingGroups({ isShortRun = false } = {}): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  const downloaded: Group[] = ['kubernetes', 'solr', 'kafka', 'actionlint', 'portable-node'];
+  const downloaded: Group[] = ['kubernetes', 'solr', 'kafka', 'actionlint', 'python', 'portable-node'];
   const skippableForRoot: Group[] = hasChromiumPackage() ? downloaded : ['chromium', ...downloaded];
   const skippable = isRoot && isDebian() ? skippableForRoot : ALL_GROUPS;
   const used = skippable.filter((group) => !isShortRun || SHORT_RUN_GROUPS.includes(group));

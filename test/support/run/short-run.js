@@ -27,6 +27,7 @@ const WITH_OTHER_PROGRAMS = [
   'commands/config/apply-own-parsers',
   'commands/suggestions',
   'unit/operations/runbook/runbook',
+  'unit/python-scripts',
   'unit/servers/kubernetes/kuberc',
   'unit/shell-scripts',
   'unit/workflows',
