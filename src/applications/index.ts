@@ -10,11 +10,13 @@ export {
   describeLosses,
   isAtomicTree,
   isBookkeeping,
+  isSettingsZnode,
   matchVersionedZnode,
+  settingsPathOf,
   UndoEffects,
   type InstallationEffects,
 } from './undo-effects.js';
-export type { Site, UndoWrite, WriteKind } from './undo-rules.js';
+export type { LoggedSettings, Site, UndoWrite, WriteKind } from './undo-rules.js';
 export {
   ANY_APPLICATION,
   describeRemoval,

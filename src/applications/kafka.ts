@@ -1,13 +1,12 @@
 /** Describes Apache Kafka up to 3.9, which is the last release that uses ZooKeeper. Source: its `ZkData`. Pure. */
 import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { namedSubject, type Application } from './application.js';
-import { fieldsOf, jsonFieldReader, parseFields } from './json-data.js';
+import { jsonFieldReader, parseFields } from './json-data.js';
+import { changesDefaultRetention, deletesMore, topicSettingsPath } from './kafka-settings.js';
+import { reviewSettings } from './kafka-settings-undo.js';
 import type { Site, UndoRules } from './undo-rules.js';
 
 const topic = namedSubject('topic');
-
-/** The settings that limit a partition's log, with Kafka's defaults. A negative value means no limit. */
-const RETENTION_DEFAULTS = { 'retention.ms': 7 * 24 * 3_600_000, 'retention.bytes': -1 };
 
 /** Creates the check for a znode that is harmless only if a counter in it rises. */
 const unlessRising =
@@ -16,26 +15,6 @@ const unlessRising =
     const isRising = Number(parseFields(next)?.[field]) > Number(parseFields(current)?.[field]);
     return !isRising;
   };
-
-const setting = (data: Buffer, key: string): unknown => fieldsOf(parseFields(data)?.['config'])[key];
-
-/** Returns whether the next settings of a topic let brokers delete messages that the current ones keep. */
-function deletesMore(current: Buffer, next: Buffer): boolean {
-  const isShorter = Object.entries(RETENTION_DEFAULTS).some(([key, fallback]) => {
-    const limitOf = (data: Buffer): number => {
-      const value = Number(setting(data, key) ?? fallback);
-      return value < 0 ? Infinity : value;
-    };
-    return limitOf(next) < limitOf(current);
-  });
-  const policyOf = (data: Buffer): unknown => setting(data, 'cleanup.policy') ?? 'delete';
-  return isShorter || policyOf(current) !== policyOf(next);
-}
-
-function changesDefaultRetention(current: Buffer, next: Buffer): boolean {
-  const keys = ['log.retention.ms', 'log.retention.bytes', 'log.cleanup.policy'];
-  return keys.some((key) => setting(current, key) !== setting(next, key));
-}
 
 /** Since 3.4, brokers write the epoch -1. */
 const isKraftController = (data: Buffer | null): boolean => Number(parseFields(data)?.['kraftControllerEpoch']) >= 0;
@@ -58,21 +37,14 @@ function listChangeNotes(entities: readonly string[], { root }: Site): Suggestio
   return ['Brokers apply restored settings only after a notification:', ...commands];
 }
 
-/** Returns the topics that exist without their settings, which may have been deleted separately. */
-async function findUnconfigured(topics: readonly string[], site: Site): Promise<string[]> {
-  const [existing, configured] = await Promise.all([site.list('/brokers/topics'), site.list('/config/topics')]);
-  return topics.filter((name) => existing.includes(name) && !configured.includes(name));
+async function listTopicSteps(topics: readonly string[], site: Site): Promise<Suggestion[]> {
+  const { lines, isBlocking } = await reviewSettings(topics, site);
+  if (isBlocking)
+    return [...lines, 'Run the steps that this prints. Then repeat this undo, which prints the remaining steps.'];
+  return [...lines, ...(await listElection(site))];
 }
 
-async function listElection(topics: readonly string[], site: Site): Promise<Suggestion[]> {
-  const unconfigured = await findUnconfigured(topics, site);
-  if (unconfigured.length > 0)
-    return [
-      'Do not start an election or a broker yet. These topics have no settings, so Kafka would delete their messages ' +
-        'by its default retention. Restore the settings:',
-      ...unconfigured.map((name) => advice`  ${cmd`zkd znode restore ${site.root}/config/topics/${name} --deleted`}`),
-      'Run the steps that this prints. Then repeat this undo, which prints the remaining steps.',
-    ];
+async function listElection(site: Site): Promise<Suggestion[]> {
   const controller = await site.read('/controller');
   // The removal would roll the migration back.
   if (isKraftController(controller)) return ['Kafka is migrating to KRaft, whose controller has its own metadata.'];
@@ -90,6 +62,12 @@ const UNDO: UndoRules = {
   versionedZnode: /\/brokers\/topics\/[^/]+\/partitions\/\d+\/state$/,
   // The controller would create the states of the remaining partitions, with the leader epoch 0.
   atomicTree: /\/brokers\/topics\/[^/]+$/,
+  // A producer can make Kafka create a missing topic, which first replaces its settings with empty ones.
+  settings: {
+    path: /\/config\/topics\/[^/]+$/,
+    owner: /\/brokers\/topics\/([^/]+)$/,
+    pathOf: topicSettingsPath,
+  },
   losses: [
     {
       path: /\/brokers\/topics\/([^/]+)$/,
@@ -114,7 +92,7 @@ const UNDO: UndoRules = {
     {
       path: /\/brokers\/topics\/([^/]+)(?:\/.+)?$/,
       after: ['created', 'data', 'removed', 'acl', 'version'],
-      list: listElection,
+      list: listTopicSteps,
     },
     {
       path: /\/(?:brokers\/(?:ids|topics)|config\/changes|controller_epoch)$/,

@@ -15,11 +15,24 @@ export interface InstallationEffects extends Installation {
 const RULES = APPLICATIONS.map(({ undo }) => undo);
 const ANY_BOOKKEEPING = anyOf(RULES.map(({ bookkeeping }) => bookkeeping));
 const ANY_ATOMIC_TREE = anyOf(RULES.flatMap(({ atomicTree }) => atomicTree ?? []));
+const SETTINGS = RULES.flatMap(({ settings }) => settings ?? []);
+const ANY_SETTINGS = anyOf(SETTINGS.map(({ path }) => path));
 const ANY_EFFECT = anyOf(RULES.flatMap(({ losses, followUps }) => [...losses, ...followUps].map(({ path }) => path)));
 
 export const isBookkeeping = (path: string): boolean => ANY_BOOKKEEPING.test(path);
 
 export const isAtomicTree = (path: string): boolean => ANY_ATOMIC_TREE.test(path);
+
+export const isSettingsZnode = (path: string): boolean => ANY_SETTINGS.test(path);
+
+/** Returns the path of the separate settings that belong to a znode. */
+export function settingsPathOf(path: string): string | undefined {
+  for (const { owner, pathOf } of SETTINGS) {
+    const match = matchPath(owner, path);
+    if (match) return match.root + pathOf(match.name);
+  }
+  return undefined;
+}
 
 /** Returns the installation that would read a meaning into the version of a znode. */
 export function matchVersionedZnode(path: string): Installation | undefined {

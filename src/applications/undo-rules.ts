@@ -8,9 +8,34 @@ export interface UndoRules {
   readonly versionedZnode?: RegExp;
   /** Matches the root of a tree that has to come back at once, because the application fills in what is missing. */
   readonly atomicTree?: RegExp;
+  readonly settings?: SeparateSettings;
   readonly losses: readonly UndoLoss[];
   /** What the user has to do afterwards, in this order. */
   readonly followUps: readonly FollowUp[];
+}
+
+/** Settings outside of the tree of their owner. The application replaces them if it creates the owner again. */
+interface SeparateSettings {
+  readonly path: RegExp;
+  readonly owner: RegExp;
+  /** Returns the path of the settings, relative to the root. `name` is the first group of `owner`. */
+  readonly pathOf: (name: string) => string;
+}
+
+/** What the files of a restore show about such settings. */
+export interface LoggedSettings {
+  /** Their last data. */
+  readonly data: Buffer;
+  /** The zxid of their delete, if they no longer exist. */
+  readonly deletedAt?: string;
+  readonly rewrite?: Rewrite;
+}
+
+/** The first write that has changed settings while their owner was missing. */
+export interface Rewrite {
+  readonly zxid: string;
+  readonly written: Buffer;
+  readonly earlier: LoggedSettings | undefined;
 }
 
 export type WriteKind = 'created' | 'removed' | 'data' | 'acl' | 'version';
@@ -51,6 +76,10 @@ export interface FollowUp {
 export interface Site {
   /** The root as the user's commands reach it. It is empty at the top of the tree. */
   readonly root: string;
+  /** The flags with which a command reads the same files as the undo. It needs none for those of the servers. */
+  readonly fileFlags: readonly string[];
+  /** Returns undefined if the files do not have these settings, or if the undo itself restores them. */
+  findLogged(path: string): LoggedSettings | undefined;
   /** Returns null if the znode is missing or unreadable. */
   read(path: string): Promise<Buffer | null>;
   /** Returns no children if the znode is missing or unreadable. Includes the vital ones that the undo creates. */

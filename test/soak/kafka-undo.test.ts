@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { KAFKA_POLL, type KafkaClient } from '../support/clients/kafka-client.js';
+import { KAFKA_POLL, LONG_RETENTION_MS, type KafkaClient } from '../support/clients/kafka-client.js';
 import { startKafka, type Kafka } from '../support/clients/kafka.js';
 import { IMAGE, up, useEnsembles, WITHOUT_SYNC, type Cluster } from '../support/scenario.js';
 import { useExampleRunner } from '../support/scenarios/help-examples.js';
@@ -98,10 +98,33 @@ it('a topic whose settings were deleted separately keeps its messages', async ()
   const [undoTopic] = listRestores(await operator.run('zkd znode restore /separate/brokers --deleted --dry-run'));
   const first = await operator.run(`${undoTopic} --yes`);
   expect(first).not.toContain('znode rm');
-  const [undoSettings] = listRestores(await operator.run(`${listRestores(first).at(-1)} --dry-run`));
+  const undoSettings = listRestores(first).at(-1);
   expect(await operator.followUp(await operator.run(`${undoSettings} --yes`))).toBe(1);
   expect(await operator.followUp(await operator.run(`${undoTopic} --yes`))).toBe(1);
   await expectWorking(kafka);
+});
+
+it('a deleted topic that a producer has created again keeps its settings and its messages', async () => {
+  const kafka = await startWithTopic('/recreated', 1);
+  await operator.run('zkd znode rm /recreated/brokers/topics/orders --recursive --yes');
+  await kafka.stop();
+  await kafka.configure([`zookeeper.connect=${cluster.connect}/recreated`, 'auto.create.topics.enable=true']);
+  await kafka.start();
+  await kafka.client.trySend('orders');
+  expect(await operator.run('zkd znode get /recreated/config/topics/orders')).toContain('"config":{}');
+
+  const plan = await operator.run('zkd znode restore /recreated/brokers/topics/orders --deleted --dry-run');
+  const undoTopic = `${listRestores(plan).find((line) => line.includes('--deleted'))} --yes`;
+  let output = await operator.run(undoTopic);
+  // These overwrite the new topic's znodes, and finally revert its settings.
+  for (const line of listRestores(output)) {
+    expect(output).not.toContain('znode rm');
+    output = await operator.run(`${line} --yes`);
+  }
+  expect(await operator.followUp(output)).toBe(1);
+  expect(await operator.followUp(await operator.run(undoTopic))).toBe(1);
+  await expectWorking(kafka);
+  expect(await kafka.client.readSetting('orders', 'retention.ms')).toBe(String(LONG_RETENTION_MS));
 });
 
 it('a topic that Kafka has deleted comes back empty, as the plan says, and accepts messages', async () => {

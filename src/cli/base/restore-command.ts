@@ -12,6 +12,7 @@ import {
 } from '../../znodes/index.js';
 import { counterOptions, type CounterFlagValues, type CounterOptions } from '../flags/znode/write-tree.js';
 import { describeRisk } from '../render/risks.js';
+import type { RestoreArguments } from '../render/undo.js';
 import { describeRaisedVersions, versionWarnings } from '../render/versions.js';
 import { describeParent, listPaths, renderDifference } from '../render/znode.js';
 import { formatNodeCount } from '../terminal/node-progress.js';
@@ -44,7 +45,7 @@ const isAboutLoss = ({ kind }: Risk): boolean => kind.startsWith('application-')
 export abstract class RestoreCommand extends WriteTreeCommand {
   /** Exits with 9 if a sequence counter or a version stays too low. */
   protected async executePlan(
-    path: string,
+    { path, fileFlags }: RestoreArguments,
     plan: RevertPlan,
     { prune, yes, ...flags }: RestoreFlagValues,
     { explain, noTerminalError }: PlanPresentation = {},
@@ -70,8 +71,10 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     // With --yes, the planned paths are restored even if they have changed since the plan was made. Otherwise a
     // frequently changing znode could never be restored.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
+    const renderFollowUps = async (): Promise<string[]> =>
+      this.output.suggestions.render(await plan.listFollowUps(fileFlags));
     const apply = (): Promise<WriteTreeCommandResult> =>
-      this.#apply(path, plan, { ...counters, ...concurrency, onVersions });
+      this.#apply(path, plan, { ...counters, ...concurrency, onVersions }, renderFollowUps);
     // What matters most comes first, and the general remarks on counters and versions last.
     const explainPlan = (): void => {
       this.#printRisks(risks.filter(isAboutLoss));
@@ -94,7 +97,7 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     });
     if (hasLowCounters(outcome.counters)) this.reportShortfall('A sequence counter is still too low');
     if (versions.overLimit + versions.failed > 0) this.reportShortfall('A version is still too low');
-    return { ...outcome, versions, followUps: await this.#renderFollowUps(plan) };
+    return { ...outcome, versions, followUps: await renderFollowUps() };
   }
 
   /** Prints them even with `--quiet`, because an application may not work without these steps. */
@@ -126,18 +129,15 @@ export abstract class RestoreCommand extends WriteTreeCommand {
     path: string,
     plan: RevertPlan,
     options: Parameters<RevertPlan['write']>[0],
+    renderFollowUps: () => Promise<string[]>,
   ): Promise<WriteTreeCommandResult> {
     try {
       return await this.applyWrite(`restore ${path}`, (hooks) => plan.write({ ...hooks, ...options }));
     } catch (error) {
       // A second run would no longer know what this one has written.
-      if (hasCode(error, 'partial')) this.printFollowUps(await this.#renderFollowUps(plan));
+      if (hasCode(error, 'partial')) this.printFollowUps(await renderFollowUps());
       throw error;
     }
-  }
-
-  async #renderFollowUps(plan: RevertPlan): Promise<string[]> {
-    return this.output.suggestions.render(await plan.listFollowUps());
   }
 
   #printRisks(risks: readonly Risk[]): void {

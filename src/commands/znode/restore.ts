@@ -167,7 +167,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
       if (flags.deleted) return this.#undoDeletion(request, flags, context);
       if (flags.changed && before && 'zxid' in before) return this.#undoChange(request, before.zxid, flags, context);
       const plan = await planTreeRestore({ ...request, isRootOnly: flags['no-recursive'] }, context);
-      return this.#report(plan, await this.executePlan(path, plan, flags));
+      return this.#report(plan, await this.executePlan(request, plan, flags));
     });
   }
 
@@ -196,7 +196,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
     const noTerminalError = unconfirmedUndoError(plan, request);
     // A deleted znode that exists again gets its counter back too.
     const outcome = await this.executePlan(
-      path,
+      request,
       plan,
       { ...flags, 'keep-counters': true },
       { explain, noTerminalError },
@@ -225,7 +225,7 @@ Ephemeral znodes are not restored. Run the steps that it prints for Kafka, Solr 
       this.output.printInfo(describeChange(plan));
       if (warning) this.#printWarning(warning);
     };
-    const outcome = await this.executePlan(request.path, plan, { ...flags, prune: true }, { explain });
+    const outcome = await this.executePlan(request, plan, { ...flags, prune: true }, { explain });
     if (warning) this.reportShortfall(`The change remains in ${formatNodeCount(plan.skipped.count)}`);
     return this.#report(plan, outcome, { change: changeDocument(plan) });
   }

@@ -32,7 +32,8 @@ import { step } from '../../runtime/step-observer.js';
  * contain some of these changes.
  */
 export interface DataVisitor {
-  visit(change: LoggedChange): void;
+  /** A znode of the snapshot has no zxid. */
+  visit(change: LoggedChange, zxid?: bigint): void;
 }
 
 export interface LoadRequest {
@@ -216,7 +217,7 @@ async function replay<Visitor extends DataVisitor>(
       largestBytes = Math.max(largestBytes, transaction.largestBytes);
       hasBareClose ||= transaction.hasBareClose;
       logs.add(transaction, server);
-      for (const change of changesOf(transaction)) visitor.visit(change);
+      for (const change of changesOf(transaction)) visitor.visit(change, transaction.zxid);
       last = transaction;
     }
     if (included.length < transactions.length) break;

@@ -25,6 +25,7 @@ import {
   type ReadContext,
 } from '../data/index.js';
 import { isRelated, parentCounterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
+import { SettingsLog } from './settings-log.js';
 import { step } from '../../runtime/step-observer.js';
 
 export interface PastTreeRequest extends LoadRequest {
@@ -37,6 +38,7 @@ export interface PastTreeRequest extends LoadRequest {
 /** Collects the changes of a tree and of the parents of its root. */
 class SubtreeVisitor implements DataVisitor {
   readonly changes: PathSorter<NodeChange>;
+  readonly settings = new SettingsLog();
 
   constructor(
     private readonly root: string,
@@ -45,7 +47,12 @@ class SubtreeVisitor implements DataVisitor {
     this.changes = new PathSorter(scratch, REPLAY_RULES);
   }
 
-  visit(change: LoggedChange): void {
+  visit(change: LoggedChange, zxid?: bigint): void {
+    this.settings.load(change, zxid);
+    this.apply(change);
+  }
+
+  apply(change: LoggedChange): void {
     if (isRelated(this.root, change.path)) this.changes.add(toNodeChange(change));
     this.recordCounter(change);
   }
@@ -89,10 +96,10 @@ export async function readPastTree(
     for await (const { path, record, version } of readNodes())
       if (isWithin(root, path)) yield { ...record, path: relativePath(root, path), version };
   }
-  return { readRecords, parents, zxid: formatHex(state.zxid) };
+  return { readRecords, parents, settings: state.visitor.settings.entries, zxid: formatHex(state.zxid) };
 }
 
-/** Records the sequence counters after the restored point, so that no sequence number is used a second time. */
+/** Records the settings after the restored point, and the counters, so that no sequence number is used twice. */
 async function followLaterChanges(
   source: DataSource,
   { zxid, visitor }: LoadedState<SubtreeVisitor>,
@@ -103,7 +110,8 @@ async function followLaterChanges(
     signal.throwIfAborted();
     for (const transaction of transactions)
       for (const change of changesOf(transaction)) {
-        if (keepsLater?.(transaction, change)) visitor.visit(change);
+        visitor.settings.follow(change, transaction.zxid);
+        if (keepsLater?.(transaction, change)) visitor.apply(change);
         else visitor.recordCounter(change);
       }
   }

@@ -6,6 +6,7 @@ import {
   UndoEffects,
   type Installation,
   type InstallationEffects,
+  type LoggedSettings,
   type Site,
   type UndoWrite,
   type WriteKind,
@@ -17,6 +18,7 @@ import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/ind
 import { ApplicationCheck } from '../tree/application-check.js';
 import type { Risk } from '../tree/risk.js';
 import { absolutePath, isWithin, relativePath } from '../tree/tree-path.js';
+import type { PastTree } from './compare-past.js';
 
 /** Takes paths that are relative to the chroot. It sends requests only if one of them looks like an application's. */
 export class ApplicationUndo {
@@ -25,14 +27,16 @@ export class ApplicationUndo {
   readonly #chroot: string;
   /** The vital znodes that the undo creates. In a dry run, the servers do not have them. */
   readonly #created: string[] = [];
+  /** The settings that the undo leaves as they are. */
+  readonly #settings: Map<string, LoggedSettings>;
 
-  /** `deleteRequests` has the full paths of the requests that existed during the accident. */
   constructor(
     private readonly session: ZooKeeperSession,
-    deleteRequests?: ReadonlySet<string>,
+    { deleteRequests, settings }: Pick<PastTree, 'deleteRequests' | 'settings'> = {},
   ) {
     this.#check = new ApplicationCheck(session);
     this.#effects = new UndoEffects(deleteRequests);
+    this.#settings = new Map(settings);
     this.#chroot = session.chroot ?? '/';
   }
 
@@ -40,6 +44,7 @@ export class ApplicationUndo {
     this.#check.see(write.path);
     const path = absolutePath(this.#chroot, write.path);
     this.#effects.add({ ...write, path });
+    if (write.kinds.includes('data') || write.kinds.includes('created')) this.#settings.delete(path);
     if (write.kinds.includes('created') && matchVitalZnode(path)) this.#created.push(write.path);
   }
 
@@ -65,13 +70,13 @@ export class ApplicationUndo {
 
   /**
    * Returns the lines that say how to make the applications notice the undo. They depend on the current znodes.
-   * `risks` are those of the plan.
+   * `risks` are those of the plan, and `fileFlags` select the files that it has read.
    */
-  async listFollowUps(risks: readonly Risk[]): Promise<Suggestion[]> {
+  async listFollowUps(risks: readonly Risk[], fileFlags: readonly string[] = []): Promise<Suggestion[]> {
     const endangered = risks.flatMap((risk) => (risk.kind === 'application-setback' ? risk.danger.application : []));
     const lines: Suggestion[] = [];
     for (const effects of await this.#listEffects()) {
-      const steps = await this.#listSteps(effects);
+      const steps = await this.#listSteps(effects, fileFlags);
       if (steps.length === 0) continue;
       const { application } = effects;
       // These steps would make the application act on metadata that is older than its disks.
@@ -88,11 +93,14 @@ export class ApplicationUndo {
     return confirmed;
   }
 
-  async #listSteps({ application, root, followUps }: InstallationEffects): Promise<Suggestion[]> {
+  async #listSteps(
+    { application, root, followUps }: InstallationEffects,
+    fileFlags: readonly string[],
+  ): Promise<Suggestion[]> {
     if (followUps.size === 0) return [];
     if (!isWithin(this.#chroot, root || '/'))
       return [`The steps need znodes outside of the chroot ${this.#chroot}. They are in ${manualPage('undo.md')}`];
-    const site = this.#openSite(relativePath(this.#chroot, root || '/'));
+    const site = this.#openSite(relativePath(this.#chroot, root || '/'), fileFlags);
     const steps: Suggestion[] = [];
     for (const followUp of application.undo.followUps) {
       const names = followUps.get(followUp);
@@ -101,10 +109,12 @@ export class ApplicationUndo {
     return steps;
   }
 
-  #openSite(root: string): Site {
+  #openSite(root: string, fileFlags: readonly string[]): Site {
     const { session } = this;
     return {
       root: root === '/' ? '' : root,
+      fileFlags,
+      findLogged: (path) => this.#settings.get(absolutePath(this.#chroot, absolutePath(root, path))),
       read: async (path) => (await unlessUnavailable(session.get(absolutePath(root, path))))?.data ?? null,
       list: (path) => this.#listChildren(absolutePath(root, path)),
     };

@@ -1,4 +1,5 @@
 /** Compares an earlier state of a tree with its current state, without loading either tree into memory. */
+import type { LoggedSettings } from '../../applications/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { absolutePath } from '../tree/tree-path.js';
 import { TreeComparison, type Difference } from './diff.js';
@@ -18,6 +19,8 @@ export interface PastTree<Node extends PastRecord = PastRecord> {
   readonly parents: ReadonlyMap<string, TreeRecord>;
   /** The full paths of the requests to delete that existed during a deletion, also outside of the tree. */
   readonly deleteRequests?: ReadonlySet<string>;
+  /** The settings of applications by their full paths, also outside of the tree. */
+  readonly settings?: ReadonlyMap<string, LoggedSettings>;
 }
 
 export interface ComparedNode {

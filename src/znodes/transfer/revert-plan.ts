@@ -38,8 +38,8 @@ export interface RevertPlan extends CheckedPlan {
   readonly resetVersions: Readonly<ResetVersions>;
   /** Returns what the write will do to those versions, and to the versions of such znodes that it writes. */
   readonly previewVersions: (counterLimit?: number) => VersionReport;
-  /** Returns the lines that say how to make applications notice the restore. */
-  readonly listFollowUps: () => Promise<Suggestion[]>;
+  /** Returns the lines that say how to make applications notice the restore. `fileFlags` select its files. */
+  readonly listFollowUps: (fileFlags?: readonly string[]) => Promise<Suggestion[]>;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are skipped, and listed at the end in a `partial` error. */
   readonly write: (options: RevertOptions) => Promise<WriteTreeResult>;
@@ -102,7 +102,7 @@ export async function planWrites(
   await resumeImporterIdentity(session);
   const plan = new PlanBuilder(scratch, prune);
   const applications = new ApplicationCheck(session);
-  const undo = new ApplicationUndo(session, past.deleteRequests);
+  const undo = new ApplicationUndo(session, past);
   const versions = new VersionPlan(undo);
   let nodes = 0;
   for await (const node of compare((path, kinds) => undo.addRestored(path, kinds))) {
@@ -139,7 +139,8 @@ export async function planWrites(
     lowVersionCount: versions.onlyLow.size,
     resetVersions: versions.reset,
     previewVersions: (limit = DEFAULT_COUNTER_LIMIT) => previewVersions(session, versions.low, limit),
-    listFollowUps: async () => undo.listFollowUps(await applications.findRisks('application-setback')),
+    listFollowUps: async (fileFlags) =>
+      undo.listFollowUps(await applications.findRisks('application-setback'), fileFlags),
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift && (await plan.findDrift(compare()));

@@ -126,9 +126,9 @@ describe("the undo of a deleted topic of Kafka's", () => {
     const settings = tree.remove(SETTINGS, other);
     const topic = tree.remove(TOPIC);
     const { stderr } = await tree.undo(topic, TOPIC);
-    expect(stderr).toContain(`zkd znode restore ${SETTINGS} --deleted`);
+    expect(stderr).toContain(`zkd znode restore ${SETTINGS} --deleted --before ${settings}`);
     expect(stderr).not.toContain(ELECTION);
-    await tree.undo(settings, SETTINGS);
+    expect(await tree.follow(stderr)).toBe(1);
     expect((await tree.undo(topic, TOPIC)).stderr).toContain(ELECTION);
   });
 
@@ -153,6 +153,108 @@ describe("the undo of a deleted topic of Kafka's", () => {
     expect((await tree.restore(`/kafka --changed ${range} --dry-run`)).stderr).toContain(
       'brings back a request that makes Kafka delete topic "orders"',
     );
+  });
+});
+
+describe('a restored topic without settings', () => {
+  it('gets them from the same files, since no log has their deletion', async () => {
+    const tree = createKafka();
+    for (const path of [...tree.pathsIn(TOPIC).reverse(), SETTINGS]) tree.znodes.remove(path);
+    const { stderr } = await tree.restore('/kafka/brokers/topics --yes');
+    expect(await tree.follow(stderr)).toBe(1);
+    expect(tree.znodes.text(SETTINGS)).toContain('86400000');
+  });
+
+  it('gets no restore if the files do not have them', async () => {
+    const tree = createKafka();
+    tree.put(`${TOPIC}-2`, '{}');
+    const { stderr } = await tree.undo(tree.remove(`${TOPIC}-2`), `${TOPIC}-2`);
+    expect(stderr).toContain(`zkd znode history ${SETTINGS}-2 --from-dir`);
+    expect(stderr).not.toMatch(/znode (restore|rm)/);
+  });
+});
+
+describe('the undo of a topic that Kafka has created again', () => {
+  const FOREVER = topicSettings({ 'retention.ms': '-1' });
+
+  function playAccident({ earlier = FOREVER, written = topicSettings({}), deleted = [TOPIC] } = {}) {
+    const tree = createKafka();
+    tree.put(SETTINGS, earlier);
+    const starts = deleted.map((path) => tree.remove(path));
+    const zxid = starts[deleted.indexOf(TOPIC)] ?? '';
+    const until = tree.lastZxid;
+    tree.put(SETTINGS, written);
+    tree.put(TOPIC, '{"partitions":{"0":[1]},"topic_id":"other"}');
+    tree.put(STATE, partitionState(0));
+    const readSteps = async (line = `${TOPIC} --deleted`): Promise<string> => {
+      const { stderr } = await tree.restore(`${line} --before ${zxid} --yes`);
+      return stderr.split('notice the undo:')[1] ?? expect.unreachable(stderr);
+    };
+    return { tree, until, readSteps };
+  }
+
+  it.each([
+    ['overwritten', [TOPIC], '--changed'],
+    ['deleted before it', [SETTINGS, TOPIC], '--no-recursive'],
+    ['deleted after it', [TOPIC, SETTINGS], '--no-recursive'],
+  ])('withholds the election until the settings are back that were %s', async (_, deleted, flag) => {
+    const { tree, readSteps } = playAccident({ deleted });
+    const steps = await readSteps();
+    expect(steps).toContain(`zkd znode restore ${SETTINGS} ${flag} --before`);
+    expect(steps).not.toContain(ELECTION);
+    expect(await tree.follow(steps)).toBe(1);
+    expect(tree.znodes.text(SETTINGS)).toBe(FOREVER);
+    const remaining = await readSteps();
+    expect([remaining.includes(ELECTION), remaining.includes(SETTINGS)]).toEqual([true, false]);
+  });
+
+  it('withholds it in the other kinds of restore, and below a chroot', async () => {
+    const { until, readSteps } = playAccident();
+    for (const line of [
+      `${TOPIC} --changed --until ${until}`,
+      `/brokers --deleted --connect ${CONNECT}/kafka`,
+      `${TOPIC} --no-recursive`,
+    ]) {
+      const steps = await readSteps(line);
+      expect(steps).toContain('/config/topics/orders --changed');
+      expect(steps).not.toContain('znode rm');
+    }
+  });
+
+  it('counts the settings that a dry run would revert', async () => {
+    expect(await playAccident().readSteps('/kafka --dry-run')).toContain(ELECTION);
+  });
+
+  it.each([
+    ['have changed again', '-1', {}, { 'retention.ms': '5000' }],
+    ['were chosen for the new topic', '-1', { 'retention.ms': '5000' }, undefined],
+    ['keep more than the earlier ones', '1000', {}, undefined],
+  ])('shows both settings before the election if they %s', async (_, retention, written, later) => {
+    const earlier = topicSettings({ 'retention.ms': retention });
+    const { tree, readSteps } = playAccident({ earlier, written: topicSettings(written) });
+    if (later) tree.put(SETTINGS, topicSettings(later), other);
+    const [choice = '', election] = (await readSteps()).split(ELECTION);
+    expect(election).toBeDefined();
+    expect(choice).toContain(`Earlier: {"retention.ms":"${retention}"}`);
+    expect(choice).toContain(`Now: ${JSON.stringify(later ?? written)}`);
+    expect(await tree.follow(choice)).toBe(1);
+    expect(tree.znodes.text(SETTINGS)).toBe(earlier);
+  });
+
+  it('does not question settings that were changed only while the topic existed', async () => {
+    const { tree, readSteps } = playAccident({ earlier: topicSettings({}) });
+    tree.put(SETTINGS, FOREVER, other);
+    expect(await readSteps()).not.toContain(SETTINGS);
+  });
+
+  it('says so if the files do not have the earlier settings', async () => {
+    const tree = createKafka();
+    const topic = `${TOPIC}-2`;
+    tree.put(`${topic}/partitions`, '');
+    const zxid = tree.remove(topic);
+    tree.put(`${SETTINGS}-2`, topicSettings({}));
+    tree.put(topic, '');
+    expect((await tree.undo(zxid, topic)).stderr).toContain('Earlier: unknown');
   });
 });
 

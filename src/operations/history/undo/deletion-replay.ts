@@ -7,6 +7,7 @@ import { copyData } from '../../../zookeeper/index.js';
 import type { DataVisitor, TransactionStamp } from '../../data/index.js';
 import { isTransient } from '../deletions/removal-finder.js';
 import { counterChange, isRelated, parentCounterChange, toNodeChange, type NodeChange } from '../node-changes.js';
+import { SettingsLog } from '../settings-log.js';
 import { TRACKING_RULES, type TrackedNode } from './deleted-nodes.js';
 import type { SelectedDeletes } from './select-deletes.js';
 
@@ -24,6 +25,7 @@ export class DeletionReplay implements DataVisitor {
   ephemeralCount = 0;
   /** The requests to delete that existed during the deletion, also outside of the tree. */
   readonly deleteRequests = new Set<string>();
+  readonly settings = new SettingsLog();
   readonly #ephemerals = new Set<string>();
   readonly #declared = new Map<bigint, DeclaredOwner>();
 
@@ -34,8 +36,13 @@ export class DeletionReplay implements DataVisitor {
     this.nodes = new PathSorter(scratch, TRACKING_RULES);
   }
 
+  visit(change: LoggedChange, zxid?: bigint): void {
+    this.settings.load(change, zxid);
+    this.#apply(change);
+  }
+
   /** Applies a change to the tree. */
-  visit(change: LoggedChange): void {
+  #apply(change: LoggedChange): void {
     this.#add(parentCounterChange(change));
     if (change.type === 'created' && change.owner !== null) {
       this.#ephemerals.add(change.path);
@@ -62,10 +69,11 @@ export class DeletionReplay implements DataVisitor {
         this.#add(parentCounterChange(change));
         continue;
       }
+      this.settings.follow(change, zxid);
       const isSelected = zxids.has(zxid) || (session === first.session && this.#ephemerals.has(change.path));
       if (zxid > last.zxid) this.#add(parentCounterChange(change));
       else if (change.type === 'deleted' && isSelected) this.#recordDelete(transaction, change);
-      else this.visit(change);
+      else this.#apply(change);
       this.#recordRecreation(session, change);
     }
   }

@@ -70,12 +70,13 @@ export async function readDeletion(
         : await selectDeletesInRange(trackedSource, root, { zxid, until }, faults);
     if (selected) await followLogs(trackedSource, state, selected, { onLoss, isEndKnown: until !== undefined });
     const { nodes, start, ephemeralCount, deleteRequests } = state.visitor;
+    const settings = state.visitor.settings.entries;
     const readNodes = await nodes.finish(signal);
     const deleted = await keepDeleted(readNodes(), root, { scratch, signal, onLoss });
     const others = (selected?.others ?? [])
       .filter(({ area }) => isWithin(root, area))
       .map((other) => ({ ...other, area: relativePath(root, other.area) }));
-    return { ...deleted, zxid: formatHex(state.zxid), start, ephemeralCount, deleteRequests, others };
+    return { ...deleted, zxid: formatHex(state.zxid), start, ephemeralCount, deleteRequests, settings, others };
   });
 }
 
