@@ -11,7 +11,6 @@ import { CACHE } from '../support/machines/machine.js';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SCRIPTS = readdirSync(join(ROOT, 'docs/examples'), { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.py'))
-  .filter((file) => !file.startsWith('kafka/'))
   .map((file) => `docs/examples/${file}`);
 
 it.each([
