@@ -48,7 +48,7 @@ const LAYERS = {
   'src/servers': [
     'log-streams',
     'client-log|health|remotes|sessions',
-    'copies',
+    'copies|member-lists',
     'connection',
     'containers|kubernetes',
     'server-log',

@@ -1,6 +1,7 @@
 /** Relates the servers to the server.N lines of their configurations, also while they are down. Pure. */
 import { isLoopback } from '../../runtime/loopback.js';
 import { ifAvailable, type ServerSetup } from '../../servers/access/index.js';
+import type { ListingServer } from '../../servers/member-lists/index.js';
 import { parseLineFields } from '../../servers/server-log/index.js';
 import { hostOf } from '../../servers/sessions/index.js';
 import { parseServerList, type ListedServer, type ServerList } from '../../zookeeper/index.js';
@@ -72,6 +73,19 @@ export function findExpectedId(server: ServerFacts): number | undefined {
   // With dynamic reconfiguration, a member adopts the lines of its leader, including the leader's 0.0.0.0.
   const own = named.length > 0 ? named : lines.filter(({ host }) => host === '0.0.0.0');
   return own.length === 1 ? own[0]?.id : undefined;
+}
+
+export function toListingServer(server: ServerFacts): ListingServer {
+  const { name, runtime, settings, network } = server;
+  return {
+    name,
+    id: findActualId(server),
+    hosts: [hostOf(name), runtime?.name ?? [], runtime?.container?.hostNames ?? []].flat(),
+    members: new Map(readConfiguredMembers(server).map((line) => [line.id, line])),
+    settings,
+    configFile: setupOf(server)?.configFile,
+    network,
+  };
 }
 
 export const findMember = ({ servers }: Facts, id: number): ServerFacts | undefined =>

@@ -9,6 +9,7 @@ import type {
   Unavailable,
 } from '../../servers/access/index.js';
 import type { ServerCopy } from '../../servers/copies/index.js';
+import type { NetworkView } from '../../servers/member-lists/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
 import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
 import type { CauseKind } from '../../servers/health/index.js';
@@ -93,6 +94,8 @@ export interface ServerFacts extends Activity {
   readonly settings: ReadonlyMap<string, string>;
   /** What a shell next to the server has found. `setupOf` also covers a server without one. */
   readonly processFacts?: ProcessFacts;
+  /** Only read if the member lists differ. */
+  readonly network?: NetworkView;
   readonly runsIn?: ServerAccess['kind'];
   readonly runtime: ServerRuntime | undefined;
   /** The disks of the data folders, or undefined if no command could be run next to the server. */

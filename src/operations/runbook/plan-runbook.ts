@@ -21,6 +21,7 @@ import { formatScript } from './format-script.js';
 import { checkDataIsOnDisk, checkMembers, checkNodesRespond } from './guards.js';
 import { checkHostsRespond, checkShellsSurvive, describeHosts } from './host-site.js';
 import { describeKubernetes } from './kubernetes-site.js';
+import { findWrongMemberLines } from './member-lists.js';
 import type { Recovery, RunbookRequest } from './request.js';
 import { checkRescue, INTERRUPTION, needsAllFiles } from './rescue-choice.js';
 import { findElectionRisk, findUnloadableFiles } from './restart-risks.js';
@@ -55,7 +56,7 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
   checkDataIsOnDisk(survey);
   const restored = recovery.kind === 'restore' ? await checkRestoredData(recovery, survey, context) : [];
   const warnings = await checkRecovery(recovery, survey, site);
-  const risks = [...findUnloadableFiles(survey), ...findElectionRisk(survey)];
+  const risks = [...findUnloadableFiles(survey), ...findElectionRisk(survey), ...(await findWrongMemberLines(survey))];
   for (const warning of [...warnings, ...risks, ...(site.warnings ?? [])]) context.observer.warn(warning);
   const applicationSteps = listApplicationSteps(survey, restored);
   const preparations = [...site.preparations, ...listFolderSteps(survey), ...applicationSteps].map(String);

@@ -16,7 +16,7 @@ export type { ClientPods, Platform, PodAtAddress, ReplacedClaims } from './platf
 export { describeCrashLoop, describeExit } from './pod-crash.js';
 export type { ContainerExit, PodMount, PodObstacle, PodPlacement, PodState, ProbeFailure } from './pod-state.js';
 export { openProgramShell } from './program-shell.js';
-export { parseDisk, readProcessFacts, type ProcessFacts } from './process-facts.js';
+export { parseDisk, parseKernelSocket, readProcessFacts, type ProcessFacts } from './process-facts.js';
 export type { Disk, ServerSetup } from './server-setup.js';
 export {
   DEFAULT_CLIENT_PORT,

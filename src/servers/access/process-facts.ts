@@ -82,7 +82,7 @@ export function parseDisk(folder: string, line: string): Disk {
   return { folder, device, mountPoint, usedBytes: KIB * Number(used), freeBytes: KIB * Number(free) };
 }
 
-function parseKernelSocket(text: string): ServerAddress {
+export function parseKernelSocket(text: string): ServerAddress {
   const [address = '', port = ''] = text.split(':');
   return { host: parseKernelAddress(address), port: Number.parseInt(port, 16) };
 }

@@ -1,12 +1,12 @@
 /** Compares the settings of the servers with each other. Pure. */
 import { compare } from '../../../runtime/compare.js';
 import { readLoggedSettings } from '../../../servers/server-log/index.js';
-import { isWildcardHost } from '../../../zookeeper/index.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
 import { readConfiguredMembers } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findAddressDifferences } from './member-lists.js';
 
 /** The values that are known of one server. */
 interface ServerSettings {
@@ -39,7 +39,7 @@ export const checkSettings: Check = ({ servers }) => {
   const differences = [...findDifferences(known), ...findAddressDifferences(servers)];
   if (differences.length > 0) return combineFindings(differences);
   const unread = KEYS.filter((key) => known.some(({ values }) => !values.has(key)));
-  if (servers.some((server) => readMemberAddresses(server).size === 0)) unread.push('the addresses of the members');
+  if (servers.some((server) => readConfiguredMembers(server).length === 0)) unread.push('the addresses of the members');
   if (unread.length === 0) return pass('all servers have the same addresses, ticks, limits and version');
   return unknown(`no difference was found, but zkd could not read from every server: ${unread.join(', ')}`);
 };
@@ -93,30 +93,6 @@ function findDifferences(servers: readonly ServerSettings[]): Finding[] {
     });
     return reportDifference(key, values, fix);
   });
-}
-
-function findAddressDifferences(servers: readonly ServerFacts[]): Finding[] {
-  const lists = servers.map((server) => ({ server, addresses: readMemberAddresses(server) }));
-  const ids = new Set(lists.flatMap(({ addresses }) => [...addresses.keys()]));
-  return [...ids].flatMap((id) => {
-    const values = lists.flatMap(({ server, addresses }) => {
-      const address = addresses.get(id);
-      const ownId = server.settings.get('serverId');
-      // A server's own line is the address on which it listens, so it may differ from what the others use.
-      const isOwn = ownId === undefined ? isWildcardHost(address?.host) : Number(ownId) === id;
-      return address === undefined || isOwn ? [] : { name: server.name, value: address.text };
-    });
-    return reportDifference(`the address of member ${id}`, values, `Use the same line server.${id} on all members`);
-  });
-}
-
-function readMemberAddresses(server: ServerFacts): Map<number, { readonly host: string; readonly text: string }> {
-  return new Map(
-    readConfiguredMembers(server).map(({ id, host, quorumPort, electionPort }) => [
-      id,
-      { host, text: `${host.toLowerCase()}:${quorumPort}:${electionPort}` },
-    ]),
-  );
 }
 
 function reportDifference(

@@ -23,6 +23,7 @@ import { examineClaims } from './examine-claims.js';
 import { addCpuFacts } from './examine-cpu.js';
 import { nameExpiredClients } from './examine-expiries.js';
 import { examineFiles } from './examine-files.js';
+import { examineNetworks } from './examine-networks.js';
 import { examineNonMembers } from './examine-non-members.js';
 import { examinePort } from './examine-port.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
@@ -107,7 +108,8 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
   const examined = await examineMembers(hasOnlyBalancers ? balancers : direct, check, context);
   const withFiles = (await examineFiles(examined, addressOf, context)).map(overruleLog);
   const withVolumes = await examineVolumes(withFiles, addressOf, context);
-  const servers = await Promise.all(withVolumes.map((server) => examinePort(server, addressOf(server.name), context)));
+  const withNetworks = await examineNetworks(withVolumes, addressOf, context);
+  const servers = await Promise.all(withNetworks.map((server) => examinePort(server, addressOf(server.name), context)));
 
   // The leader is sorted last. The sessions are read from the last server, because only the leader knows all of them.
   // The tree is read from the first, because a follower is less busy.
