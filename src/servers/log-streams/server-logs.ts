@@ -9,9 +9,11 @@ import {
   createLogCursor,
   ifAvailable,
   Unavailable,
+  withoutAccess,
   type LogCursor,
   type LogStreamOptions,
   type ServerAccess,
+  type ServerLog,
 } from '../access/index.js';
 import { parseLineFields } from '../server-log/index.js';
 import type { Address } from '../../zookeeper/index.js';
@@ -46,10 +48,20 @@ const REOPEN_INTERVAL_MS = 2000;
 export async function openServerLogs(request: LogSelection, context: ServerLogsContext): Promise<ServerLogs> {
   const { connection, probe, signal } = context;
   const { ServerInspector } = await loadServerInspector();
-  const findAccess = (address: Address): Promise<ServerAccess> =>
-    new ServerInspector(connection, { ...context, adminUrls: [] }).accessTo(address);
-  const findId = async (address: Address): Promise<number | undefined> =>
-    readLoggedId(await findAccess(address), signal);
+  // If the search for an id has not reached a machine, the first read does not wait for it again. Later ones do.
+  const unreachable = new Map<Address, Unavailable>();
+  const findAccess = async (address: Address): Promise<ServerAccess> => {
+    const failure = unreachable.get(address);
+    unreachable.delete(address);
+    if (failure) return withoutAccess(failure);
+    return new ServerInspector(connection, { ...context, adminUrls: [] }).accessTo(address);
+  };
+  const findId = async (address: Address): Promise<number | undefined> => {
+    const access = await findAccess(address);
+    const log = await access.readLog({ tail: ID_SEARCH_LINES, signal });
+    if (log instanceof Unavailable && log.machine) unreachable.set(address, log);
+    return findLoggedId(ifAvailable(log));
+  };
   const servers = await numberServers(connection, { probe, signal, findId });
   const ids = servers.map(({ id }) => id);
   const missing = request.members.filter((id) => !ids.includes(id));
@@ -70,8 +82,7 @@ export async function openServerLogs(request: LogSelection, context: ServerLogsC
   return new ServerLogs(sources, request, context);
 }
 
-async function readLoggedId(access: ServerAccess, signal: AbortSignal): Promise<number | undefined> {
-  const log = ifAvailable(await access.readLog({ tail: ID_SEARCH_LINES, signal }));
+function findLoggedId(log: ServerLog | undefined): number | undefined {
   return log?.lines.map(({ line }) => parseLineFields(line)?.memberId).findLast((id) => id !== undefined);
 }
 

@@ -31,6 +31,8 @@ export class ExternalServers {
   /** The servers that report no role, and those that report one but get no write committed. */
   readonly withoutQuorum = new Set<string>();
   readonly partitioned = new Set<string>();
+  /** The errors of the four-letter words to some hosts. */
+  readonly failures = new Map<string, ZkdError>();
   userZnodes = 10;
   zxid = FIRST_ZXID;
   /** The engine of the commands, or the error with which it fails to open. */
@@ -105,6 +107,8 @@ export class ExternalServers {
   });
 
   #formatStatus(host: string): string {
+    const failure = this.failures.get(host);
+    if (failure) throw failure;
     if (this.withoutQuorum.has(host)) return 'This ZooKeeper instance is not currently serving requests\n';
     const state = `Zxid: 0x${this.zxid.toString(16)}\nMode: follower\nNode count: ${this.userZnodes + 5}`;
     return `Zookeeper version: 3.8.4-x\n${state}\n`;

@@ -5,10 +5,10 @@
 import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { RAISE_TIMEOUT, type Machine } from '../../../servers/access/index.js';
-import type { Explanation } from '../checks/log.js';
+import { findOutageFault, type Explanation } from '../checks/log.js';
 import { hasQuorumWithout } from '../checks/remaining-quorum.js';
 import type { Facts } from '../facts.js';
-import { isAvailable, isResponding } from '../members.js';
+import { isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findUnreachableMachine, hasNoData, type Replacement } from '../unreachable.js';
 import { HOST_REPLACEMENT } from './replace-hosts.js';
@@ -27,9 +27,22 @@ export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Ex
   const names = new Set(lost.flatMap((each) => findUnreachableMachine(each)?.name ?? []));
   const machines = `the ${pluralize(names.size, kind)}`;
   return {
-    cause: `${machines} ${new Intl.ListFormat('en-GB').format(names)} cannot be reached`,
+    cause: `${machines} ${formatNames(names)} cannot be reached${describeUnusable(facts)}`,
     fixes: listSteps(machines, REPLACEMENTS[kind], lost, facts),
   };
+}
+
+const formatNames = (names: Iterable<string>): string => new Intl.ListFormat('en-GB').format(names);
+
+/** Such a member gets its data from a quorum, so it must not help to form one. */
+const hasUnusableData = (server: ServerFacts): boolean =>
+  hasNoData(server) || findOutageFault(server)?.remedy?.action === 'rebuild';
+
+/** Returns the clause about the members whose data is the other reason for a lost quorum, or an empty text. */
+function describeUnusable({ servers }: Facts): string {
+  const names = servers.filter(hasUnusableData).map(labelOf);
+  if (names.length === 0 || servers.some(isAvailable)) return '';
+  return `, and ${formatNames(names)} ${pluralize(names.length, 'has', 'have')} no usable data`;
 }
 
 /** With OrderedReady, Kubernetes does not create a pod while an earlier one waits for its node. */
@@ -50,13 +63,12 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
       'Check the addresses and the network of this machine, because the servers may still be serving',
       ...steps.withoutSurvivor(lost, facts),
     ];
-  const empty = reachable.filter(hasNoData);
-  const canRecover = hasQuorumWithout([...absent, ...empty], facts);
+  const canRecover = hasQuorumWithout([...absent, ...reachable.filter(hasUnusableData)], facts);
   // A server that neither responds nor can be read may have lost its data too.
   const areKnown = reachable.every((server) => isResponding(server) || server.processFacts || server.runtime);
   if (canRecover && areKnown) return [`${bringBack}. Start no empty replacement until the others have a quorum again`];
   const wait = `${NO_EMPTY_SERVERS}. ${bringBack}. Unreachable members may still be serving, and no write is lost if they come back`;
-  if (empty.length === reachable.length) return [wait, ...steps.withoutSurvivor(lost, facts)];
+  if (reachable.every(hasNoData)) return [wait, ...steps.withoutSurvivor(lost, facts)];
   return [SAVE_FILES, wait, ...steps.withoutQuorum(lost, facts)];
 }
 

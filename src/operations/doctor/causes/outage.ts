@@ -58,7 +58,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
-    reportStoppedProcess(server) ??
+    reportStoppedProcess(server, facts) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
     reportIsolation(server, facts) ??
     describeSymptom(server, facts)
