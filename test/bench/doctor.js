@@ -1,7 +1,11 @@
-// Measures `doctor`, including its search for the largest subtrees, on one server with a million znodes.
+// Measures `doctor`, including its search for the largest subtrees, on one server with a million znodes. Also
+// measures what a silent host adds to it.
+import { execFileSync } from 'node:child_process';
 import { OPEN_ACL, openSession } from '../../dist/zookeeper/index.js';
-import { against } from './measure.js';
+import { against, timeProcess } from './measure.js';
 
+/** The default of `--timeout`. */
+const CONNECTION_TIMEOUT_MS = 10_000;
 const PARENTS = 4;
 const NODES = 1_000_000;
 const PER_TRANSACTION = 5000;
@@ -18,11 +22,33 @@ async function fill() {
   await session.close();
 }
 
-export const doctorBenches = ({ ensemble: { up, name }, zkd, rounds }) => ({
+export const doctorBenches = ({ ensemble: { up, name, containers }, zkd, zkdScript, rounds }) => ({
   async doctor() {
     await up('--size', '1', '--heap', '2g');
     await fill();
     const doctor = () => zkd('doctor', '--cluster', name);
     return against(`doctor, ${NODES} znodes`, 3000, rounds(3), doctor);
+  },
+
+  async 'doctor-silent-host'() {
+    await up('--size', '3');
+    const connect = '127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183';
+    const login = `docker exec -i zkd-${name}-$((%p - 24180))`;
+    const doctor = (execVia, expected) => {
+      const args = ['-c', '"$@" || [ $? = 10 ]', 'sh', process.execPath, zkdScript, 'doctor'];
+      const isComplete = (report) => report.includes(expected);
+      return timeProcess('sh', [...args, '--connect', connect, '--exec-via', execVia], {}, { isComplete });
+    };
+    return against('doctor, additional time for a silent host', CONNECTION_TIMEOUT_MS, rounds(3), async () => {
+      await zkd('cluster', 'wait', name);
+      const healthyMs = await doctor(login, '3 of 3 servers');
+      // The member with the lowest id does not win the first election, so the others keep serving.
+      execFileSync('docker', ['pause', containers[0]]);
+      try {
+        return (await doctor(`[ %p != 24181 ] || sleep 600; ${login}`, 'cannot be reached')) - healthyMs;
+      } finally {
+        execFileSync('docker', ['unpause', containers[0]]);
+      }
+    });
   },
 });

@@ -47,7 +47,12 @@ export interface SshHosts {
   readonly dataFolder: string;
   /** The folder into which `zkServer.sh start` redirects the server's log. */
   readonly logFolder: string;
-  waitUntilServing(): Promise<void>;
+  /** Waits for the servers of these hosts, by default the original ones. */
+  waitUntilServing(hosts?: readonly SshHost[]): Promise<void>;
+  /** Starts another host, whose server is neither configured nor started. */
+  addHost(): Promise<SshHost>;
+  /** Writes zoo.cfg and myid on these hosts, which are the members in the order of their ids. */
+  configure(members: readonly SshHost[]): Promise<void>;
 }
 
 export interface SshHostsOptions {
@@ -75,10 +80,14 @@ export async function startSshHosts(
   const hosts = await Promise.all(containers.map((container) => startHost(container, network, folder, canMount)));
 
   const ssh = `ssh -F ${join(folder, 'config')}`;
-  const zooCfg = renderZooCfg(hosts, config);
-  await Promise.all(hosts.map((host, index) => installServer(host, { id: index + 1, zooCfg, folder })));
-  const waitUntilServing = async (): Promise<void> => {
-    for (const host of hosts) await retry(() => checkServing(host));
+  const configure = async (members: readonly SshHost[]): Promise<void> => {
+    const zooCfg = renderZooCfg(members, config);
+    await Promise.all(members.map((host, index) => installServer(host, { id: index + 1, zooCfg, folder })));
+  };
+  await configure(hosts);
+  await Promise.all(hosts.map((host) => host.startServer()));
+  const waitUntilServing = async (members: readonly SshHost[] = hosts): Promise<void> => {
+    for (const host of members) await retry(() => checkServing(host));
   };
   await waitUntilServing();
   return {
@@ -90,6 +99,12 @@ export async function startSshHosts(
     dataFolder: DATA_FOLDER,
     logFolder: LOG_FOLDER,
     waitUntilServing,
+    configure,
+    addHost() {
+      const container = `${network}-${containers.length + 1}`;
+      containers.push(container);
+      return startHost(container, network, folder, canMount);
+    },
   };
 }
 
@@ -149,14 +164,13 @@ function renderZooCfg(hosts: readonly SshHost[], extraLines: readonly string[]):
   return `${lines.join('\n')}\n`;
 }
 
-/** Writes the server's files through ssh, which also shows that sshd is ready, and starts the server. */
+/** Writes the server's files through ssh, which also shows that sshd is ready. */
 async function installServer(
   host: SshHost,
   { id, zooCfg, folder }: { readonly id: number; readonly zooCfg: string; readonly folder: string },
 ): Promise<void> {
   const script = `cat >/conf/zoo.cfg && echo ${id} >${DATA_FOLDER}/myid`;
   await retry(() => execa('ssh', ['-F', join(folder, 'config'), host.address, script], { input: zooCfg }));
-  await host.startServer();
 }
 
 async function checkServing({ container }: SshHost): Promise<void> {
