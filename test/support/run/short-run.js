@@ -36,6 +36,7 @@ const WITH_OTHER_PROGRAMS = [
 /** The fast tests that each take over 7 s of CPU time on a 2 GHz Xeon, except for the model of Zab. */
 const SLOW = [
   'commands/changes',
+  'commands/cluster/shared/lost-hosts',
   'commands/cluster/shared/random-drill',
   'commands/config/sync-bad-values',
   'commands/containers/rollout-repair',
