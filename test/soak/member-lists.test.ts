@@ -20,7 +20,9 @@ const setHost = ({ container }: SshHost, id: number, host: string): Promise<stri
 async function restart(): Promise<void> {
   await Promise.all(site.hosts.map((host) => host.stopServer()));
   await Promise.all([first.startServer(), second.startServer()]);
-  await succeed(['znode', 'ls', '/', '--connect', `${first.address}:2181`, '--timeout', '90s']);
+  const readStatus = (): Promise<string> =>
+    docker('exec', '--user=zookeeper', first.container, 'zkServer.sh', 'status');
+  await expect.poll(readStatus, { timeout: 90_000 }).toContain('Mode:');
   await third.startServer();
   await site.waitUntilServing();
 }
