@@ -1,4 +1,4 @@
-/** The decisions of docs/examples/kafka/release.py, for folders that are written by hand and a fake kafka-configs.sh. */
+/** The decisions of docs/examples/kafka/release.py, for handwritten folders and a fake kafka-configs.sh. */
 // @module-tag kafka
 import { mkdtemp, readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -32,7 +32,8 @@ async function correctDespiteLeftover(page: KafkaPage): Promise<void> {
   const disputed = /--trust-folders (\S+)/.exec(output)?.[1]?.split(',') ?? [];
   expect(disputed, output).toContain('reused-0');
   const flags = disputed.map((name) => `--trust-${name === 'reused-0' ? 'zookeeper' : 'folders'} ${name}`);
-  await page.follow('3. Correct the metadata', flags.join(' '));
+  // Without ids, a topic that was created again with fewer partitions seems to have lost the others.
+  await page.follow('3. Correct the metadata', `--allow-empty ${flags.join(' ')}`);
 }
 
 describe("the manual's steps keep every acknowledged message, with and without the previous data,", () => {

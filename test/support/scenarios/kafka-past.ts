@@ -1,7 +1,7 @@
 /** Gives a Kafka with three brokers a random past, and random changes after a backup of its ZooKeeper. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, vi } from 'vitest';
+import { vi } from 'vitest';
 import { DAY_MS, KAFKA_POLL, LONG_RETENTION_MS } from '../clients/kafka-client.js';
 import type { Kafka } from '../clients/kafka.js';
 import type { Random } from '../zab/random.js';
