@@ -10,7 +10,7 @@ import type { Recovery, Restore } from './request.js';
 import type { Survey } from './survey.js';
 
 export interface DataCommands {
-  /** The words after `zkd cluster` that ask for this runbook. */
+  /** The subcommand and flags that wrote this runbook. The script repeats them as a dry run. */
   readonly request: readonly string[];
   /** The words after `zkd cluster` that prepare the data, without any folders. */
   readonly unpack: readonly string[];
@@ -56,8 +56,8 @@ function findOldestVersion({ servers }: Survey): string | null {
 }
 
 /**
- * Rejects now, while the servers are still running, if they could not be given the data. Returns the applications
- * whose znodes it has.
+ * Checks that the servers can load the restored data, so that a runbook does not stop them in vain. Returns the
+ * applications that have znodes in that data.
  */
 export async function checkRestoredData(
   restore: Restore,

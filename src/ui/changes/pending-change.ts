@@ -95,7 +95,7 @@ export class PendingChange {
     if (this.#outcome) return;
     this.#cancellation.abort(expiredError());
     this.#applyPlan = undefined;
-    await this.preview.catch(ignoreError('The request for the preview reports its error'));
+    await this.preview.catch(ignoreError('The browser gets this error in the response to its preview request'));
     await this.#release();
   }
 

@@ -166,7 +166,7 @@ export class Stock<S extends Source = Source> implements Histories {
       const writes = this.#sumUp([copy], (timeline, zxid) => {
         const lineage = this.lineageOf(timeline);
         if (lineage.findFailover(zxid)?.epoch !== epoch) return { after: zxid, until: zxid };
-        // A later failover may have dropped more of the same proposals.
+        // Several failovers can each drop a part of one tail, so go back to the last transaction that all have kept.
         const lastKept = lineage.skipProposals(zxid);
         return { after: maxZxid([lastKept, this.#includedUntil(state, timeline, epochOf(zxid))]), until: zxid };
       });

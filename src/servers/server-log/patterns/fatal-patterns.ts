@@ -14,7 +14,7 @@ const IDENTITY_ROWS: readonly PatternRow[] = [
     fix: ({ id = 'N' }) => ({
       general: `Correct the myid file in dataDir, or add a server.${id} line to zoo.cfg on all servers`,
       image: inNewContainers(
-        `Correct ZOO_MY_ID and /data/myid, which overrides it, or add server.${id} to ZOO_SERVERS on all servers. Then recreate the containers`,
+        `If the id is wrong, correct both ZOO_MY_ID and the file /data/myid. Otherwise, add server.${id} to ZOO_SERVERS on all servers. Then recreate the containers`,
       ),
     }),
     templates: [
