@@ -33,6 +33,7 @@ export async function fill(servers, nodes, parent = '/tree') {
 
 /** Returns the benchmarks of backup and restore. benches.js describes the parameter. */
 export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
+  const count = nodes(100_000);
   const zkd = (...args) =>
     timeProcess(process.execPath, [zkdScript, 'cluster', ...args, '--quiet'], { ZKD_CLUSTER: '', CI: '' });
 
@@ -40,7 +41,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-bench.'));
     try {
       await ensemble.up();
-      await fill(SERVERS, nodes);
+      await fill(SERVERS, count);
       return await work({ folder, file: join(folder, 'zk.tar.gz') });
     } finally {
       await ensemble.remove();
@@ -53,7 +54,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
       within(async ({ folder, file }) => {
         const copy = join(folder, 'copy');
         const from = ['data', 'datalog'].map((kind) => `${ensemble.containers[0]}:/${kind}/version-2`);
-        const name = `cluster backup --no-verify, ${nodes} znodes`;
+        const name = `cluster backup --no-verify, ${count} znodes`;
         return compareSeveral({
           comparisons: [
             { name, baseline: 'docker cp of the two folders', limit: 1.6 },
@@ -83,7 +84,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
       within(async ({ file }) => {
         await zkd('backup', file, '--cluster', ensemble.name);
         return compare({
-          name: `cluster restore, ${nodes} znodes`,
+          name: `cluster restore, ${count} znodes`,
           baseline: 'three bare starts with this data',
           rounds: rounds(3),
           limit: 1.5,

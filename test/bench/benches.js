@@ -27,7 +27,7 @@ const zkd = (...args) => timeProcess(process.execPath, [zkdScript, ...args], { Z
 
 /**
  * Returns all benchmarks for the flags of the run. Each topic receives a context: `ensemble` has `name`, `containers`,
- * `up` and `remove`; `rounds` maps the default number of rounds to the number to run; `nodes` is the size of trees; and
+ * `up` and `remove`; `rounds` and `nodes` map a row's default number of rounds or znodes to the number to use; and
  * `zkdScript` is the path of bin/run.js.
  */
 export function allBenches({ image, ...options }) {
@@ -38,7 +38,8 @@ export function allBenches({ image, ...options }) {
     remove: () => zkd('cluster', 'down', PREFIX, '--volumes', '--quiet'),
   };
   const rounds = (usual) => Number(options.rounds ?? usual);
-  const context = { ensemble, zkd, zkdScript, rounds, image, nodes: Number(options.nodes) };
+  const nodes = (usual) => Number(options.nodes ?? usual);
+  const context = { ensemble, zkd, zkdScript, rounds, image, nodes };
   const topics = [
     ensembleBenches,
     secureBenches,

@@ -79,7 +79,7 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
 
   return {
     async distant() {
-      const count = 2 * nodes;
+      const count = nodes(50_000);
       const kazoo = findKazoo();
       const folder = mkdtempSync(join(tmpdir(), 'distant.'));
       execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', `0-${SERVER_CORE - 1}`, String(process.pid)]);
@@ -114,7 +114,7 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
       return rows;
     },
     async 'distant-memory'() {
-      const count = 20 * nodes;
+      const count = nodes(2_000_000);
       const folder = mkdtempSync(join(tmpdir(), 'distant.'));
       const server = await startServer(folder, count);
       const args = [zkdScript, ...tasksIn(folder)['znode du'].zkd, '--quiet', '--connect', server.distant];

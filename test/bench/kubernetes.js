@@ -23,6 +23,8 @@ async function onKubernetes(options, work) {
 }
 
 export function kubernetesBenches({ rounds, nodes, zkdScript }) {
+  const count = nodes(100_000);
+  const rescued = nodes(10_000);
   const zkdArgs = (...args) => [zkdScript, 'cluster', ...args, '--kube', 'prod/zk-zookeeper', '--quiet'];
   const backupArgs = (folder) => zkdArgs('backup', join(folder, 'zk.tar.gz'));
 
@@ -38,7 +40,7 @@ export function kubernetesBenches({ rounds, nodes, zkdScript }) {
 
   const compareBackup = ({ pod, dataFolder, folder, env }) =>
     compare({
-      name: `cluster backup --kube, ${nodes} znodes`,
+      name: `cluster backup --kube, ${count} znodes`,
       baseline: 'kubectl cp of the data folder',
       rounds: rounds(5),
       limit: 0.5,
@@ -60,18 +62,19 @@ export function kubernetesBenches({ rounds, nodes, zkdScript }) {
     kubernetes: () =>
       onKubernetes({ heapMb: 256 }, async (zooKeeper) => {
         const status = await compareStatus(zooKeeper);
-        await fill(zooKeeper.address, nodes);
+        await fill(zooKeeper.address, count);
         return [status, await compareBackup(zooKeeper)];
       }),
     'kubernetes-rescue': () =>
-      onKubernetes(rescueOptions(nodes), (zooKeeper) => compareRescue(zooKeeper, { nodes, zkdArgs })),
+      onKubernetes(rescueOptions(rescued), (zooKeeper) => compareRescue(zooKeeper, { nodes: rescued, zkdArgs })),
     'kubernetes-memory': () =>
       onKubernetes({ size: 1, heapMb: 1536 }, async (zooKeeper) => {
-        await fill(zooKeeper.address, nodes);
+        const tenth = Math.ceil(nodes(1_000_000) / 10);
+        await fill(zooKeeper.address, tenth);
         const small = await measurePeak(zooKeeper);
-        await fill(zooKeeper.address, 9 * nodes, '/more');
+        await fill(zooKeeper.address, 9 * tenth, '/more');
         const large = await measurePeak(zooKeeper);
-        const name = `cluster backup --kube, ${10 * nodes} znodes, most memory`;
+        const name = `cluster backup --kube, ${10 * tenth} znodes, most memory`;
         const comparisons = [{ name, baseline: 'a tenth of them', unit: 'MB', limit: 1.5 }];
         return compareSeveral({ comparisons, rounds: 1, isWarm: true, measure: () => [small, large] });
       }),

@@ -9,8 +9,7 @@ import { compareSeveral, median, timeProcess } from './measure.js';
 const ZNODE_BYTES = 100_000;
 const WRITES_AT_ONCE = 10;
 const BASELINE_ROUNDS = 3;
-/** The default of --nodes gives 1 GB. */
-const megabytesOf = (nodes) => nodes / 100;
+const megabytesOf = (nodes) => (nodes * ZNODE_BYTES) / 1e6;
 
 /** The limits let the servers write a snapshot of the data on a slow machine. */
 export const rescueOptions = (nodes) => ({

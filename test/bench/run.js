@@ -18,7 +18,7 @@ const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
     rounds: { type: 'string' },
-    nodes: { type: 'string', default: '100000' },
+    nodes: { type: 'string' },
     image: { type: 'string', default: IMAGE },
   },
 });

@@ -71,7 +71,7 @@ export const undoReadBenches = ({ image, nodes, rounds, zkd, zkdScript }) => ({
     const oldLogs = Array.from({ length: OLD_LOGS }, (_, index) => writeLog(data, index));
     writeLog(data, OLD_LOGS);
     const snapshot = join(data, `snapshot.${(OLD_LOGS * TRANSACTIONS_PER_LOG).toString(16)}`);
-    writeSnapshot(snapshot, 'tree', nodes);
+    writeSnapshot(snapshot, 'tree', nodes(100_000));
     startServer(image, folder);
     let deletedTrees = 0;
 

@@ -8,8 +8,6 @@ import { against, compareSeveral, peakMegabytes } from './measure.js';
 const MAX_MB = 300;
 
 export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
-  const size = 10 * nodes;
-
   /** Restores from a snapshot with `count` znodes, and returns the peak memory and the duration. */
   async function restore(shape, count, ...flags) {
     const folder = mkdtempSync(join(tmpdir(), 'undo.'));
@@ -40,10 +38,11 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
 
   return {
     async undo() {
+      const size = nodes(1_000_000);
       await up('--size', '1', '--heap', '2g');
       const rows = [];
       for (const shape of ['tree', 'siblings']) {
-        const small = await restoreInTurn(shape, nodes);
+        const small = await restoreInTurn(shape, Math.ceil(size / 10));
         const large = await restoreInTurn(shape, size);
         for (const state of Object.keys(large)) {
           const title = `znode restore, ${size} ${shape === 'tree' ? 'znodes' : shape}, ${state}`;
@@ -53,10 +52,11 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
       return rows.flat();
     },
     async 'undo-dry-run'() {
+      const size = nodes(10_000_000);
       await up('--size', '1');
-      const small = await restore('tree', size, '--dry-run', '--json');
-      const large = await restore('tree', 10 * size, '--dry-run', '--json');
-      const title = `znode restore --dry-run --json, ${10 * size} znodes, missing`;
+      const small = await restore('tree', Math.ceil(size / 10), '--dry-run', '--json');
+      const large = await restore('tree', size, '--dry-run', '--json');
+      const title = `znode restore --dry-run --json, ${size} znodes, missing`;
       const growth = { name: `${title}, most memory`, baseline: 'a tenth of them', unit: 'MB' };
       return [
         await memoryRow(title, large),

@@ -24,7 +24,7 @@ const env = { ZKD_CONNECT: HOSTS, ZKD_AUTH: `digest:${CREDENTIAL}`, ZKD_CLUSTER:
 export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
   const zkd = (...args) => timeProcess(process.execPath, [zkdScript, 'znode', ...args, '--quiet'], env);
   // kazoo needs minutes for more.
-  const fewer = nodes / 5;
+  const count = nodes(10_000);
 
   /** Runs the work with an ensemble and a folder, and removes both afterwards. */
   const within = async (work) => {
@@ -49,7 +49,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
     { needsExports = false, prepare = () => undefined, operate, cleanUp = () => undefined },
   ) =>
     within(async ({ kazoo, seed, folder }) => {
-      await seed(TREE, fewer);
+      await seed(TREE, count);
       const kazooRun =
         (script) =>
         (...args) =>
@@ -79,8 +79,8 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       };
       return compareSeveral({
         comparisons: [
-          { name: `${name}, ${fewer} znodes`, baseline: 'kazoo, one request after the other', limit },
-          { name: `${name}, ${fewer} znodes`, baseline: 'kazoo, 500 requests in flight', limit: 1 },
+          { name: `${name}, ${count} znodes`, baseline: 'kazoo, one request after the other', limit },
+          { name: `${name}, ${count} znodes`, baseline: 'kazoo, 500 requests in flight', limit: 1 },
         ],
         rounds: rounds(1),
         // Creating the tree has warmed up the servers, and a round takes long.
@@ -144,10 +144,11 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       }),
     watched: () =>
       within(async ({ seed }) => {
-        await seed(TREE, 20_000);
+        const watched = nodes(20_000);
+        await seed(TREE, watched);
         const watch = [zkdScript, 'znode', 'watch', TREE, '--recursive'];
         return compare({
-          name: 'znode watch --recursive, until it watches 20,000 znodes',
+          name: `znode watch --recursive, until it watches ${watched} znodes`,
           baseline: 'zkd znode stat of one',
           rounds: rounds(10),
           measureBaseline: () => zkd('stat', TREE),
@@ -157,10 +158,10 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
     export: () => treeBench('znode export', 1 / 3.5, { operate: ({ run, made }) => run('export', TREE, made) }),
     walk: () =>
       within(async ({ kazoo, seed, folder }) => {
-        await seed(TREE, fewer);
+        await seed(TREE, count);
         const baseline = 'kazoo reads them, 500 requests in flight';
         return compareSeveral({
-          comparisons: ['du', 'find --name'].map((words) => ({ name: `znode ${words}, ${fewer} znodes`, baseline })),
+          comparisons: ['du', 'find --name'].map((words) => ({ name: `znode ${words}, ${count} znodes`, baseline })),
           rounds: rounds(3),
           async measure() {
             const theirs = await kazoo.asynchronous(HOSTS, CREDENTIAL, 'export', TREE, join(folder, 'export'));
@@ -181,7 +182,9 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
     memory: () =>
       within(async ({ seed, folder }) => {
         const file = join(folder, 'export');
-        await seed(TREE, nodes);
+        const many = nodes(100_000);
+        const fewer = Math.ceil(many / 5);
+        await seed(TREE, many);
         await seed('/fewer', fewer);
         const commands = {
           export: ['export', TREE, file],
@@ -194,7 +197,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
         for (const [name, args] of Object.entries(commands)) {
           const peak = await peakOf(folder, ...args);
           const comparison = {
-            name: `znode ${name}, ${nodes} znodes, most memory`,
+            name: `znode ${name}, ${many} znodes, most memory`,
             baseline: 'its goal',
             limit: 1,
             unit: 'MB',
