@@ -14,6 +14,7 @@ import { startKerberosServers } from '../support/machines/kerberos-servers.js';
 import { DEFAULT_SOCKET, ENGINE_SOCKET } from '../support/machines/machine.js';
 import { portableNode } from '../support/machines/portable-node.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
+import { findCodeBlock, readManual } from '../support/scenarios/manual-section.js';
 import { readWorkflow } from '../support/workflows.js';
 import { zkd } from '../support/zkd.js';
 
@@ -235,8 +236,8 @@ describe('in a read-only container without Node, an ordinary user', () => {
 });
 
 it("the README's lines put the clone's zkd on the PATH, and write only into the home folder", async () => {
-  const readme = await readFile(join(root, 'README.md'), 'utf8');
-  const [, lines = ''] = /^npm run quickstart\n(.*?)```/ms.exec(readme) ?? [];
+  const quickstart = 'npm run quickstart\n';
+  const lines = findCodeBlock(readManual('README.md'), quickstart).replace(quickstart, '');
   const own = await makeFolder('own');
   const { stdout } = await execa('sh', ['-ec', `${lines}\ncommand -v zkd; zkd --version`], {
     cwd: root,

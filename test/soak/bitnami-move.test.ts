@@ -5,7 +5,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { freePort } from '../support/free-port.js';
 import { BITNAMI_LOG_PATH, BITNAMI_VOLUME_PATH, buildBitnamiModel } from '../support/machines/bitnami.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../support/scenario.js';
-import { followSteps, readSection, readSteps } from '../support/scenarios/manual-steps.js';
+import { readManual } from '../support/scenarios/manual-section.js';
+import { followSteps, readSteps } from '../support/scenarios/manual-steps.js';
 import { zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -49,7 +50,7 @@ it('the steps of the manual move the data, the ACLs and the logins, and clients 
   const name = ensembles.name();
   const container = `${name}-old`;
   const address = await startOldServer(container, { [container]: BITNAMI_VOLUME_PATH });
-  const section = await readSection('docs/images.md', "Move off Bitnami's image");
+  const section = readManual('docs/images.md', "Move off Bitnami's image");
   const steps = readSteps(section.replaceAll(/\bzk\b/g, name).replaceAll(/\bold\b/g, container)).map((step) => ({
     ...step,
     command: step.command.replace('127.0.0.1:2181', address),

@@ -12,7 +12,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { createTable, insertRow, startReplicas, type Replica } from '../support/clients/clickhouse.js';
 import { freePort } from '../support/free-port.js';
 import { IMAGE, succeed, up, useEnsembles } from '../support/scenario.js';
-import { followSteps, readSection, readSteps } from '../support/scenarios/manual-steps.js';
+import { codeBlocksOf, readManual } from '../support/scenarios/manual-section.js';
+import { followSteps, readSteps } from '../support/scenarios/manual-steps.js';
 import { startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
@@ -84,9 +85,9 @@ const countReadOnly = (replica: Replica, table: Table): Promise<string> =>
 
 /** Follows the section for one table. `restore` runs its shell commands. SQL blocks are identified by their order. */
 async function followSection(table: Table, restore?: (section: string) => Promise<void>): Promise<void> {
-  const page = await readSection('docs/clickhouse.md', 'Restore ZooKeeper');
+  const page = readManual('docs/clickhouse.md', 'Restore ZooKeeper');
   const section = page.replaceAll('events', table.name).replaceAll(/\bzk\b(?!\.)/g, name);
-  const blocks = Array.from(section.matchAll(/^```sql\n(.*?);\n```/gms), ([, block = '']) => block.split(';\n'));
+  const blocks = codeBlocksOf(section, 'sql').map((block) => block.split(';\n').filter(Boolean));
   expect(blocks).toHaveLength(4);
   const [detach = [], , recreate = [], attach = []] = blocks;
   for (const sql of detach) await queryAll(sql);

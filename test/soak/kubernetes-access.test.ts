@@ -25,6 +25,7 @@ import {
   type KubernetesNode,
 } from '../support/machines/kubernetes/index.js';
 import { useEnsembles } from '../support/scenario.js';
+import { codeBlocksOf, readManual } from '../support/scenarios/manual-section.js';
 import { followZkd, startZkd, zkd } from '../support/zkd.js';
 
 const POLL = { timeout: 60_000, interval: 500 };
@@ -204,8 +205,8 @@ describe('the Role of the manual', () => {
   }
 
   beforeAll(async () => {
-    const page = await readFile(new URL('../../docs/production.md', import.meta.url), 'utf8');
-    ({ rules } = parse(/```yaml\n([^`]*)/.exec(page)?.[1] ?? '') as { rules: RoleRule[] });
+    const [role] = codeBlocksOf(readManual('docs/production.md', 'Permissions'), 'yaml');
+    ({ rules } = parse(role) as { rules: RoleRule[] });
     await deployZooKeeper(node, { namespace: 'roles', size: 1 });
     await succeed('znode create /app --kube roles');
   }, 120_000);

@@ -1,5 +1,5 @@
 /** On a real Kubernetes, somebody else changes the StatefulSet. The tests run the commands that zkd then prints. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -14,7 +14,7 @@ import {
   type KubernetesNode,
 } from '../support/machines/kubernetes/index.js';
 import { useEnsembles } from '../support/scenario.js';
-import { sectionOf } from '../support/scenarios/manual-section.js';
+import { codeBlocksOf, readManual } from '../support/scenarios/manual-section.js';
 import { Operator } from '../support/scenarios/outage.js';
 import { zkd } from '../support/zkd.js';
 
@@ -25,8 +25,7 @@ const POLL = { timeout: 180_000, interval: 1000 };
 const DELETE_CLAIMS = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}}';
 
 function readRulesOfManual(): RoleRule[] {
-  const section = sectionOf(readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8'), 'Permissions');
-  const roles = Array.from(section.matchAll(/```yaml\n([^`]*)```/g), ([, text = '']) => text);
+  const roles = codeBlocksOf(readManual('docs/production.md', 'Permissions'), 'yaml');
   return roles.flatMap((text) => (parse(text) as { rules: RoleRule[] }).rules);
 }
 

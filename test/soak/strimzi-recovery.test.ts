@@ -3,7 +3,7 @@
  *
  * The blocks are identified by their order, and run in bash and in zsh.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
@@ -13,26 +13,27 @@ import { createKubeHome, KUBERC } from '../support/machines/kubernetes/kuberc.js
 import { LAYOUTS } from '../support/machines/kubernetes/layouts.js';
 import { KAFKA, POD_SET, startStrimziOperator } from '../support/machines/strimzi-operator.js';
 import { IMAGE, useEnsembles } from '../support/scenario.js';
+import { codeBlocksOf, findCodeBlock, readManual, sectionOf } from '../support/scenarios/manual-section.js';
 import { damageLogsIn, Ledger, Operator } from '../support/scenarios/outage.js';
 
-const PAGE = readFileSync(new URL('../../docs/strimzi.md', import.meta.url), 'utf8');
+const PAGE = readManual('docs/strimzi.md');
 const RUN = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
-const BLOCKS = Array.from(PAGE.matchAll(/^```sh\n([^]*?)^```$/gm), ([, block = '']) => block);
-const BLOCK_NAMES = [
-  'folder',
-  'names',
-  'functions',
-  'rehearse',
-  'stop',
-  'rescue',
-  'restore',
-  'install',
-  'start',
-  'verify',
-  'resume',
-] as const;
-type BlockName = (typeof BLOCK_NAMES)[number];
-const blockOf = (name: BlockName): string => BLOCKS[BLOCK_NAMES.indexOf(name)] ?? '';
+const blockIn = (heading: string, text = ''): string => findCodeBlock(sectionOf(PAGE, heading), text);
+const BLOCKS = {
+  folder: blockIn('1. Set up the shell', 'mktemp'),
+  names: blockIn('1. Set up the shell', 'NS='),
+  functions: blockIn('1. Set up the shell', 'SET='),
+  rehearse: blockIn('2. Rehearse, and copy the files'),
+  stop: blockIn('3. Stop the servers, and copy the files again'),
+  rescue: blockIn('4. Prepare the data', '--from-dir'),
+  restore: blockIn('4. Prepare the data', '--replaces'),
+  install: blockIn('5. Install the data'),
+  start: blockIn('6. Start the servers'),
+  verify: blockIn('7. Verify the ensemble'),
+  resume: blockIn('8. Resume the operator'),
+};
+type BlockName = keyof typeof BLOCKS;
+const blockOf = (name: BlockName): string => BLOCKS[name];
 
 /** Shell code that loses the connection between the installations on the first and the second server. */
 const LOST_CONNECTION = `kubectl() {
@@ -149,7 +150,7 @@ async function deploy(shell: 'bash' | 'zsh') {
 
 describe("the manual recovery of Strimzi's ZooKeeper", { tags: ['kubernetes'] }, () => {
   beforeAll(async () => {
-    expect(BLOCKS).toHaveLength(BLOCK_NAMES.length);
+    expect(codeBlocksOf(PAGE, 'sh')).toEqual(Object.values(BLOCKS));
     node = await startKubernetes(ensembles);
   }, 300_000);
 

@@ -7,7 +7,6 @@
 // @module-tag root
 // @module-tag portable-node
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import {
@@ -22,24 +21,18 @@ import {
 import { DEFAULT_SOCKET } from '../../support/machines/machine.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, status, succeed, up } from '../../support/scenario.js';
+import { findCodeBlock, readManual } from '../../support/scenarios/manual-section.js';
 
 const runner = useCiRunner();
-const GUIDE = readFileSync(new URL('../../../docs/ci.md', import.meta.url), 'utf8');
-
-/** Returns the first code block of the guide that contains this text. */
-function findBlock(text: string): string {
-  const blocks = Array.from(GUIDE.matchAll(/^```\w+\n(.*?)^```/gms), ([, block = '']) => block);
-  const found = blocks.find((block) => block.includes(text));
-  if (found === undefined) throw new Error(`The guide has no block with "${text}"`);
-  return found;
-}
+const GUIDE = readManual('docs/ci.md');
 
 interface GitHubJob {
   readonly container?: { readonly options: string };
   readonly steps: readonly { readonly run?: string }[];
 }
 
-const parseGitHubJob = (text: string): GitHubJob => (parse(findBlock(text)) as { jobs: { test: GitHubJob } }).jobs.test;
+const parseGitHubJob = (text: string): GitHubJob =>
+  (parse(findCodeBlock(GUIDE, text)) as { jobs: { test: GitHubJob } }).jobs.test;
 const toScript = ({ steps }: GitHubJob): string =>
   steps.flatMap(({ run = '' }) => (run.startsWith('npx') ? [run] : [])).join('\n');
 
@@ -58,18 +51,18 @@ async function prepareGitHubContainer(): Promise<Recipe> {
 }
 
 const RECIPES: Readonly<Record<string, () => Recipe | Promise<Recipe>>> = {
-  'starts the ensemble while it builds': () => ({ script: findBlock('make build') }),
+  'starts the ensemble while it builds': () => ({ script: findCodeBlock(GUIDE, 'make build') }),
   ...(isSoak && {
-    'only runs its tests': () => ({ script: findBlock('make test') }),
+    'only runs its tests': () => ({ script: findCodeBlock(GUIDE, 'make test') }),
     'waits for brokers and a service': () => ({ script: 'zkd cluster run --size 1 -- wait-and-test' }),
     'runs on GitHub Actions': () => ({ script: toScript(parseGitHubJob('upload-artifact')) }),
     'runs on GitLab': () => ({
-      script: (parse(findBlock('docker:dind')) as { test: { script: string[] } }).test.script.join('\n'),
+      script: (parse(findCodeBlock(GUIDE, 'docker:dind')) as { test: { script: string[] } }).test.script.join('\n'),
     }),
     'runs in a container on GitHub Actions': prepareGitHubContainer,
     'runs in a container on Jenkins': () => ({
-      script: findBlock('make test'),
-      containerOptions: findBlock('--group-add').trim().split(' '),
+      script: findCodeBlock(GUIDE, 'make test'),
+      containerOptions: findCodeBlock(GUIDE, '--group-add').trim().split(' '),
     }),
   }),
 };
@@ -82,7 +75,7 @@ zkd znode rm /mine`;
 const PROGRAMS = {
   make: `[ "$1" = test ] || exit 0\n${WAITING_TEST}\n[ -z "$AFTER_TEST" ] || "$AFTER_TEST"`,
   './my-test': 'exec zkd lock run /test -- sh -c \'until [ -e "$ZKD_DRILL_HEALED" ]; do sleep 0.1; done\'',
-  'wait-and-test': `start-services &\n${findBlock('znode wait')}[ "$pool_size" = 5 ]\nexec make test`,
+  'wait-and-test': `start-services &\n${findCodeBlock(GUIDE, 'znode wait')}[ "$pool_size" = 5 ]\nexec make test`,
   'start-services': `for id in 1 2 3; do zkd znode set /brokers/ids/$id up --parents; done
 for id in 1 2; do
   zkd znode set /docker/web/$id '{"address":"192.0.2.'$id'","port":80,"serviceType":"STATIC"}' --parents

@@ -4,7 +4,7 @@
 // @module-tag compose
 // @module-tag gcc
 // @module-tag portable-node
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,7 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { COMPOSE } from '../../support/machines/machine.js';
+import { findCodeBlock, readManual } from '../../support/scenarios/manual-section.js';
 import { registryScenario } from '../../support/scenarios/registry.js';
 import { docker, useEnsembles } from '../../support/scenario.js';
 import { startSshd } from '../../support/machines/sshd.js';
@@ -32,8 +33,7 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
     topic: 'docker',
   });
 
-  const manual = await readFile(join(root, 'docs/registry.md'), 'utf8');
-  const [, file = ''] = /```yaml\n(# compose\.yaml\n.*?)```/s.exec(manual) ?? [];
+  const file = findCodeBlock(readManual('docs/registry.md'), '# compose.yaml\n');
   const folder = await mkdtemp(join(tmpdir(), 'zkd-compose-'));
   // The image and the ensemble have other names here.
   await writeFile(

@@ -1,5 +1,4 @@
 /** The files of a real server: its history, undoing a mistake as the manual describes, and point-in-time restores. */
-import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, it } from 'vitest';
 import type { HistoryDocument } from '../../../src/cli/render/history.js';
 import {
@@ -23,6 +22,7 @@ import {
   type Cluster,
   type UpDocument,
 } from '../../support/scenario.js';
+import { findCodeBlock, readManual } from '../../support/scenarios/manual-section.js';
 
 const ensembles = useEnsembles();
 const QUICK = ['--client-port', 'auto', '--heap', '64m', '--size', '1', ...WITHOUT_SYNC];
@@ -123,8 +123,7 @@ it('the history lists each kind of change, and agrees with TxnLogToolkit', async
 it('undoes a recursive delete with the command of the manual', async () => {
   const as = 'ZKD_AUTH=digest:app:example zkd znode';
   await type(`${as} export /app app.jsonl && ${as} rm /app --recursive --yes`);
-  const manual = await readFile(new URL('../../../docs/undo.md', import.meta.url), 'utf8');
-  const [, command = ''] = /```sh\n(.*)\n```/.exec(manual) ?? [];
+  const command = findCodeBlock(readManual('docs/undo.md', 'Undo a delete'), 'zkd znode restore').trim();
   const [suggested = '', zxid] =
     /zkd znode restore .* --before (\w+).* --yes.*/.exec((await typing.type(command)).output) ?? [];
   expect((await type(suggested)).output).not.toMatch(/Warning: (?!The restore resets the version)/);

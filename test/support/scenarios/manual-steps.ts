@@ -1,11 +1,12 @@
 /** Follows a page of the manual in a real terminal, as a reader would, and compares the output with the page. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
 import { ZKD } from '../machines/machine.js';
 import { linesOnScreen } from '../screen.js';
+import { parseCodeBlocks } from './manual-section.js';
 
 export interface Step {
   readonly command: string;
@@ -26,13 +27,6 @@ const STEP_TIMEOUT_MS = 120_000;
 /** Commands that change nothing. They are repeated, because a reader is slower than a job in the background. */
 const REPEATABLE = /^zkd \w+ (ls|inspect|status)\b/;
 
-/** Returns the text below a `##` heading. `page` is relative to the root of the project. */
-export async function readSection(page: string, heading: string): Promise<string> {
-  const markdown = await readFile(new URL(`../../../${page}`, import.meta.url), 'utf8');
-  const section = markdown.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
-  return section?.slice(heading.length) ?? expect.unreachable(`${page} has no section "${heading}"`);
-}
-
 function stepsOfBlock(language: string, block: string): Step[] {
   const separator = language === 'sh' ? /\n/ : /^\$ /m;
   return block
@@ -47,9 +41,9 @@ function stepsOfBlock(language: string, block: string): Step[] {
 
 /** Returns the commands of all `sh` and `console` blocks. A line with `...` stands for output that is left out. */
 export const readSteps = (markdown: string): Step[] =>
-  Array.from(markdown.matchAll(/^```(sh|console)\n(.*?)^```/gms)).flatMap(([, language = '', block = '']) =>
-    stepsOfBlock(language, block),
-  );
+  parseCodeBlocks(markdown)
+    .filter(({ language }) => ['sh', 'console'].includes(language))
+    .flatMap(({ language, code }) => stepsOfBlock(language, code));
 
 /** Removes what differs between two runs: numbers, ids, durations, roles, images, hosts and column widths. */
 const withoutVariableParts = (line: string): string =>

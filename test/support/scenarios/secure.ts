@@ -19,6 +19,7 @@ import { failureOf } from '../failure-of.js';
 import { IMAGE_3_8 } from '../images.js';
 import { SMALL_LOGS, WITHOUT_SYNC, docker, run, status, succeed, type Cluster, up, useEnsembles } from '../scenario.js';
 import { zkd } from '../zkd.js';
+import { codeBlocksOf, readManual } from './manual-section.js';
 import { startSidecar } from './sidecar-recipe.js';
 
 /** Defines the tests. With one member, the conversion causes outages, and a second member joins at the end. */
@@ -100,8 +101,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
   });
 
   it('the Python client of the manual can connect', async () => {
-    const [, program = ''] =
-      /```python\n(.*?)```/s.exec(await readFile(new URL('../../../docs/security.md', import.meta.url), 'utf8')) ?? [];
+    const [program] = codeBlocksOf(readManual('docs/security.md', 'Connect an application'), 'python');
     const { stdout } = await execa('bash', ['-c', 'set -a; . users/shop/zkd.env; python3 -c "$0"', program], {
       cwd: folder,
       env: { PYTHONPATH: KAZOO },

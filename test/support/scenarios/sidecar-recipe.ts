@@ -1,11 +1,10 @@
 /** Runs the manual's recipe for clients without TLS. */
-import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { freePort } from '../free-port.js';
 import { docker, type Ensembles } from '../scenario.js';
+import { codeBlocksOf, readManual } from './manual-section.js';
 
-const MANUAL = new URL('../../../docs/security.md', import.meta.url);
 const ZKD = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
 
 export interface SidecarRequest {
@@ -18,8 +17,8 @@ export interface SidecarRequest {
 
 /** Starts the sidecar, and returns its address. Only names, the image and the port differ from the manual. */
 export async function startSidecar({ cluster, folder, client }: SidecarRequest, ensembles: Ensembles): Promise<string> {
-  const [, section = ''] = (await readFile(MANUAL, 'utf8')).split('## Connect a client without TLS');
-  const [recipe = '', variant = ''] = Array.from(section.matchAll(/```sh\n(.*?)\n```/gs), ([, block]) => block);
+  const section = readManual('docs/security.md', 'Connect a client without TLS');
+  const [recipe = '', variant = ''] = codeBlocksOf(section, 'sh').map((code) => code.trimEnd());
   const lines = recipe.split('\n');
   if (client) lines[1] = variant.replace('container:shop', `container:${client}`).replace('env zk', `env ${cluster}`);
   const name = `${client ?? cluster}-sidecar`;

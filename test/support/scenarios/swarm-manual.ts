@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { expect } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import type { SwarmHosts } from '../machines/swarm-hosts.js';
+import { codeBlocksOf, readManual } from './manual-section.js';
 
 /** The host names in the manual. */
 export const MANUAL_HOSTS = ['host1', 'host2', 'host3', 'host4'];
@@ -26,10 +27,10 @@ export interface SwarmManual {
 }
 
 export async function readSwarmManual(): Promise<SwarmManual> {
-  const text = await readFile(new URL('../../../docs/swarm.md', import.meta.url), 'utf8');
-  const blocks = [...text.matchAll(/```sh\n# on ([\w ]+)(?:, without (\w+))?\n(.*?)```/gs)].map(
-    ([, on = '', without, commands = '']) => ({ on: on.split(' '), without, commands }),
-  );
+  const blocks = codeBlocksOf(readManual('docs/swarm.md'), 'sh').flatMap((code) => {
+    const [, on, without, commands = ''] = /^# on ([\w ]+)(?:, without (\w+))?\n(.*)/s.exec(code) ?? [];
+    return on === undefined ? [] : { on: on.split(' '), without, commands };
+  });
   const stack = await readFile(new URL('../../../docs/examples/swarm/agents.yaml', import.meta.url), 'utf8');
   expect(blocks).toHaveLength(12);
   expect(blocks.at(-1)?.commands).toContain('agents.yaml');

@@ -1,6 +1,6 @@
 /** Reads the manual's guide for Traefik. */
 import { readFile } from 'node:fs/promises';
-import { sectionOf } from './manual-section.js';
+import { findCodeBlock, sectionOf } from './manual-section.js';
 
 export async function readTraefikGuide(): Promise<string> {
   const page = await readFile(new URL('../../../docs/registry.md', import.meta.url), 'utf8');
@@ -9,7 +9,5 @@ export async function readTraefikGuide(): Promise<string> {
 
 /** Returns the content of the code block whose first line is a comment with this file name. */
 export function findFile(guide: string, name: string): string {
-  const start = guide.indexOf(`# ${name}\n`);
-  if (start === -1) throw new Error(`The guide has no file ${name}`);
-  return guide.slice(start, guide.indexOf('```', start));
+  return findCodeBlock(guide, `# ${name}\n`);
 }
