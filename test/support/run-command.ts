@@ -17,6 +17,7 @@ import type { FakeMembers } from '../fakes/fake-members.js';
 import { FakeWatchdog } from '../fakes/fake-watchdog.js';
 import { expectReleasedFields } from '../released/json-released.js';
 import { loadCommand } from './commands.js';
+import { expectCommandsToEndLines } from './printed-commands.js';
 
 export interface RunWorld {
   readonly engine: Engine;
@@ -252,6 +253,7 @@ export async function runCommand(
     await nextTurn();
     await new command([...argv], replaceContext(ownConfig, ports))._run();
     if (hasJsonFlag(argv)) expectReleasedFields(id, stdout());
+    else expectCommandsToEndLines(`${stdout()}\n${stderr()}`);
     return {
       stdout: stdout(),
       bytes: bytes(),

@@ -135,7 +135,7 @@ export function suggestOpening(
     ...periods.map(suggestListing),
     ...(state ? [suggestRestoring(record, location, { ...copy, state })] : []),
   ];
-  return steps.length > 0 ? joinSuggestions(steps, '. ') : suggestListing(['/', '--recursive']);
+  return steps.length > 0 ? joinSuggestions(steps, '\n  ') : suggestListing(['/', '--recursive']);
 }
 
 function suggestRestoring(

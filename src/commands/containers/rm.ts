@@ -108,7 +108,7 @@ function leaseUnavailableError(error: ZkdError, service: string, cluster: string
   const alternative =
     cluster === undefined
       ? advice`To remove the containers with Docker instead, find them with: ${cmd`docker ps --all --filter ${`label=zkd.service=${service}`}`}`
-      : advice`If you no longer need the ensemble or its data, run ${cmd`zkd cluster down ${cluster} --volumes --force`} and then ${cmd`zkd containers rm ${service} --cluster ${cluster} --force`}`;
+      : advice`If you no longer need the ensemble or its data: ${cmd`zkd cluster down ${cluster} --volumes --force`} && ${cmd`zkd containers rm ${service} --cluster ${cluster} --force`}`;
   const reason = `Nothing was removed, because zkd needs ZooKeeper for the lease of service "${service}"`;
   return new ZkdError(error.code, `${reason}\n${error.message}`, {
     cause: error.cause,

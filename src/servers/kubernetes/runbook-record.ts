@@ -58,7 +58,7 @@ export function findUnfinishedRunbook(set: StatefulSet, scope: KubeScope): Unfin
     : `moved spec.ordinals.start of ${subject} from ${record.firstOrdinal} to ${firstOrdinalOf(set)}`;
   const rerun = `Unless that script is still running, run it again. Its folder is zkd-recovery-${record.runbook}`;
   const condition = isStopped
-    ? 'The script may have replaced only some of the data. Start the pods yourself only if you no longer have the script'
+    ? 'The script may have replaced only some of the data. Start the pods yourself only if you no longer have the script, and have deleted no claim'
     : 'Or put the original values back';
   return {
     cause: `a runbook has ${change}, and has not finished`,

@@ -73,7 +73,7 @@ describe('config exec', () => {
     [
       'big',
       2,
-      'The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   zkd config render TEMPLATE writes any value into a file',
+      'The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   To write any value into a file: zkd config render TEMPLATE',
     ],
   ])('does not run the command for the prefix %s', async (prefix, code, message) => {
     put('big/one', 'x'.repeat(1_000_000));

@@ -158,7 +158,7 @@ function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
     );
   const servers = damaged.map(({ server }) => server);
   if (hasQuorumWithout([...servers, ...findHeldBack(servers, facts)], facts)) {
-    const wait = advice`Bring the other members back first, and then run ${cmd`zkd doctor`} again`;
+    const wait = advice`Bring the other members back first, and then check again: ${cmd`zkd doctor`}`;
     const crashed = damaged.filter(({ server }) => !isResponding(server));
     return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));
   }

@@ -186,7 +186,7 @@ check_unchanged() {
   [[ -z $actual || $actual == "$(list_old)" || $actual == "$(list_new)" ]] && return
   has_reached installing || fail "$server has run since its files were copied."
   close_files
-  fail "$server has run since its files were copied, and may have new writes. Start all servers, and run zkd doctor."
+  fail "$server has run since its files were copied, and may have new writes. Start all servers, and run: zkd doctor"
 }
 
 install_data() {

@@ -99,7 +99,7 @@ finish() {
   rm -f "$WORK/lock"
   ((status != 0)) || return 0
   if has_reached verified; then
-    echo 'Nothing was changed. This script cannot repair a later outage, so run zkd doctor.'
+    echo 'Nothing was changed. This script cannot repair a later outage, so run: zkd doctor'
   elif has_reached installing; then
     echo "The recovery is not finished. The old files are in $WORK. To continue, run this script again."
   elif has_reached stopping; then
@@ -190,7 +190,7 @@ wait_until_serving() {
   ((${1:-0} > 0)) || return 0
   if ! wait_for 30 describe_shortfall "$1"; then
     zkd cluster status "${TARGET[@]}" --timeout 30s >&2 || true
-    wait_for 150 describe_shortfall "$1" || fail "The servers have been started, but $awaited. Run zkd doctor."
+    wait_for 150 describe_shortfall "$1" || fail "The servers have been started, but $awaited. Run: zkd doctor"
   fi
   echo "As many servers are serving as before the stop: $1"
 }

@@ -49,7 +49,7 @@ export function variablesOf(configuration: Configuration, { prefix: prefixes, up
     const prefix = listPrefixes(prefixes).join(' ');
     throw new ZkdError('usage', `The keys below "${prefix}" are too large for the environment of one command`, {
       details: { prefix, keys: keys.length },
-      suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes them into a file`],
+      suggestions: [advice`To write them into a file: ${cmd`zkd config render TEMPLATE`}`],
     });
   }
   return variables;
@@ -75,7 +75,7 @@ function checkValue(key: string, name: string, value: Buffer): void {
   if (problem === undefined) return;
   throw new ZkdError('usage', `The value of "${key}" cannot be used as a variable: ${problem}`, {
     details: { key, variable: name, dataLength: value.length },
-    suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes any value into a file`],
+    suggestions: [advice`To write any value into a file: ${cmd`zkd config render TEMPLATE`}`],
   });
 }
 
