@@ -7,27 +7,30 @@ import { against, timeProcess } from './measure.js';
 /** The default of `--timeout`. */
 const CONNECTION_TIMEOUT_MS = 10_000;
 const PARENTS = 4;
-const NODES = 1_000_000;
 const PER_TRANSACTION = 5000;
 
-async function fill() {
+async function fill(count) {
   const session = await openSession({ servers: [{ host: '127.0.0.1', port: 24181 }] });
   const create = (path) => ({ kind: 'create', path, data: Buffer.alloc(0), acl: OPEN_ACL });
   for (let app = 0; app < PARENTS; app += 1) await session.transact([create(`/app-${app}`)]);
-  for (let first = 0; first < NODES; first += PER_TRANSACTION) {
+  for (let first = 0; first < count; first += PER_TRANSACTION) {
     const parent = `/app-${(first / PER_TRANSACTION) % PARENTS}/part-${first}`;
-    const children = Array.from({ length: PER_TRANSACTION - 1 }, (_, index) => `${parent}/${index}`);
+    const children = Array.from(
+      { length: Math.min(PER_TRANSACTION, count - first) - 1 },
+      (_, index) => `${parent}/${index}`,
+    );
     await session.transact([parent, ...children].map(create));
   }
   await session.close();
 }
 
-export const doctorBenches = ({ ensemble: { up, name, containers }, zkd, zkdScript, rounds }) => ({
+export const doctorBenches = ({ ensemble: { up, name, containers }, zkd, zkdScript, nodes, rounds }) => ({
   async doctor() {
     await up('--size', '1', '--heap', '2g');
-    await fill();
+    const count = nodes(1_000_000);
+    await fill(count);
     const doctor = () => zkd('doctor', '--cluster', name);
-    return against(`doctor, ${NODES} znodes`, 3000, rounds(3), doctor);
+    return against(`doctor, ${count} znodes`, 3000, rounds(3), doctor);
   },
 
   async 'doctor-silent-host'() {

@@ -49,7 +49,7 @@ function findObstacles({ servers }: Survey): Suggestion[] {
     if (!obstacle || obstacle.kind === 'held-back') return [];
     if (obstacle.kind === 'lost-node') return `${runtime.name}: ${obstacle.cause}. ${REPLACE_CLAIMS_LATER}`;
     const consequence = 'The recovery needs every server, so it cannot finish until that is fixed';
-    return joinSuggestions([`${runtime.name}: ${obstacle.cause}`, consequence, ...obstacle.fixes], '. ');
+    return joinSuggestions([`${runtime.name}: ${obstacle.cause}. ${consequence}`, ...obstacle.fixes], '\n  ');
   });
 }
 

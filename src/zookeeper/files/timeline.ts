@@ -191,7 +191,7 @@ function hasStartedOver(timeline: Timeline, other: Timeline): boolean {
   return wasReachedBefore(start, other, timeline.startsEmpty) || wasReachedBefore(earliest, other);
 }
 
-/** Returns whether another history had already reached the zxid of a transaction before that was written. */
+/** Returns whether `other` reached this zxid before this time. If so, the transaction is not part of its history. */
 function wasReachedBefore({ zxid, timeMs }: Stamp, other: Timeline, startsEmpty = false): boolean {
   const next = other.ranges.find(({ last }) => last >= zxid);
   if (!next) return false;

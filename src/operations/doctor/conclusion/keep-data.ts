@@ -1,4 +1,4 @@
-/** Suggests a precaution for a fix that needs a new container or a restart, if the server would lose its data. Pure. */
+/** Suggests how to keep the data that a server would lose when a fix restarts or recreates its container. Pure. */
 import { advice, cmd, effectOf, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { warnAboutRestart } from '../causes/container.js';
 import { labelOf } from '../members.js';
