@@ -3,6 +3,7 @@
  * along or waits for it. Deleting its claim starts an empty server at once, so without a quorum, that has to wait until
  * a runbook has scaled the StatefulSet to 0. Pure.
  */
+import { manualPage } from '../../../runtime/manual.js';
 import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { PodPlacement } from '../../../servers/access/index.js';
@@ -10,8 +11,7 @@ import type { ServerFacts } from '../server-facts.js';
 import { MAY_MISS_WRITES, type Replacement } from '../unreachable.js';
 
 const KEEP_CLAIMS = 'Delete no claim before the runbook has stopped all pods and tells you to';
-const BY_HAND =
-  'a new pod would start empty at once, so delete no pod or node. See "Recover by hand" in docs/outage.md';
+const BY_HAND = 'a new pod would start empty at once, so delete no pod or node. See "Recover by hand"';
 
 const listPods = (lost: readonly ServerFacts[]): PodPlacement[] =>
   lost.flatMap(({ runtime }) => runtime?.pod?.placement ?? []);
@@ -41,7 +41,8 @@ function suggestEmptyVolume(pod: PodPlacement): Suggestion {
 
 function suggestRunbook(lost: readonly ServerFacts[], runbook: Suggestion): Suggestion[] {
   const pods = listPods(lost);
-  if (pods.some(({ claims }) => claims.length === 0)) return [`${ifLost(pods)}, ${BY_HAND}`];
+  if (pods.some(({ claims }) => claims.length === 0))
+    return [`${ifLost(pods)}, ${BY_HAND} in ${manualPage('outage.md')}`];
   const removal = suggestRemoval(pods);
   if (removal === undefined) return [advice`${describeCondition(pods)}. ${KEEP_CLAIMS}. ${runbook}`];
   return [removal, advice`A new pod stays pending if its volume is lost too. ${KEEP_CLAIMS}. ${runbook}`];
