@@ -1,6 +1,7 @@
 /** Explains the outage of a server on a host whose process has ended, and what may keep it from starting. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { ifAvailable } from '../../../servers/access/index.js';
+import { groupServerMessages } from '../../../servers/server-log/catalog/index.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { findOutageFault } from '../checks/log.js';
 import type { Facts } from '../facts.js';
@@ -54,9 +55,10 @@ function findStalePidFile({ name, processFacts }: ServerFacts): Obstacle[] {
   return [{ cause, fix }];
 }
 
-/** A service may have other variables than the shell, so this cause is never certain. */
-function findMissingJava({ name, processFacts }: ServerFacts): Obstacle[] {
+/** A service may have other variables than the shell, so any cause in the log is more reliable. */
+function findMissingJava({ name, processFacts, log }: ServerFacts): Obstacle[] {
   if (!processFacts?.isJavaMissing) return [];
+  if (log && groupServerMessages(log).some(({ nature, isRecent }) => nature === 'cause' && isRecent)) return [];
   const cause = "Java is likely missing, because it is neither in JAVA_HOME nor on the shell's PATH";
   return [
     { cause, fix: `Unless its service has a Java of its own, install Java on ${hostOf(name)} or correct JAVA_HOME` },

@@ -83,7 +83,7 @@ function isPartial(causes: readonly Problem[], outage: Outage | undefined): bool
   return outage?.exceeds(listServers(causes)) === true;
 }
 
-/** Puts the likely faults of the chosen servers before the fixes that may start them, but after those that save data. */
+/** Puts the likely faults of the chosen servers before their starts, but after the fixes that save data. */
 function withObstacles(chosen: readonly Problem[], relevant: readonly Problem[]): Problem[] {
   const urgent = chosen.filter(({ isUnreachable, rank }) => isUnreachable || rank === 'data');
   const obstacles = relevant.filter(

@@ -123,6 +123,12 @@ it.each(listSamples().filter((name) => name.startsWith('healthy')))('the log %s 
   expect(createReport(facts).conclusion.causes).toEqual(['zk0:2181: its process is not running']);
 });
 
+it('a missing Java that the log reports too is named once', () => {
+  const facts = stopped({ 'missing java': 'yes' }, [{ line: NO_JAVA }]);
+  const { causes } = createReport(factsOf([{ facts }, HOSTS.serving, HOSTS.serving])).conclusion;
+  expect(causes.filter((cause) => cause.includes('Java'))).toHaveLength(1);
+});
+
 /** Returns the conclusion for these findings, and the causes of the servers. */
 function concludeWith(hosts: readonly Host[], findings: readonly CheckFinding[]) {
   const facts = factsOf(hosts);
@@ -174,7 +180,7 @@ describe('without a quorum', () => {
       const { causes, nextSteps } = createReport(factsOf([host, HOSTS.waiting, lost])).conclusion;
       expect(causes[0]).toContain('cannot be reached');
       expect(String(nextSteps[0])).toContain('empty');
-      expect(String(nextSteps[1])).toMatch('repair' in host ? host.repair : /initLimit|^Start/);
+      expect(String(nextSteps[1])).toMatch(host === HOSTS.stoppedOnFullDisk ? /^Free up/ : /initLimit|^Start/);
     }
   });
 
