@@ -10,7 +10,7 @@ import { hasQuorumWithout } from '../checks/remaining-quorum.js';
 import type { Facts } from '../facts.js';
 import { isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findUnreachableMachine, hasNoData, type Replacement } from '../unreachable.js';
+import { findUnreachableMachine, hasNoData, MAY_MISS_WRITES, type Replacement } from '../unreachable.js';
 import { HOST_REPLACEMENT } from './replace-hosts.js';
 import { NODE_REPLACEMENT } from './replace-nodes.js';
 
@@ -67,10 +67,18 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
   // A server that neither responds nor can be read may have lost its data too.
   const areKnown = reachable.every((server) => isResponding(server) || server.processFacts || server.runtime);
   if (canRecover && areKnown) return [`${bringBack}. Start no empty replacement until the others have a quorum again`];
+  // An empty member that is already running is about to get the data of that leader.
+  if (reachable.every(isResponding) && hasQuorumWithout(absent, facts) && reachable.some(isWaitingForFollowers))
+    return [advice`${bringBack}, and start no more empty servers. ${MAY_MISS_WRITES}. ${SAVE_FILES}`];
   const wait = `${NO_EMPTY_SERVERS}. ${bringBack}. Unreachable members may still be serving, and no write is lost if they come back`;
   if (reachable.every(hasNoData)) return [wait, ...steps.withoutSurvivor(lost, facts)];
   return [SAVE_FILES, wait, ...steps.withoutQuorum(lost, facts)];
 }
+
+/** Returns whether a server with data has won an election, but its followers have not synchronized in time. */
+const isWaitingForFollowers = (server: ServerFacts): boolean =>
+  !hasUnusableData(server) &&
+  server.log?.findings.some(({ kind, explainsOutage }) => kind === 'init-timeout' && explainsOutage) === true;
 
 /** Explains why zkd cannot tell a stopped server from a lost host. */
 export function explainFailedLogin(server: ServerFacts): Explanation | undefined {

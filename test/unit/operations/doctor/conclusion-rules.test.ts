@@ -1,4 +1,5 @@
 /** Tests the rules of the conclusion on all combinations of three hosts, whose logs real servers have written. */
+import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { findOutageCauses } from '../../../../src/operations/doctor/causes/outage.js';
 import { conclude } from '../../../../src/operations/doctor/conclusion/conclude.js';
@@ -10,6 +11,7 @@ import { cmd } from '../../../../src/runtime/text/suggestion.js';
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { REPLACE_DATA } from '../../../../src/servers/server-log/patterns/pattern.js';
+import { readInventory } from '../../../../src/zookeeper/files/index.js';
 import { DISK, DOWN, factsWith, HEALTHY, inside } from '../../../support/doctor-facts.js';
 import { listSamples, readSample } from '../../../support/logs/samples.js';
 
@@ -182,6 +184,17 @@ describe('without a quorum', () => {
       expect(String(nextSteps[0])).toContain('empty');
       expect(String(nextSteps[1])).toMatch(host === HOSTS.stoppedOnFullDisk ? /^Free up/ : /initLimit|^Start/);
     }
+  });
+
+  it('a timeout is named if an empty follower is running, but not if it is stopped or the leader is empty', async () => {
+    const inventory = await readInventory(Readable.from([]));
+    const location = { folders: new Map(), read: () => Readable.from([]) };
+    const copy = { name: 'zk', inventory, settings: new Map(), members: new Map(), dataFolders: ['/data'], location };
+    const emptied = ({ facts }: Host): Host => ({ facts: { ...facts, files: { copy } } });
+    const causesOf = (...hosts: Host[]): string => createReport(factsOf([...hosts, lost])).conclusion.causes.join();
+    expect(causesOf(HOSTS.timingOut, emptied(HOSTS.waiting))).toContain('initLimit');
+    expect(causesOf(HOSTS.timingOut, emptied(HOSTS.stopped))).toMatch(/^the host lost .* no usable data$/);
+    expect(causesOf(emptied(HOSTS.timingOut), HOSTS.waiting)).toMatch(/^the host lost .* no usable data$/);
   });
 
   it('a server that may be empty is not started next to an unreachable host', () => {
