@@ -1,16 +1,14 @@
 /** Follows docs/kafka.md as an operator would, in the folder of a test's Kafka. */
-import { readFileSync } from 'node:fs';
 import { appendFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { expect } from 'vitest';
 import { asShellWord } from '../../../src/runtime/text/encode-text.js';
 import { kafkaJava } from '../clients/kafka-java.js';
 import type { Kafka } from '../clients/kafka.js';
 import { ZKD } from '../machines/machine.js';
 import { succeed } from '../scenario.js';
-import { sectionOf } from './manual-section.js';
+import { codeBlocksOf, readManual } from './manual-section.js';
 
 const DOCS = fileURLToPath(new URL('../../../docs', import.meta.url));
 export const KAFKA_SCRIPTS = join(DOCS, 'examples/kafka');
@@ -25,12 +23,7 @@ export interface KafkaSite {
 }
 
 /** Returns the blocks of commands in a section of the page. */
-export function readKafkaBlocks(heading: string): string[] {
-  const section = sectionOf(readFileSync(join(DOCS, 'kafka.md'), 'utf8'), heading);
-  const blocks = Array.from(section.matchAll(/^```sh\n(.*?)^```/gms), ([, block = '']) => block);
-  expect(blocks, `the commands of "${heading}"`).not.toEqual([]);
-  return blocks;
-}
+export const readKafkaBlocks = (heading: string): string[] => codeBlocksOf(readManual('docs/kafka.md', heading), 'sh');
 
 export class KafkaPage {
   readonly #site: KafkaSite;
