@@ -1,6 +1,6 @@
 /** The cases in which the manual's script for Solr must stop or warn. Other tests run its results on a real Solr. */
 // @module-tag solr
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -137,6 +137,26 @@ describe("the script that rebuilds Solr's collections", () => {
     );
     const kept = await rebuild(listing(4), { flags: ['--keep', 'shop_2'] });
     expect(readZnode(kept, '/shop/state.json')).toContain('shop_2');
+  });
+
+  it('follows a link to a core, and stops if the copy does not have its target', async () => {
+    const core = await writeCore('shard1', 1);
+    const target = join(folder, 'elsewhere');
+    await rename(core, target);
+    await symlink(target, core);
+    await symlink(target, join(target, 'loop'));
+    expect(readZnode(await rebuild(listing(1)), '/shop/state.json')).toContain('shop_1');
+    await rm(target, { recursive: true });
+    expect(await rebuild(listing(1))).toMatchObject(failureWith('leads nowhere'));
+  });
+
+  it('lets the user choose if only a replica that was behind has a folder', async () => {
+    await writeCore('shard1', 1);
+    const replica = (core: string) => ({ core, node_name: 'solr1:8983_solr' });
+    const state = stateWith({ shard1: { replicas: { core_node1: replica('shop_1'), core_node2: replica('shop_2') } } });
+    const znodes = { '/shop/terms/shard1': '{"core_node1":1,"core_node2":2}' };
+    expect(await rebuild(state, { znodes })).toMatchObject(failureWith('shop_1 was behind'));
+    expect(await rebuild(state, { znodes, flags: ['--keep=shop_1'] })).toMatchObject({ exitCode: 0 });
   });
 
   it('distinguishes a later replica from a deleted one by the counter, and keeps properties', async () => {

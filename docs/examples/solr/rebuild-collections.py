@@ -17,7 +17,7 @@ import sys
 import zlib
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Dict, Iterable, NoReturn
+from typing import Any, Dict, Iterable, Iterator, NoReturn
 from urllib.parse import urlsplit
 
 Json = Dict[str, Any]
@@ -42,7 +42,7 @@ class Core:
         return self.type != "PULL"
 
     def has_log(self) -> bool:
-        return any(self.folder.rglob("tlog.*"))
+        return any(find_files(self.folder, "tlog.*"))
 
 
 def report(message: str) -> None:
@@ -72,6 +72,19 @@ def read_core(file: Path, node: str, base_url: str) -> Core:
         fail(f"{file} has no property {key}, so it does not describe a replica of SolrCloud")
 
 
+def find_files(folder: Path, pattern: str, visited: set[Path] | None = None) -> Iterator[Path]:
+    """Follows symbolic links, as Solr does."""
+    visited = set() if visited is None else visited
+    visited.add(folder.resolve())
+    for entry in sorted(folder.iterdir()):
+        if not entry.exists():
+            fail(f"the link {entry} leads nowhere, and may stand for a core: copy its target too, or remove the link")
+        if entry.match(pattern):
+            yield entry
+        elif entry.is_dir() and entry.name != "lost+found" and entry.resolve() not in visited:
+            yield from find_files(entry, pattern, visited)
+
+
 def read_nodes(arguments: list[str]) -> tuple[set[str], list[Core]]:
     """Returns the names of the nodes, and their cores."""
     names = set()
@@ -83,7 +96,7 @@ def read_nodes(arguments: list[str]) -> tuple[set[str], list[Core]]:
             fail(f"{argument} is not a URL and an existing folder, as in http://solr1:8983=copies/solr1")
         node = f"{address.netloc}_solr"
         names.add(node)
-        for file in sorted(Path(folder).rglob("core.properties")):
+        for file in find_files(Path(folder), "core.properties"):
             cores.append(read_core(file, node, f"{address.scheme}://{address.netloc}/solr"))
     if not cores:
         fail("these folders have no core.properties")
@@ -142,7 +155,7 @@ def check_release(export: Export, cores: list[Core]) -> None:
     if any(f"/{name}/terms" in export.znodes for name in export.list_collections()):
         return
     # Up to release 8, Solr had the same numbers as its Lucene.
-    commits = [file for core in cores for file in core.folder.rglob("segments_*")]
+    commits = [file for core in cores for file in find_files(core.folder, "segments_*")]
     release = max(map(read_lucene_release, commits), default=())
     requirement = f"these steps need Solr {MIN_RELEASE[0]}.{MIN_RELEASE[1]} or later"
     if not release:
@@ -242,11 +255,15 @@ def read_counter(export: Export, name: str) -> int:
     return int.from_bytes(export.read(f"/{name}/counter"), "big")
 
 
-def explain_risk(core: Core, shard_cores: list[Core], listed: Json, counter: int) -> str | None:
+def explain_risk(core: Core, shard_cores: list[Core], listed: Json, terms: Json, counter: int) -> str | None:
     """Returns why the user has to decide whether a core becomes a replica."""
     is_later = find_last_number([core.replica]) > max(counter, find_last_number(listed))
     if listed and core.replica not in listed and not is_later:
         return f"{core.name} is older than ZooKeeper's data, but is not listed there, so it was probably deleted."
+    best_term = max((terms.get(replica, 0) for replica in listed), default=0)
+    found_terms = [terms.get(other.replica, best_term) for other in shard_cores if other.can_lead()]
+    if core.can_lead() and max(found_terms) < best_term:
+        return f"{core.name} was behind a replica whose folder is missing. Check that the copies are complete."
     # Solr compares replicas by their transaction logs, and a replica that it has just copied has none.
     unlogged = [other.name for other in shard_cores if other.can_lead() and not other.has_log()]
     if unlogged and core.can_lead() and core.has_log():
@@ -269,15 +286,15 @@ def describe_conflicts(export: Export, name: str, state: Json, cores: list[Core]
     counter = read_counter(export, name)
     for shard_name, shard in state["shards"].items():
         shard_cores = [core for core in cores if core.shard == shard_name]
+        terms = read_json(export, f"/{name}/terms/{shard_name}")
         choices = []
         for core in shard_cores:
-            risk = explain_risk(core, shard_cores, shard["replicas"], counter)
+            risk = explain_risk(core, shard_cores, shard["replicas"], terms, counter)
             if risk and core.name not in kept:
                 choices.append(f"  {risk}")
                 choices.append("    If it is outdated, move its folder off its node and out of the copy.")
-                choices.append(f"    If it has all documents, pass --keep {shlex.quote(core.name)}")
+                choices.append(f"    If it is the best copy, pass --keep {shlex.quote(core.name)}")
         if choices:
-            terms = read_json(export, f"/{name}/terms/{shard_name}")
             lines += [f"{shard_name} of {name}:", *describe_both_sides(shard["replicas"], terms, shard_cores), *choices]
     return lines
 
@@ -344,6 +361,8 @@ def parse_arguments() -> tuple[str, list[str], set[str]]:
     for argument in arguments:
         if argument == "--keep":
             kept.add(next(arguments, ""))
+        elif argument.startswith("--keep="):
+            kept.add(argument.partition("=")[2])
         else:
             positional.append(argument)
     if len(positional) < 2 or "" in kept:
@@ -378,4 +397,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except OSError as error:
+        fail(str(error))
