@@ -11,7 +11,9 @@ import { KAFKA_SCRIPTS } from '../support/scenarios/kafka-page.js';
 
 const ALTER = 'kafka-configs.sh "$@" --alter --entity-type topics --entity-name orders';
 const TOOL = 'case $1 in --describe) cat "$3" ;; *) echo "$@" >>altered ;; esac';
-const HOLD = { 'retention.ms': -1, 'retention.bytes': -1, 'min.compaction.lag.ms': 2n ** 63n - 1n };
+const LIMIT = 2n ** 63n - 2n;
+const HOLD = { 'retention.ms': LIMIT, 'retention.bytes': LIMIT, 'min.compaction.lag.ms': LIMIT };
+const HOLD_OF_0_7 = { 'retention.ms': -1, 'retention.bytes': -1, 'min.compaction.lag.ms': 2n ** 63n - 1n };
 const DEFAULTS = {
   'log.cleanup.policy': 'delete',
   'log.retention.ms': null,
@@ -28,6 +30,7 @@ interface Situation {
   readonly ages?: readonly number[];
   readonly compactedOffset?: number;
   readonly added?: string;
+  readonly line?: string;
   readonly current?: object;
   readonly defaults?: object;
   readonly runningBroker?: number;
@@ -61,7 +64,7 @@ async function release(situation: Situation) {
   onTestFinished(() => rm(cwd, { recursive: true }));
   const addition = added === undefined ? '' : `--add-config ${added}`;
   const files = {
-    'release-topics.sh': `${ALTER} ${addition} --delete-config ${Object.keys(HOLD).join()}`,
+    'release-topics.sh': situation.line ?? `${ALTER} ${addition} --delete-config ${Object.keys(HOLD).join()}`,
     'release-topics.jsonl': await listBroker(join(cwd, 'data'), situation),
     brokers: formatDescription(`broker ${runningBroker}`, { ...DEFAULTS, ...defaults }),
     topics: formatDescription('topic orders', { ...HOLD, ...current }),
@@ -81,6 +84,8 @@ describe('release.py', () => {
     ['with a long default retention', { ages: [10], defaults: { 'log.retention.ms': 30 * DAY_MS } }, '0 of 61'],
     ['whose line was corrected', { ages: [10], added: 'cleanup.policy=compact' }, 'all but the latest'],
     ['that was corrected in Kafka', { ages: [10], current: { 'retention.ms': 30 * DAY_MS } }, '0 of 61'],
+    ['that was made unlimited in Kafka', { ages: [8], current: { 'retention.ms': -1 } }, '0 of 61'],
+    ['that 0.7.0 has put on hold', { ages: [8], current: HOLD_OF_0_7 }, '61 of 61'],
     ['that passed its size just before the stop', { ages: [3, 3, 2], added: 'retention.bytes=100' }, '61 of 183'],
     ['that is still compacted', { compactedOffset: 1, added: 'cleanup.policy=[compact,delete]' }, '0 of 183'],
     ['whose loss is accepted', { ages: [10], flags: ['--accept', 'orders'] }, '61 of 61'],
@@ -97,6 +102,8 @@ describe('release.py', () => {
     ['most of it is above its size', { ages: [2, 2, 2], added: 'retention.bytes=9' }, 'more than retention.bytes'],
     ['it became compacted', { compactedOffset: 1 }, 'has been compacted'],
     ['it is no longer compacted', { current: COMPACT }, '122 bytes that these settings would have compacted'],
+    ['it was never compacted', { ages: [3], current: COMPACT }, 'cannot confirm cleanup.policy'],
+    ['its accepted line starts with #', { line: `# ${ALTER}`, flags: ['--accept', 'orders'] }, 'First correct'],
     ['its broker is down', { runningBroker: 2 }, 'broker 1 is not running'],
     ['its listing is from 0.7.0', { isOldListing: true }, 'do not show its segments'],
     ['its line has a placeholder', { added: 'retention.ms=MILLISECONDS' }, 'not a number'],
@@ -107,6 +114,11 @@ describe('release.py', () => {
     const result = await release(situation);
     expect(result.output).toContain(reason);
     expect(result).toMatchObject({ exitCode: 1, altered: '' });
+  });
+
+  it('removes the whole hold, even if a rewritten line does not', async () => {
+    const { altered } = await release({ line: `${ALTER} --add-config retention.ms=-1` });
+    expect(altered).toContain('--delete-config retention.bytes,min.compaction.lag.ms');
   });
 
   it.each<[string, Situation]>([

@@ -66,6 +66,8 @@ describe("the manual's steps keep every acknowledged message, with and without t
           await client.waitForSetting(topic, 'retention.ms', topic === 'accounts' ? DAY_MS : LONG_RETENTION_MS);
       };
       await recover('If the previous data is at hand');
+      // The folders cannot confirm the policy of a topic before its first compaction.
+      await page.correctSettings(new Map([['accounts', 'cleanup.policy=compact']]));
       await release();
       await kafka.stop('SIGKILL');
       await resetBrokers();

@@ -12,6 +12,8 @@ from typing import List, Tuple
 
 # The scripts can be run from zkd's installation, which should not change.
 sys.dont_write_bytecode = True
+if not Path(__file__).resolve().with_name("recovery").is_dir():
+    sys.exit("This script needs the other files of its folder. Copy the whole folder examples/kafka.")
 
 from recovery import cluster
 from recovery.cli import add_dry_run, split_names
@@ -57,6 +59,8 @@ def main() -> None:
     holds, releases = hold_topics(znodes, topics, replaced, earlier_releases)
     for line in changes + holds:
         print(line)
+    if any(replica.segments is None for replica in replicas):
+        print("WARNING: an older list-partitions.py wrote a listing. List again now, or step 5 cannot check topics.")
     if not options.dry_run:
         save_releases(releases, listings, topics)
         znodes.save()

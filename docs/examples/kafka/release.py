@@ -18,7 +18,7 @@ from recovery.cli import add_dry_run, reject, split_names
 from recovery.kafka_configs import KafkaConfigs, KafkaConfigsError
 from recovery.release_file import Release, read_releases, read_saved_folders
 from recovery.retention import forecast_deletion
-from recovery.settings import Settings, find_changes_during_hold, format_settings, is_held
+from recovery.settings import HOLD, Settings, find_changes_during_hold, format_settings, is_held
 
 
 class Releaser:
@@ -32,18 +32,19 @@ class Releaser:
     def release(self, line: Release, current: Settings) -> Optional[str]:
         """Returns why the topic stays on hold, or None."""
         added = {**line.added, **find_changes_during_hold(current)}
-        kept = {key: value for key, value in current.items() if key not in line.deleted}
+        # kafka-configs.sh refuses to delete a key that is not set.
+        deleted = [key for key in current if key in line.deleted or key in HOLD]
+        kept = {key: value for key, value in current.items() if key not in deleted}
         settings = {**kept, **added}
-        forecast = forecast_deletion(self.folders.get(line.topic, {}), settings, self.brokers)
+        is_policy_confirmed = "cleanup.policy" in line.added
+        forecast = forecast_deletion(self.folders.get(line.topic, {}), settings, self.brokers, is_policy_confirmed)
         print(f"{line.topic}: {forecast.summary}", flush=True)
         if not line.is_enabled:
-            return "its settings are unknown, so its line starts with #"
+            return "its line starts with #"
         if forecast.objection and line.topic not in self.accepted:
             return forecast.objection
         if self.is_dry_run:
             return None
-        # kafka-configs.sh refuses to delete a key that is not set.
-        deleted = [key for key in line.deleted if key in current]
         try:
             self.kafka.alter(line._replace(added=added, deleted=deleted))
         except KafkaConfigsError as error:
@@ -82,6 +83,8 @@ def main() -> None:
     for topic in split_names(options.accept):
         if topic not in lines:
             reject(f"{options.file} has no line for {topic}.")
+        if not lines[topic].is_enabled:
+            reject(f"First correct the line for {topic} in {options.file}, and remove the # before it.")
     kafka = KafkaConfigs(options.kafka_configs + kafka_options)
     releaser = Releaser(options, kafka)
     topics = kafka.describe("topics")

@@ -81,7 +81,9 @@ export class ApplicationUndo {
       const { application } = effects;
       // These steps would make the application act on metadata that is older than its disks.
       if (endangered.includes(application))
-        steps.unshift(`These steps can make it delete data, so first read "Restore ZooKeeper" in ${application.page}.`);
+        steps.unshift(
+          `These steps can make it delete data, so first read "Restore ZooKeeper" in ${manualPage(application.page)}`,
+        );
       lines.push(`To make ${application.name} notice the undo:`, ...steps.map((step) => advice`  ${step}`));
     }
     return lines;

@@ -92,7 +92,7 @@ describe('reconcile.py', () => {
     const corrected = await exportTree();
     await reconcile();
     expect(await exportTree()).toEqual(corrected);
-    expect(await get('/config/topics/orders')).toMatchObject({ config: { 'retention.ms': '-1' } });
+    expect(await get('/config/topics/orders')).toMatchObject({ config: { 'retention.ms': String(2n ** 63n - 2n) } });
     expect(await readFile(join(folder, 'release-topics.sh'), 'utf8')).toContain('--add-config retention.ms=5000 ');
   });
 

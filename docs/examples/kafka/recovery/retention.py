@@ -115,6 +115,16 @@ def check_compaction(replica: Replica, policy: Policy) -> Optional[str]:
     return None
 
 
+def check_first_compaction(replicas: List[Replica], policies: Dict[int, Policy]) -> Optional[str]:
+    """Without an earlier compaction, nothing shows that the topic's older values may be deleted."""
+    if any(replica.compacted_offset > 0 or replica.topic in INTERNAL_TOPICS for replica in replicas):
+        return None
+    for replica in replicas:
+        if "compact" in policies[replica.broker].cleanup and count_bytes(replica.segments or []) > 0:
+            return "it has never been compacted, so its folders cannot confirm cleanup.policy=compact"
+    return None
+
+
 def summarize(partitions: Partitions, policies: Dict[int, Policy]) -> str:
     """Counts the most complete replica of each partition."""
     leaders = [max(replicas, key=lambda replica: replica.progress) for replicas in partitions.values()]
@@ -133,10 +143,12 @@ def forecast_unknown(reason: str) -> Forecast:
     return Forecast("cannot tell what its settings would delete", reason)
 
 
-def forecast_deletion(partitions: Partitions, settings: Settings, brokers: Dict[str, Settings]) -> Forecast:
+def forecast_deletion(
+    partitions: Partitions, settings: Settings, brokers: Dict[str, Settings], is_policy_confirmed: bool
+) -> Forecast:
     replicas = [replica for group in partitions.values() for replica in group]
     if not replicas or any(replica.segments is None for replica in replicas):
-        return forecast_unknown("the listings do not show its segments")
+        return forecast_unknown("the listings do not show its segments, so only --accept releases it")
     policies = {}
     for broker in sorted({replica.broker for replica in replicas}):
         try:
@@ -151,4 +163,4 @@ def forecast_deletion(partitions: Partitions, settings: Settings, brokers: Dict[
         objection = check_deletion(replica, policy) or check_compaction(replica, policy)
         if objection:
             return Forecast(summary, f"{replica.name} on broker {replica.broker} {objection}")
-    return Forecast(summary, None)
+    return Forecast(summary, None if is_policy_confirmed else check_first_compaction(replicas, policies))
