@@ -14,6 +14,22 @@ const OTHER_REPAIRS = [
 
 const labelOf = ({ runtime, name }: SurveyedServer): string => runtime?.name ?? name;
 
+/** Throws if serving members differ at the same zxid. Their latest files can still look like one history. */
+export function checkServedDataAgrees({ servers }: Survey): void {
+  const serving = servers.filter(isServing);
+  for (const { status } of serving) {
+    const peers = serving.filter((other) => other.status?.zxid === status?.zxid);
+    if (!haveDifferentCounts(peers)) continue;
+    const counts = peers.map((peer) => `${labelOf(peer)} has ${peer.status?.nodeCount} znodes`).join(', ');
+    throw new ZkdError('refused', `The servers have different data, and zkd cannot tell which is correct: ${counts}`, {
+      suggestions: [advice`Restart no server. For the steps that save and compare their data: ${cmd`zkd doctor`}`],
+    });
+  }
+}
+
+const haveDifferentCounts = (servers: readonly SurveyedServer[]): boolean =>
+  new Set(servers.flatMap(({ status }) => status?.nodeCount ?? [])).size > 1;
+
 /** `others` are the copies that have another history than the quorum. */
 export async function rescueNotNeededError(
   data: string,
@@ -29,7 +45,10 @@ export async function rescueNotNeededError(
     ...damaged.flatMap((server) => suggestRepair(server, 'are damaged')),
     ...diverged.flatMap((server) => suggestRepair(server, 'have another history')),
   ];
-  const lines = [`No rescue is needed: a quorum serves ${data}`, ...describeOtherWrites(diverged, survey)];
+  const condition = haveDifferentCounts(servers.filter(isServing))
+    ? ' if new writes explain why the servers have different numbers of znodes'
+    : '';
+  const lines = [`No rescue is needed${condition}: a quorum serves ${data}`, ...describeOtherWrites(diverged, survey)];
   return new ZkdError('negative', lines.join('\n  '), { suggestions: repairs.length > 0 ? repairs : OTHER_REPAIRS });
 }
 

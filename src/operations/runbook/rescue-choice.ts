@@ -18,7 +18,7 @@ import {
 import { quorumOf } from '../../zookeeper/index.js';
 import { DIVERGED_HEADING } from '../data/index.js';
 import { isServed } from './guards.js';
-import { rescueNotNeededError } from './no-rescue.js';
+import { checkServedDataAgrees, rescueNotNeededError } from './no-rescue.js';
 import type { Rescue } from './request.js';
 import { idOf, type Survey } from './survey.js';
 
@@ -58,7 +58,10 @@ async function checkBestData(survey: NamedSurvey): Promise<Suggestion[]> {
   const others = findOtherHistories(stock, best.state, (copy) => isServed(survey, copy));
   if (!others) return [`A quorum is serving, but the files of ${best.name} have other writes`];
   const unknown = servers.filter(({ unread }) => unread).map(({ name }) => name);
-  if (unknown.length === 0) throw await rescueNotNeededError('the most complete history', others, survey);
+  if (unknown.length === 0) {
+    checkServedDataAgrees(survey);
+    throw await rescueNotNeededError('the most complete history', others, survey);
+  }
   const warning = `A quorum is serving. A rescue interrupts it, and helps only if it is missing writes that ${unknown.join(' or ')} has`;
   return [warning];
 }

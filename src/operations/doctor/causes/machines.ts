@@ -3,21 +3,27 @@
  * partition, or return with later writes, so only the user can declare it lost. Pure.
  */
 import { pluralize } from '../../../runtime/text/plural.js';
-import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { RAISE_TIMEOUT, type Machine } from '../../../servers/access/index.js';
+import { relativeTo } from '../checks/age.js';
 import { findOutageFault, type Explanation } from '../checks/log.js';
 import { hasQuorumWithout } from '../checks/remaining-quorum.js';
 import type { Facts } from '../facts.js';
 import { isAvailable, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { findUnreachableMachine, hasNoData, MAY_MISS_WRITES, type Replacement } from '../unreachable.js';
+import {
+  findUnreachableMachine,
+  hasNoData,
+  MAY_MISS_WRITES,
+  NO_EMPTY_SERVERS,
+  SAVE_FILES,
+  type Replacement,
+} from '../unreachable.js';
 import { HOST_REPLACEMENT } from './replace-hosts.js';
 import { NODE_REPLACEMENT } from './replace-nodes.js';
+import { hasNoProcess } from './stopped-process.js';
 
 const REPLACEMENTS: Readonly<Record<Machine['kind'], Replacement>> = { host: HOST_REPLACEMENT, node: NODE_REPLACEMENT };
-
-const SAVE_FILES = advice`Save the files that zkd can reach: ${cmd`zkd cluster backup --allow-unconfirmed`}`;
-const NO_EMPTY_SERVERS = 'Do not start empty servers: they can elect each other, and discard all data';
 
 /** Returns the same explanation for all servers whose machines cannot be reached. It names those machines. */
 export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Explanation | undefined {
@@ -26,10 +32,10 @@ export function explainUnreachableMachine(server: ServerFacts, facts: Facts): Ex
   if (kind === undefined) return undefined;
   const names = new Set(lost.flatMap((each) => findUnreachableMachine(each)?.name ?? []));
   const machines = `the ${pluralize(names.size, kind)}`;
-  return {
-    cause: `${machines} ${formatNames(names)} cannot be reached${describeUnusable(facts)}`,
-    fixes: listSteps(machines, REPLACEMENTS[kind], lost, facts),
-  };
+  const fixes = listSteps(machines, REPLACEMENTS[kind], lost, facts);
+  // Next to the steps of a recovery, the conclusion names no other cause.
+  const stopped = fixes.length > 1 ? describeStopped(facts) : '';
+  return { cause: `${machines} ${formatNames(names)} cannot be reached${describeUnusable(facts)}${stopped}`, fixes };
 }
 
 const formatNames = (names: Iterable<string>): string => new Intl.ListFormat('en-GB').format(names);
@@ -45,6 +51,30 @@ function describeUnusable({ servers }: Facts): string {
   return `, and ${formatNames(names)} ${pluralize(names.length, 'has', 'have')} no usable data`;
 }
 
+function describeStopped({ servers }: Facts): string {
+  const names = servers.filter((server) => hasNoProcess(server) && !hasUnusableData(server)).map(labelOf);
+  if (names.length === 0 || servers.some(isAvailable)) return '';
+  return `, and ${formatNames(names)} ${pluralize(names.length, 'is', 'are')} not running`;
+}
+
+/**
+ * A quorum with an emptied member may lack writes, which it removes from a member that returns. zkd does not know since
+ * when a machine has been away, and the first start of a member is empty too, so the warning is always conditional.
+ */
+export function warnAboutReturn({ servers }: Facts): string {
+  const starts = servers.filter(isAvailable).flatMap(describeEmptyStart);
+  const evidence = starts.length > 0 ? ` (${starts.join(', ')})` : '';
+  return `If a serving member has started empty since the contact was lost${evidence}, an unreachable one may have the last copy of some writes: keep it from starting or rejoining until you have saved its files`;
+}
+
+function describeEmptyStart(server: ServerFacts): string[] {
+  const { entries = [], nowMs = NaN } = server.log ?? {};
+  const start = entries.findLast(({ message }) => message.startsWith('currentEpoch not found!'));
+  if (!start) return [];
+  const age = Number.isNaN(nowMs - start.timeMs) ? '' : ` ${relativeTo(nowMs)(start.timeMs)}`;
+  return [`${labelOf(server)} started empty${age}`];
+}
+
 /** With OrderedReady, Kubernetes does not create a pod while an earlier one waits for its node. */
 function isHeldBackBy(lost: readonly ServerFacts[], { runtime }: ServerFacts): boolean {
   const awaited = runtime?.pod?.obstacle?.waitsFor;
@@ -55,7 +85,10 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
   const mayBeSlow = lost.some(({ unavailable }) => unavailable.process?.fix === RAISE_TIMEOUT);
   const bringBack = `Check ${machines} and the network${mayBeSlow ? ', or raise --timeout for a slow login' : ''}`;
   if (facts.servers.some(isAvailable))
-    return [`${bringBack}. A member that comes back catches up by itself`, ...steps.withQuorum(lost, facts)];
+    return [
+      `${warnAboutReturn(facts)}. Otherwise, a member that comes back catches up by itself. ${bringBack}`,
+      ...steps.withQuorum(lost, facts),
+    ];
   const absent = facts.servers.filter((server) => lost.includes(server) || isHeldBackBy(lost, server));
   const reachable = facts.servers.filter((server) => !absent.includes(server));
   if (reachable.length === 0)

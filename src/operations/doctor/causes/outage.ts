@@ -11,6 +11,7 @@ import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
 import { findActualId, isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { suggestProtectingSurvivor } from '../unreachable.js';
 import { explainMovedAddresses } from './addresses.js';
 import { explainConfiguration } from './configuration.js';
 import {
@@ -20,7 +21,7 @@ import {
   suggestOwnership,
   suggestStartAfter,
 } from './container.js';
-import { explainFailedLogin, explainUnreachableMachine } from './machines.js';
+import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { explainUnreachablePort } from './network.js';
 import { reportStoppedProcess } from './stopped-process.js';
 import { explainWrongFolder } from './storage.js';
@@ -127,13 +128,16 @@ function describeFailure(server: ServerFacts, facts: Facts): string {
   return exit === undefined ? cause : withLastLines(exit, server);
 }
 
-function suggestInspection(server: ServerFacts, { servers, voters }: Facts): Suggestion[] {
+function suggestStart(facts: Facts): string {
+  const start = 'start the server if it was stopped or removed';
+  if (facts.voters <= 1) return `Check the address, and ${start}`;
+  if (facts.servers.some(isAvailable)) return `Check the address. ${warnAboutReturn(facts)}. Otherwise, ${start}`;
+  return 'Check the address, and start the server if it still has its data. Empty servers can elect each other, and discard all data';
+}
+
+function suggestInspection(server: ServerFacts, facts: Facts): Suggestion[] {
   if (server.runtime) return [server.runtime.logCommand];
   const isRunning = isResponding(server) || server.processFacts?.process !== undefined;
-  const start =
-    voters > 1 && !servers.some(isAvailable)
-      ? 'Check the address, and start the server if it still has its data. Empty servers can elect each other, and discard all data'
-      : 'Check the address, and start the server if it was stopped or removed';
-  const steps = isRunning ? [] : [start];
+  const steps = isRunning ? suggestProtectingSurvivor(server, facts) : [suggestStart(facts)];
   return server.log ? steps : [...steps, SAVE_LOGS];
 }

@@ -22,20 +22,36 @@ const USE_SAME_SERVER_LINES = inNewContainers(
   'Use the same server.N lines (ZOO_SERVERS) on all members, or pass only the servers of one ensemble',
 );
 
+const SAVE_EACH_SIDE =
+  'Before any restart, stop the clients, copy the version-2 folders of all servers, and run "zkd znode export" on one server of each side';
+const COMPARE_SIDES = 'Compare the sides with "zkd znode diff", and choose the data to keep';
+
+const REUNITE_SIDES: readonly Suggestion[] = [
+  `If these servers should be one ensemble, each side can accept writes that the other lacks. ${SAVE_EACH_SIDE}`,
+  `${COMPARE_SIDES}. Stop the other side, and move its version-2 folders aside. Only one server may run with each myid`,
+  USE_SAME_SERVER_LINES,
+];
+
+/** Emptied members can be the majority, and the one that differs then has the last copy. */
+const RESOLVE_DIFFERENCE: readonly Suggestion[] = [
+  `Even a majority can have the wrong data. ${SAVE_EACH_SIDE}`,
+  `${COMPARE_SIDES}. Only then, and while all others serve, stop the member that differs, move its version-2 folders aside, and start it again. Add what is missing with "zkd znode import"`,
+];
+
 export const checkOneEnsemble: Check = ({ servers, identity }) => {
   const { ensembles, balancers } = identity ?? { ensembles: [], balancers: [] };
   const mixed = balancers.filter(({ isMixed }) => isMixed).map(({ name }) => name);
   if (mixed.length > 0)
-    return fail(`the servers behind ${mixed.join(', ')} are not one ensemble`, USE_SAME_SERVER_LINES, PASS_EACH_SERVER);
+    return fail(`the servers behind ${mixed.join(', ')} are not one ensemble`, PASS_EACH_SERVER, ...REUNITE_SIDES);
   const leaders = servers.filter((server) => isLeader(server) && server.samples.at(-1)?.mode === server.status?.mode);
   const isSplit = leaders.length > 1 || (servers.length > 1 && leaders[0]?.status?.mode === 'standalone');
   if (isSplit)
-    return fail(leaders.map(({ name, status }) => `${name} is ${status?.mode}`).join(', '), USE_SAME_SERVER_LINES);
+    return fail(leaders.map(({ name, status }) => `${name} is ${status?.mode}`).join(', '), ...REUNITE_SIDES);
   if (ensembles && ensembles.length > 1) {
     const groups = ensembles.map((names) => names.join(', ')).join('; ');
     return fail(
       `the servers commit their writes in ${ensembles.length} separate ensembles: ${groups}`,
-      USE_SAME_SERVER_LINES,
+      ...REUNITE_SIDES,
     );
   }
   const withMemberList = servers.filter(({ members }) => members !== undefined);
@@ -76,11 +92,9 @@ export const checkSameData: Check = ({ servers, orphans, statusFixes, identity, 
   const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
   // If the servers may belong to different ensembles, their data may differ for a good reason, so zkd does not suggest
   // discarding it.
-  const fix =
-    identity && !identity.ensembles
-      ? 'Check that the servers are members of the same ensemble'
-      : 'Stop the member with the wrong data, move its version-2 folders aside, and start it again';
-  if (differing.length > 0) return fail(describeCauses(differing), ...(statusFixes.length > 0 ? statusFixes : [fix]));
+  const fixes =
+    identity && !identity.ensembles ? ['Check that the servers are members of the same ensemble'] : RESOLVE_DIFFERENCE;
+  if (differing.length > 0) return fail(describeCauses(differing), ...(statusFixes.length > 0 ? statusFixes : fixes));
   const [orphan] = orphans ?? [];
   if (orphans && orphan !== undefined)
     return fail(

@@ -6,6 +6,7 @@ import type { FindingName } from '../ids.js';
 import { findMember, isHostOf, isResponding, labelOf, readMemberLines } from '../members.js';
 import { MIN_FREE_BYTES } from '../overrule-log.js';
 import type { ServerFacts } from '../server-facts.js';
+import { suggestProtectingSurvivor } from '../unreachable.js';
 
 const SYMPTOM_KINDS: readonly LogFinding['kind'][] = ['sync-timeout', 'init-timeout', 'peer-unreachable', 'exception'];
 const PEER_SYMPTOMS: readonly FindingName[] = ['quorum', 'containers', ...STALL_SYMPTOMS];
@@ -31,6 +32,8 @@ export function relateToPeer(finding: Finding, fault: LogFinding, server: Server
   const peer = fault.peer === undefined ? undefined : findMember(facts, fault.peer);
   const suspects = peer ? [peer] : facts.servers.filter(({ hasCommitted }) => !hasCommitted);
   const related = ranked(finding, { peers: suspects.map(({ name }) => name) });
+  if (!peer && (fault.kind === 'peer-unreachable' || fault.kind === 'unresolved-name'))
+    return { ...related, cures: [...suggestProtectingSurvivor(server, facts), ...related.cures] };
   if (!peer || !isResponding(peer) || facts.statusFixes.length > 0) return related;
   const fix = suggestForRunningPeer(fault, server, peer);
   if (fix === undefined) return related;

@@ -41,7 +41,8 @@ const SERVER_ROWS: readonly PatternRow[] = [
     regex: /First digest mismatch on txn|Digests are not matching/,
     cause: () => 'its data does not match the digest of a transaction, so it may differ from that of the other members',
     fix: () => ({
-      general: 'Compare the members with "zkd znode diff", and resync the one that differs from the leader',
+      general:
+        'Save each member with "zkd znode export", and compare them with "zkd znode diff" before you resync one. Even the leader can have the wrong data',
     }),
     templates: [{ messages: ['First digest mismatch on txn: {}', 'Digests are not matching. Value is Zxid...'] }],
   },

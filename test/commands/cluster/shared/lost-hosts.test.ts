@@ -37,7 +37,9 @@ describe('the doctor', () => {
   it('gives the steps that replace one member while a quorum serves', async () => {
     const { cause, steps } = await (await createHosts(['zk3'])).diagnose();
     expect(cause).toContain('the host zk3 cannot be reached');
-    expect(steps).toMatch(/comes back.*\n.*cannot return.*\nStart the replacement/);
+    expect(steps).toMatch(
+      /^If a serving member has started empty.*saved its files.*comes back.*\n.*cannot return.*\nStart the replacement/,
+    );
   });
 
   it('protects the last copy if two hosts cannot be reached', async () => {
@@ -46,6 +48,27 @@ describe('the doctor', () => {
     expect(steps).toMatch(
       /^.*backup --allow-unconfirmed[^]*Do not start empty.*\n.*cannot return.*last writes.*cluster rescue/,
     );
+  });
+
+  it('protects the last copy if the target has only the survivor', async () => {
+    const { servers } = await createHosts(['zk2', 'zk3']);
+    const { stdout } = await servers.run('doctor', ['--connect', 'zk1:2181', '--exec-via', servers.execVia]);
+    expect(stdout.split('\n\n')[0]).toMatch(/backup --allow-unconfirmed[^]*Do not start empty/);
+  });
+
+  it('names a stopped server with data next to an empty one and a lost host', async () => {
+    const { servers, diagnose } = await createHosts(['zk3']);
+    await servers.setFacts('config=/conf/zoo.cfg');
+    await servers.setFiles({}, ['zk1']);
+    servers.failures.set('zk1', failure('not-serving'));
+    servers.failures.set('zk2', failure('port-closed', 'ECONNREFUSED'));
+    expect((await diagnose()).cause).toContain('zk1:2181 has no usable data, and zk2:2181 is not running');
+  });
+
+  it('warns about the return of a member even without a shell', async () => {
+    const { servers } = await createHosts(['zk3']);
+    const { stdout } = await servers.run('doctor', ['--connect', servers.connect]);
+    expect(stdout.split('\n\n')[0]).toMatch(/has started empty.*saved its files. Otherwise/);
   });
 
   it('suspects the network first if no host can be reached', async () => {

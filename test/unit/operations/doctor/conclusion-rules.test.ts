@@ -174,7 +174,10 @@ describe('without a quorum', () => {
     const expected = concludeWith([HOSTS.waiting, lost, lost], []);
     expect(expected.nextSteps[0]).toMatch(/^Save the files/);
     for (const host of reachable)
-      expect(concludeWith([host, lost, lost], [{ ...damage, id: 'copies' }])).toEqual(expected);
+      expect(concludeWith([host, lost, lost], [{ ...damage, id: 'copies' }])).toEqual({
+        ...expected,
+        causes: [expect.stringMatching(/^the host lost cannot be reached(, and \S+ is not running)?$/)],
+      });
   });
 
   it('the warning for one unreachable host precedes the fix of another server', () => {

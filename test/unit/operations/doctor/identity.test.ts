@@ -7,7 +7,7 @@ import {
 import { confirmOrphans } from '../../../../src/operations/doctor/examine/examine-sessions.js';
 import { NO_RESPONSE, pass } from '../../../../src/operations/doctor/finding.js';
 import { FakeZooKeeper, openFakeSession } from '../../../fakes/fake-session.js';
-import { diagnose, factsWith, HEALTHY } from '../../../support/doctor-facts.js';
+import { diagnose, factsWith, HEALTHY, status } from '../../../support/doctor-facts.js';
 
 describe('an ephemeral znode', () => {
   async function confirm(listed: readonly ('doctor' | 'holder')[], path = '/lock'): Promise<string[] | undefined> {
@@ -54,6 +54,18 @@ describe('servers that list the same members', () => {
     );
     expect(checkSameData(facts).cures.join()).not.toContain('version-2');
   });
+});
+
+it.each([
+  ['a member differs from the majority', checkSameData, factsWith({ causeKind: 'data-differs' })],
+  ['two servers lead', checkOneEnsemble, factsWith(status({ mode: 'leader' }))],
+  [
+    'writes go to two ensembles',
+    checkOneEnsemble,
+    factsWith({}, { identity: { ensembles: [['a:2181'], ['c:2181']], balancers: [] } }),
+  ],
+])('each side is saved and compared before any is discarded if %s', (_, check, facts) => {
+  expect(check(facts).cures.join('\n')).toMatch(/^.*stop the clients.*znode export.*\n.*znode diff[^]*aside/);
 });
 
 describe('a balancer', () => {

@@ -78,6 +78,19 @@ describe('with one history', () => {
     expect(await rejectionOf([serving, serving, ['down', upTo(1)]])).toMatch(/^negative(?!.*Stop)/s);
   });
 
+  it.each([
+    ['the same zxid', 0n, /^refused.*zk3 has 29 znodes/],
+    ['another zxid', 1n, /^negative No rescue is needed if new writes/],
+  ])('the quorum is not called complete if a member has more znodes at %s', async (_, lead, expected) => {
+    const survey = await surveyOf([serving, serving, serving]);
+    const servers = survey.servers.map((server) => {
+      const state = server.name === 'zk3' ? { zxid: FIRST + lead, nodeCount: 29 } : { zxid: FIRST, nodeCount: 5 };
+      return { ...server, status: { ...server.status, ...state } as ServerStatus };
+    });
+    const { code, message } = await failureOf(checkRescue(rescueFrom(), { ...survey, servers }));
+    expect(`${code} ${message}`).toMatch(expected);
+  });
+
   it('a rescue is possible despite a quorum if a member cannot be read', async () => {
     expect(await check([serving, serving, ['down']])).toContain('writes that zk3 has');
   });
