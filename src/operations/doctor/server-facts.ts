@@ -11,7 +11,7 @@ import type {
 import type { ServerCopy } from '../../servers/copies/index.js';
 import type { NetworkView } from '../../servers/member-lists/index.js';
 import type { LogAnalysis } from '../../servers/server-log/index.js';
-import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
+import type { Metrics, MetricsInterval, ServerList, ServerStatus, ClientConnection } from '../../zookeeper/index.js';
 import type { CauseKind } from '../../servers/health/index.js';
 import type { FoundData } from '../data/index.js';
 
@@ -86,6 +86,8 @@ export interface ServerFacts extends Activity {
   readonly sameData: boolean | null;
   /** The ids in the server's list of members. */
   readonly members: string | undefined;
+  /** The members that a serving server lists in `conf`, or else in /zookeeper/config. */
+  readonly reportedMembers?: ServerList;
   /** Whether it is ClickHouse Keeper, which has other settings and fewer metrics. */
   readonly isKeeper: boolean;
   /** The monitoring words that the server's whitelist does not allow. */

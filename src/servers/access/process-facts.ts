@@ -15,6 +15,8 @@ const OWN_KEYS = ['pid', 'config', 'myid'];
 export interface ProcessFacts extends ServerSetup {
   /** Whether a mount or the image has provided zoo.cfg, so that the official image has not generated it. */
   readonly isConfigProvided: boolean;
+  /** The time since zoo.cfg was last written or touched. */
+  readonly configAgeMs?: number;
   /** When each data folder last changed, in Unix milliseconds. The first start does that by adding version-2. */
   readonly folderTimes: ReadonlyMap<string, number>;
   readonly hostMemoryBytes: number | undefined;
@@ -55,6 +57,7 @@ export function parseProcessFacts(pairs: ReadonlyMap<string, string>): ProcessFa
     process: pid === undefined ? undefined : { pid, ageMs: readNumber('process age') },
     disks: disks.filter(({ freeBytes }) => freeBytes >= 0),
     isConfigProvided: pairs.has('provided config'),
+    configAgeMs: readNumber('config age', 1000),
     folderTimes: new Map(
       selectPairs(pairs, 'changed ').map(([folder, seconds]) => [
         posix.resolve(folder),

@@ -25,6 +25,8 @@ if [[ $config ]]; then
   if [[ $dynamic ]]; then echo "dynamicConfigFile=$dynamic"; fi
   sed -nE 's/\\:/:/g; s/^\s*((server|group|weight)\.[0-9]+)\s*[=:]\s*(\S+).*/configured \1=\3/p' "${dynamic:-$config}"
   echo
+  # Unlike the time of the last modification, this one is not kept by a copy.
+  changed=$(stat -Lc %Z "$config" 2>/dev/null) && now=$(date +%s 2>/dev/null) && echo "config age=$((now - changed))"
   # The entrypoint of the official image writes zoo.cfg only if neither a mount nor the image provides one.
   if [[ $config -ot /.dockerenv ]] || cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF -e "$config" -e "${config%/*}"; then
     echo "provided config=$config"

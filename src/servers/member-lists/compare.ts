@@ -49,6 +49,8 @@ export function compareMemberLists<S extends ListingServer>(servers: readonly S[
   return findTextDifferences(all).flatMap(({ id, lines }) => {
     const isCorrect = (line: Line): boolean | undefined => isInUse(line, servers) || leadsToMember(line, servers);
     if (lines.every(isCorrect)) return [];
+    const isRead = servers.some((server) => server.id === id);
+    if (!isRead && haveSameDestination(lines)) return [];
     const working = lines.filter(isCorrect);
     const correct = working.find(isOwn) ?? working[0];
     const wrong = lines.filter((line) => isCorrect(line) === false);
@@ -79,6 +81,16 @@ function findTextDifferences<S extends ListingServer>(all: readonly Line<S>[]): 
 
 const resolve = ({ host, server }: Line): readonly string[] | undefined =>
   isIP(host) ? [host] : server.network?.resolved.get(host);
+
+/** Returns whether the lines have the same ports, and hosts that resolve to a common address. */
+function haveSameDestination(lines: readonly Line[]): boolean {
+  const [first = [], ...others] = lines.map((line) =>
+    (resolve(line) ?? [])
+      .filter((address) => !isLoopback(address))
+      .map((address) => [address, line.quorumPort, line.electionPort].join()),
+  );
+  return first.some((destination) => others.every((destinations) => destinations.includes(destination)));
+}
 
 /** Returns whether the members are connected through an address that none of them has, as with NAT. */
 function isInUse(line: Line, servers: readonly ListingServer[]): boolean {

@@ -8,4 +8,4 @@ export {
   type ListingServer,
 } from './compare.js';
 export { describeLines, describeWrongLines, suggestCorrection } from './describe.js';
-export { readNetworkView, type NetworkView } from './network-view.js';
+export { normalizeHost, readNetworkView, type NetworkView } from './network-view.js';

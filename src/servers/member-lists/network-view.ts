@@ -19,8 +19,11 @@ export function normalizeHost(host: string): string {
   return isIPv6(bare) ? new SocketAddress({ address: bare, family: 'ipv6' }).address : bare;
 }
 
-export async function readNetworkView(access: ServerAccess, members: ServerList): Promise<NetworkView | undefined> {
-  const lines = [...members.values()];
+export async function readNetworkView(
+  access: ServerAccess,
+  ...lists: readonly ServerList[]
+): Promise<NetworkView | undefined> {
+  const lines = lists.flatMap((members) => [...members.values()]);
   const hosts = new Set(lines.flatMap(({ host }) => host ?? []));
   const output = ifAvailable(await runScript(access, READ_NETWORK_SCRIPT, ['zkd', ...hosts]));
   if (output === undefined) return undefined;

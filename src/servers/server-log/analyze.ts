@@ -23,6 +23,8 @@ export interface LogFinding {
   readonly explainsOutage: boolean;
   /** The id of the other member that the finding concerns, if any. */
   readonly peer: number | undefined;
+  /** The address to which the server could not connect, as Java prints it: `name/IP:port`. */
+  readonly address?: string;
   /** How often the fault was logged in the relevant period. */
   readonly count: number;
   /** The age of the last matching line, or undefined if the log has no timestamps. */
@@ -194,6 +196,7 @@ function toFinding(
     fix: pattern.fix(quoted),
     remedy: pattern.remedy?.(quoted),
     explainsOutage,
+    address: captures['address'],
     peer: captures['peer'] === undefined ? undefined : Number(captures['peer']),
     count,
     ageMs: Number.isNaN(ageMs) ? undefined : ageMs,

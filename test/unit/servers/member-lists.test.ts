@@ -86,6 +86,14 @@ describe('the member lists', () => {
     expect(correct(serversWith(lists, [{ peers: [OTHER] }]))).toEqual(changeOn('zk1, zk2'));
   });
 
+  it.each([
+    ['new', []],
+    ['old', ['unknown']],
+    ['new:2888:3999', ['unknown']],
+  ])('are compared by where %s leads if the member was not read', (host, expected) => {
+    expect(correct(serversWith(withThird(host, '10.0.0.3')))).toEqual(expected);
+  });
+
   it('are not called wrong if two servers have the id of the member', () => {
     const servers = serversWith(withThird(OTHER, OTHER, '10.0.0.3'));
     expect(correct([...servers, ...servers.slice(2)])).toEqual(['unknown']);

@@ -1,16 +1,21 @@
 /** Finds the mistakes in ids and addresses that keep members from reaching each other. Pure. */
 import { isLoopback } from '../../../runtime/loopback.js';
 import { advice, cmd, inNewContainer } from '../../../runtime/text/suggestion.js';
+import { normalizeHost } from '../../../servers/member-lists/index.js';
+import { hasNewerConfig } from '../changed-config.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { appliesVariables } from '../suggest-change.js';
-import { findActualId, findExpectedId, labelOf, readMemberLines } from '../members.js';
+import { findActualId, findExpectedId, findMember, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { explainWrongInterface } from './addresses.js';
 import { suggestStart } from './container.js';
 
 export const explainConfiguration = (server: ServerFacts, facts: Facts): Explanation | undefined =>
-  explainWrongId(server, facts) ?? explainLoopback(server, facts) ?? explainWrongInterface(server, facts);
+  explainWrongId(server, facts) ??
+  explainRemovedAddress(server, facts) ??
+  explainLoopback(server, facts) ??
+  explainWrongInterface(server, facts);
 
 function explainWrongId(server: ServerFacts, { servers }: Facts): Explanation | undefined {
   const actual = findActualId(server);
@@ -29,6 +34,29 @@ function explainWrongId(server: ServerFacts, { servers }: Facts): Explanation | 
     cause: `its myid is ${actual}${twin ? `, like that of ${labelOf(twin)}` : ''}, but its own line is server.${expected}`,
     fixes: [canCopy ? advice`${write}: echo ${expected} >myid && ${copy}` : write, ...suggestStart(server)],
   };
+}
+
+/** A server without a quorum reports no members, but its log shows which addresses it uses. */
+function explainRemovedAddress(server: ServerFacts, facts: Facts): Explanation | undefined {
+  if (!server.isLooking || !hasNewerConfig(server)) return undefined;
+  const listed = readMemberLines(server).map(({ host }) => normalizeHost(host));
+  for (const { scope, address, peer, precedesLastStart } of server.log?.findings ?? []) {
+    if (scope !== 'peer' || address === undefined || precedesLastStart) continue;
+    const member = peer === undefined ? undefined : findMember(facts, peer);
+    // No address reaches a member that is down.
+    if (peer !== undefined && !(member && isResponding(member))) continue;
+    const hosts = address
+      .replace(/:\d+\W*$/, '')
+      .split('/')
+      .filter(Boolean)
+      .map(normalizeHost);
+    if (listed.length === 0 || hosts.some((host) => listed.includes(host))) continue;
+    return {
+      cause: `it still connects to ${hosts[0]}, which has been removed from its server.N lines since its start`,
+      fixes: [`Restart ZooKeeper on ${labelOf(server)}, so that it reads its zoo.cfg again`],
+    };
+  }
+  return undefined;
 }
 
 function explainLoopback(server: ServerFacts, { servers }: Facts): Explanation | undefined {

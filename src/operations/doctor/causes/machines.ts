@@ -19,7 +19,7 @@ import {
   SAVE_FILES,
   type Replacement,
 } from '../unreachable.js';
-import { HOST_REPLACEMENT } from './replace-hosts.js';
+import { HOST_REPLACEMENT, suggestCheckingNames } from './replace-hosts.js';
 import { NODE_REPLACEMENT } from './replace-nodes.js';
 import { hasNoProcess } from './stopped-process.js';
 
@@ -86,6 +86,7 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
   const bringBack = `Check ${machines} and the network${mayBeSlow ? ', or raise --timeout for a slow login' : ''}`;
   if (facts.servers.some(isAvailable))
     return [
+      ...suggestCheckingNames(lost, facts),
       `${warnAboutReturn(facts)}. Otherwise, a member that comes back catches up by itself. ${bringBack}`,
       ...steps.withQuorum(lost, facts),
     ];

@@ -1,8 +1,9 @@
 /** The steps that replace hosts which are lost for good. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
+import { isWildcardHost } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
-import { isHostOf, readMemberLines } from '../members.js';
+import { findActualId, isHostOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { MAY_MISS_WRITES, type Replacement } from '../unreachable.js';
 
@@ -20,6 +21,24 @@ function findListedId(server: ServerFacts, { servers }: Facts): number | undefin
   const lines = servers.flatMap(readMemberLines).filter(({ host }) => isHostOf(server, host));
   const [id, other] = new Set(lines.map((line) => line.id));
   return other === undefined ? id : undefined;
+}
+
+/** Returns the step for hosts that no member lists, whose names may be mistyped or outdated. */
+export function suggestCheckingNames(lost: readonly ServerFacts[], { servers }: Facts): string[] {
+  const lines = servers.flatMap(readMemberLines).filter(({ host }) => !isWildcardHost(host));
+  const unlisted = lost.filter((server) => !server.runtime && !lines.some(({ host }) => isHostOf(server, host)));
+  const found = servers
+    .filter((server) => !unlisted.includes(server))
+    .map((server) => findActualId(server) ?? server.id);
+  if (unlisted.length === 0 || lines.length === 0) return [];
+  const missing = new Set(
+    lines.filter(({ id }) => !found.includes(id)).map(({ id, host }) => `member ${id} at ${host}`),
+  );
+  const listing =
+    missing.size > 0 ? `the members list ${[...missing].join(' and ')}` : 'all members are at other addresses';
+  return [
+    `In --connect, check that ${unlisted.map(({ name }) => name).join(' and ')} ${pluralize(unlisted.length, 'is', 'are')} correct, because ${listing}`,
+  ];
 }
 
 export const HOST_REPLACEMENT: Replacement = {

@@ -10,6 +10,7 @@ import {
   type Difference,
   type ListingServer,
 } from '../../../servers/member-lists/index.js';
+import { findPendingLines } from '../changed-config.js';
 import { ranked, unknown, warn, type Finding } from '../finding.js';
 import { isAvailable, toListingServer } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
@@ -17,9 +18,14 @@ import { appliesVariables, IN_POD_TEMPLATE } from '../suggest-change.js';
 
 type Listing = ListingServer & { readonly facts: ServerFacts };
 
+/** Returns the lines that a server has after a restart, because only those can need a correction. */
+function toListing(facts: ServerFacts): Listing {
+  const listing = toListingServer(facts);
+  return { ...listing, members: new Map([...listing.members, ...findPendingLines(facts)]), facts };
+}
+
 export function findAddressDifferences(servers: readonly ServerFacts[]): Finding[] {
-  const listings = servers.map((facts) => ({ ...toListingServer(facts), facts }));
-  return compareMemberLists(listings).map((difference) => {
+  return compareMemberLists(servers.map(toListing)).map((difference) => {
     const { correction } = difference;
     const needsUser = correction?.wrong.some(({ server }) => !getsCurrentList(server.facts, servers));
     return correction && needsUser ? reportWrongLines(correction) : reportDifference(difference);

@@ -1,12 +1,15 @@
 /** Compares the settings of the servers with each other. Pure. */
 import { compare } from '../../../runtime/compare.js';
 import { readLoggedSettings } from '../../../servers/server-log/index.js';
+import { hasNewerConfig, reportsSettings, suggestRestarts } from '../changed-config.js';
 import type { SavedLogs } from '../examine/examine-saved-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, NO_RESPONSE, pass, unknown, warn, type Check, type Finding } from '../finding.js';
 import { readConfiguredMembers } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { findDuplicateIds } from './duplicate-ids.js';
 import { findAddressDifferences } from './member-lists.js';
+import { findMissingRestarts } from './pending-lines.js';
 
 /** The values that are known of one server. */
 interface ServerSettings {
@@ -30,14 +33,28 @@ const FIXES: Readonly<Record<string, string>> = {
 };
 const KEYS = Object.keys(FIXES);
 
-export const checkSettings: Check = ({ servers }) => {
+export const checkSettings: Check = (facts) => {
+  const { servers } = facts;
   if (!servers.some(({ status, settings }) => status !== undefined || settings.size > 0)) return NO_RESPONSE;
   if (servers.every(({ status }) => status?.mode === 'standalone') && servers.length === 1)
     return pass('there is only one server');
   if (servers.length === 1) return unknown('requires several members', 'Pass all members to --connect');
   const known = servers.map(readSettings);
-  const differences = [...findDifferences(known), ...findAddressDifferences(servers)];
+  const differences = [
+    ...findDifferences(known),
+    ...findDuplicateIds(facts),
+    ...findAddressDifferences(servers),
+    ...findMissingRestarts(servers),
+  ];
   if (differences.length > 0) return combineFindings(differences);
+  const changed = servers
+    .filter((server) => hasNewerConfig(server) && !reportsSettings(server))
+    .map(({ name }) => name);
+  if (changed.length > 0)
+    return unknown(
+      `zoo.cfg is newer than the process on ${changed.join(', ')}, so other settings may be in use`,
+      `${suggestRestarts(changed)}, unless the content of the file is unchanged`,
+    );
   const unread = KEYS.filter((key) => known.some(({ values }) => !values.has(key)));
   if (servers.some((server) => readConfiguredMembers(server).length === 0)) unread.push('the addresses of the members');
   if (unread.length === 0) return pass('all servers have the same addresses, ticks, limits and version');

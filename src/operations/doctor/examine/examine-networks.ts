@@ -1,6 +1,7 @@
 /** Reads the servers' networks if their member lists differ, to tell another name from another machine. */
 import { hasDifferentLines, readNetworkView } from '../../../servers/member-lists/index.js';
 import type { Address } from '../../../zookeeper/index.js';
+import { findPendingLines } from '../changed-config.js';
 import { toListingServer } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import type { ExaminationContext } from './examine-server.js';
@@ -10,11 +11,13 @@ export async function examineNetworks(
   addressOf: (name: string) => Address,
   { inspector }: ExaminationContext,
 ): Promise<readonly ServerFacts[]> {
-  if (!hasDifferentLines(servers.map(toListingServer))) return servers;
+  const hasPendingLines = servers.some((server) => findPendingLines(server).size > 0);
+  if (!hasPendingLines && !hasDifferentLines(servers.map(toListingServer))) return servers;
   const examinations = servers.map(async (server) => {
     if (!server.processFacts) return server;
     const access = await inspector.accessTo(addressOf(server.name));
-    return { ...server, network: await readNetworkView(access, toListingServer(server).members) };
+    const lists = [toListingServer(server).members, findPendingLines(server), server.reportedMembers ?? []].flat();
+    return { ...server, network: await readNetworkView(access, ...lists) };
   });
   return Promise.all(examinations);
 }

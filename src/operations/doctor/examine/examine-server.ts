@@ -84,6 +84,7 @@ export async function examineServer(
     isAtLimit: !hasCommitted && (view.hasRejectedConnection === true || rejectsConnections),
     sameData: member.sameData,
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
+    reportedMembers: status?.mode && servers ? servers : undefined,
     ...responses,
     settings: new Map([...(processFacts?.settings ?? []), ...settings]),
     runsIn: access.kind,
