@@ -20,7 +20,14 @@ const NORMAL_LAG = 1000n;
 /** Only a standalone server has lower zxids, and it has no leader to lag behind. */
 const FIRST_ZXID_OF_ENSEMBLE = 1n << 32n;
 
-const mayBeLag = (seen: bigint, last: bigint): boolean => last >= FIRST_ZXID_OF_ENSEMBLE && seen - last <= NORMAL_LAG;
+const mayBeLag = (seen = '0', last = '0'): boolean =>
+  BigInt(last) >= FIRST_ZXID_OF_ENSEMBLE && BigInt(seen) - BigInt(last) <= NORMAL_LAG;
+
+/** A follower that is cut off from its leader rejects such a client again and again, until `syncLimit` has passed. */
+const explainClientAhead = (seen?: string, last?: string): string =>
+  mayBeLag(seen, last)
+    ? 'the server probably lagged behind its leader'
+    : 'the server has lost data or was restored, or the client comes from another ensemble';
 
 const describeClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
 
@@ -91,11 +98,13 @@ const CLIENT_ROWS: readonly PatternRow[] = [
     regex: new RegExp(
       String.raw`request for client ${CLIENT_ADDRESS} as it has seen zxid (?<seen>0x[0-9a-f]+) our last zxid is (?<last>0x[0-9a-f]+)`,
     ),
-    minCount: ({ seen = '0', last = '0' }) => (mayBeLag(BigInt(seen), BigInt(last)) ? 3 : 1),
+    minCount: ({ seen, last }) => (mayBeLag(seen, last) ? 3 : 1),
     cause: ({ client, seen, last }) =>
-      `it rejects ${describeClient(client)}, which has seen zxid ${seen} while the server is at ${last}: the server has lost data or was restored, or the client comes from another ensemble`,
-    fix: () => ({
-      general: 'If the servers have the right data, restart that client. Otherwise restore the newer data',
+      `it rejects ${describeClient(client)}, which has seen zxid ${seen} while the server is at ${last}: ${explainClientAhead(seen, last)}`,
+    fix: ({ seen, last }) => ({
+      general: mayBeLag(seen, last)
+        ? 'If the rejections continue, check that the servers have the latest writes, and then restart that client'
+        : 'If the servers have the right data, restart that client. Otherwise restore the newer data',
     }),
   },
   {

@@ -173,6 +173,16 @@ describe('a server that serves', () => {
     expect(kindsOf(rejection)).toEqual([]);
     expect(kindsOf([...rejection, ...rejection, ...rejection])).toEqual(['client-ahead']);
   });
+
+  it.each([
+    ['0x100000229', /probably lagged behind its leader/],
+    ['0x200000001', /has lost data/],
+  ])('tells lag from a loss if a server at 0x100000228 rejects a client at %s', (seen, cause) => {
+    const rejection = readSample('client-ahead').map(({ line }) => ({
+      line: line.replace('zxid 0x1000 our last zxid is 0x1', `zxid ${seen} our last zxid is 0x100000228`),
+    }));
+    expect(analyzeLog([...rejection, ...rejection, ...rejection]).findings[0]?.cause).toMatch(cause);
+  });
 });
 
 describe('a server that is down', () => {
