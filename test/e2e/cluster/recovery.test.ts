@@ -73,7 +73,7 @@ async function listRoot(ensemble = name): Promise<string[]> {
 
 /** Runs the command that the output suggests for the files of a member, and returns the znodes in them. */
 async function openFilesOf(id: number, output: string): Promise<string[]> {
-  const [, command = ''] = new RegExp(`Member ${id} ha.*To open the files: zkd (.*)`).exec(output) ?? [];
+  const [, command = ''] = new RegExp(`Member ${id} ha.*(?:\\n  .*)*To open the files: zkd (.*)`).exec(output) ?? [];
   const [, , suggestedName, ...flags] = command.split(' ');
   expect(suggestedName, output).toContain('-old');
   const copy = ensembles.name();

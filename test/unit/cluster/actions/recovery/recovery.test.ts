@@ -123,7 +123,7 @@ describe('a member with two branches', () => {
     await world.up({ ...ACCEPT, fromMember: 1, fromBranch: 0x2_0000_0017n });
     expect(warningsOf(world)).toContain('member 1 (data up to 0x200000017');
     expect(warningsOf(world)).toMatch(
-      /It loses 100 writes .*\n.*Member 1 has writes .*restore zk-old1 .*--before 0x10000006a /,
+      /It loses 100 writes .*\n.*Member 1 has writes .*\n.*restore zk-old1 .*--before 0x10000006a /,
     );
   });
 });
