@@ -53,15 +53,18 @@ describe('a tree that an application removes in the session of its clean-up', ()
     rounds: fc.integer({ min: 3, max: 12 }),
     keptCount: fc.integer({ min: 1, max: 6 }),
     intervalMs: fc.constantFrom(50, 1000, 90_000),
-    order: fc.constantFrom('depth first', 'by levels'),
-    path: fc.constantFrom('/app', TABLE),
     /** After these deletes, the session works on the other table. */
     interleaved: fc.uniqueArray(fc.integer({ min: 1, max: 16 }), { maxLength: 4 }),
     electionAt: fc.option(fc.integer({ min: 1, max: 5 })),
   });
 
-  it('comes back as it was, without what the application had removed before, meanwhile or afterwards', async () => {
-    const property = fc.asyncProperty(scenarios, async ({ order, path, interleaved, electionAt, ...work }) => {
+  it.each([
+    ['depth first', '/app'],
+    ['depth first', TABLE],
+    ['by levels', '/app'],
+    ['by levels', TABLE],
+  ])('comes back as it was, without what the clean-up has removed (%s, undo of %s)', async (order, path) => {
+    const property = fc.asyncProperty(scenarios, async ({ interleaved, electionAt, ...work }) => {
       const tree = createBusyTree(work);
       tree.put(`${TABLE}/host`, 'stopping');
       tree.timeMs += 100;
@@ -82,7 +85,7 @@ describe('a tree that an application removes in the session of its clean-up', ()
       expect(tree.pathsIn(TABLE).map((one) => [one, tree.znodes.text(one), tree.counterOf(one)])).toEqual(before);
       expect(tree.pathsIn(OTHER_TABLE)).toEqual(otherPaths);
     });
-    await fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 15 });
   });
 
   it.each<[string, (tree: LoggedTree) => void, ((tree: LoggedTree) => (index: number) => void)?]>([
