@@ -30,7 +30,7 @@ it('names the serving member that has started empty while a host is unreachable'
     { ...HEALTHY, name: 'b:2181', runtime: undefined, log },
     { ...DOWN, name: 'c:2181', unavailable: { process } },
   ]);
-  expect(steps).toMatch(/^.*\(b:2181 started empty 1 s ago\).*keep it from starting/);
+  expect(steps).toMatch(/\(b:2181 started empty 1 s ago\).*keep it from starting.*\nIf it is lost for good/);
 });
 
 it('protects the only server of the target if it cannot connect to its peers', () => {
