@@ -2,7 +2,14 @@
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { ifAvailable } from '../../servers/access/index.js';
-import { compareWithQuorum, suggestFreshStart, isServing, type ServerCopy } from '../../servers/copies/index.js';
+import {
+  compareWithQuorum,
+  findConflictingCounts,
+  haveDifferentCounts,
+  suggestFreshStart,
+  isServing,
+  type ServerCopy,
+} from '../../servers/copies/index.js';
 import { describeOmission, formatBranchName, listOmissions, type Copy } from '../../zookeeper/files/index.js';
 import { isServed } from './guards.js';
 import type { Survey, SurveyedServer } from './survey.js';
@@ -16,19 +23,13 @@ const labelOf = ({ runtime, name }: SurveyedServer): string => runtime?.name ?? 
 
 /** Throws if serving members differ at the same zxid. Their latest files can still look like one history. */
 export function checkServedDataAgrees({ servers }: Survey): void {
-  const serving = servers.filter(isServing);
-  for (const { status } of serving) {
-    const peers = serving.filter((other) => other.status?.zxid === status?.zxid);
-    if (!haveDifferentCounts(peers)) continue;
-    const counts = peers.map((peer) => `${labelOf(peer)} has ${peer.status?.nodeCount} znodes`).join(', ');
-    throw new ZkdError('refused', `The servers have different data, and zkd cannot tell which is correct: ${counts}`, {
-      suggestions: [advice`Restart no server. For the steps that save and compare their data: ${cmd`zkd doctor`}`],
-    });
-  }
+  const peers = findConflictingCounts(servers);
+  if (peers.length === 0) return;
+  const counts = peers.map((peer) => `${labelOf(peer)} has ${peer.status?.nodeCount} znodes`).join(', ');
+  throw new ZkdError('refused', `The servers have different data, and zkd cannot tell which is correct: ${counts}`, {
+    suggestions: [advice`Restart no server. For the steps that save and compare their data: ${cmd`zkd doctor`}`],
+  });
 }
-
-const haveDifferentCounts = (servers: readonly SurveyedServer[]): boolean =>
-  new Set(servers.flatMap(({ status }) => status?.nodeCount ?? [])).size > 1;
 
 /** `others` are the copies that have another history than the quorum. */
 export async function rescueNotNeededError(

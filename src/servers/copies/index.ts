@@ -8,7 +8,15 @@ export {
   type NamedServer,
   type ServerCopy,
 } from './read-copies.js';
-export { isLeading, isServing, probeServer, surveyServers, type ProbedServer } from './survey-servers.js';
+export {
+  findConflictingCounts,
+  haveDifferentCounts,
+  isLeading,
+  isServing,
+  probeServer,
+  surveyServers,
+  type ProbedServer,
+} from './survey-servers.js';
 export { findServerFolders, versionFoldersOf, type FoundServer } from './server-folders.js';
 export {
   compareWithQuorum,

@@ -1,5 +1,6 @@
 /** Finds out which servers of a connection serve, and lets the caller read their files in a safe order. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { pause } from '../../runtime/async/pause.js';
 import { settleAll } from '../../runtime/async/settle-all.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatServer, parseServerStatus, type ServerStatus } from '../../zookeeper/index.js';
@@ -34,11 +35,23 @@ export interface ProbedServer extends DistinctServer, Response {
 const PROBE_TIMEOUT_MS = 5000;
 /** How often a balancer is queried in order to reach the leader. */
 const BALANCER_ATTEMPTS = 20;
+const MAX_RECOUNTS = 3;
+const RECOUNT_DELAY_MS = 100;
 const NO_QUORUM = parseServerStatus('');
 
 export const isServing = ({ status }: Pick<Response, 'status'>): boolean => Boolean(status?.mode);
 export const isLeading = ({ status }: Pick<Response, 'status'>): boolean =>
   status?.mode === 'leader' || status?.mode === 'standalone';
+
+export const haveDifferentCounts = (servers: readonly Response[]): boolean =>
+  new Set(servers.flatMap(({ status }) => status?.nodeCount ?? [])).size > 1;
+
+/** Returns the serving members that report the same zxid, but not the same number of znodes. */
+export function findConflictingCounts<Server extends Response>(servers: readonly Server[]): Server[] {
+  const serving = servers.filter(isServing);
+  const peersOf = ({ status }: Server): Server[] => serving.filter((other) => other.status?.zxid === status?.zxid);
+  return serving.filter((server) => haveDifferentCounts(peersOf(server)));
+}
 
 /**
  * Probes the servers, and returns what `read` returns for each, in their order. Needs only `srvr`. Rejects with the
@@ -67,7 +80,22 @@ async function probeServers(request: SurveyRequest): Promise<ProbedServer[]> {
     ...(await probeUntilLeader(server, request)),
     findAccess: () => inspector.accessTo(server.address),
   }));
-  return settleAll(probing);
+  return recountZnodes(await settleAll(probing), request);
+}
+
+/** A server does not read its zxid and its number of znodes atomically, so a write can look like a conflict. */
+async function recountZnodes(probed: ProbedServer[], request: SurveyRequest): Promise<ProbedServer[]> {
+  let servers = probed;
+  for (let attempt = 0; attempt < MAX_RECOUNTS; attempt += 1) {
+    const conflicting = findConflictingCounts(servers);
+    if (conflicting.length === 0) break;
+    await pause(RECOUNT_DELAY_MS, request.signal);
+    const probing = servers.map(async (server) =>
+      conflicting.includes(server) ? { ...server, ...(await probeUntilLeader(server, request)) } : server,
+    );
+    servers = await settleAll(probing);
+  }
+  return servers;
 }
 
 async function findSingleServers({ connection, signal }: SurveyRequest): Promise<DistinctServer[]> {

@@ -14,7 +14,7 @@ const inspectorOptions = { adminUrls: [], warn() {}, queryEngine: async () => un
 const FAILURES = ['refused', 'not-serving', 'tunnel-failed'] as const;
 
 /** Connects to zk1, zk2 and so on. Each responds with its mode, or fails with that reason. */
-function connectTo(states: readonly string[]): Connection {
+function connectTo(states: readonly string[], countZnodes = (_host: string) => 5): Connection {
   const servers = states.map((_, index) => ({ host: `zk${index + 1}`, port: 2181 }));
   return new Connection(
     { servers, platform: { accessTo: () => NO_CONTAINER } },
@@ -25,7 +25,7 @@ function connectTo(states: readonly string[]): Connection {
         const state = states[Number(host.slice(2)) - 1];
         const reason = FAILURES.find((each) => each === state);
         if (reason) throw new ZkdError('zookeeper-unavailable', 'The probe has failed', { details: { reason } });
-        return `Zookeeper version: 3.9.3\nZxid: 0x1\nMode: ${state}\n`;
+        return `Zookeeper version: 3.9.3\nZxid: 0x1\nMode: ${state}\nNode count: ${countZnodes(host)}\n`;
       },
     },
   );
@@ -56,6 +56,18 @@ describe('a survey of servers', () => {
     });
     expect(events.join(', ')).toBe('start zk2, start zk4, end zk2, end zk4, start zk1, start zk3, end zk1, end zk3');
     expect(hosts).toEqual(['zk1', 'zk2', 'zk3', 'zk4']);
+  });
+
+  it.each([
+    ['a write in progress', 1, [5, 5, 5]],
+    ['other data', Infinity, [5, 6, 5]],
+  ])('asks again if a member has more znodes at the same zxid, because of %s', async (_, responses, expected) => {
+    let remaining = responses;
+    const countZnodes = (host: string) => (host === 'zk2' && remaining-- > 0 ? 6 : 5);
+    const modes = ['leader', 'follower', 'follower'];
+    const servers = await connectTo(modes).findServers(signal);
+    const request = { connection: connectTo(modes, countZnodes), inspectorOptions, signal, servers };
+    expect(await surveyServers(request, async ({ status }) => status?.nodeCount)).toEqual(expected);
   });
 
   it.each([
