@@ -1,11 +1,13 @@
 // A plugin for the bundler. It delays modules that every command imports, but few call, until their first use.
 import { basename, posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 /** Node's modules that take milliseconds to load. Only the imports of zkd and oclif are delayed. */
 const NODE_MODULES = [
   'node:child_process',
   'node:crypto',
   'node:dns/promises',
+  'node:perf_hooks',
   'node:readline',
   'node:tls',
   'node:zlib',
@@ -16,8 +18,16 @@ const OCLIF_LIBRARIES = ['ansi-escapes', 'ejs', 'lilconfig', 'minimatch', 'tinyg
 const COMMAND_TABLE = './commands.json';
 
 /** Modules of zkd that many commands import through an index, but never call. They have no side effects. */
-const RARELY_CALLED = /src[\\/](servers[\\/]access|znodes|zookeeper[\\/]files)[\\/]/;
+const RARELY_CALLED = [
+  'src/applications/',
+  'src/runtime/streams/tar.ts',
+  'src/servers/access/',
+  'src/znodes/',
+  'src/zookeeper/files/',
+].map((path) => fileURLToPath(new URL(`../../${path}`, import.meta.url)));
 const FILE_IMPORT = /^const (require_\w+) = require\("(\.[^"]+)"\);$/gm;
+/** The bundler keeps the import of a file of which nothing is used, in case it has side effects. */
+const UNUSED_IMPORT = /^require\("(\.[^"]+)"\);$/gm;
 
 const STUB_PREFIX = '\0first-use:';
 const matchAny = (ids) => new RegExp(`^(${ids.join('|')})$`);
@@ -30,20 +40,24 @@ function isDelayed(id, importer) {
 
 /**
  * Returns a module that forwards each access. TypeScript's helpers read `__esModule` already at the import. For
- * `import()` and `import *`, the bundler creates an object with the module's prototype.
+ * `import()` and `import *`, the bundler creates an object with the module's prototype, so reading that loads it.
  */
-const stubOf = (expression) => `let loaded;
+const stubOf = (expression, hasOnlyDefault) => `let loaded;
 const load = () => (loaded ??= ${expression});
 module.exports = new Proxy({}, {
   get: (_, name) => (name === '__esModule' ? undefined : load()[name]),
-  getPrototypeOf: load,
+  ${hasOnlyDefault ? '' : 'getPrototypeOf: load,'}
 });`;
 
 /** Delays the built files that contain those modules. The bundler reads each import only where the code uses it. */
 function delayOwnFiles(code, fileName, chunks) {
-  return code.replace(FILE_IMPORT, (statement, variable, path) => {
+  const isRarelyCalled = (path) => {
     const imported = chunks[posix.join(posix.dirname(fileName), path)];
-    if (!imported?.moduleIds.some((id) => RARELY_CALLED.test(id))) return statement;
+    return imported?.moduleIds.some((id) => RARELY_CALLED.some((start) => id.startsWith(start)));
+  };
+  const used = code.replace(UNUSED_IMPORT, (statement, path) => (isRarelyCalled(path) ? '' : statement));
+  return used.replace(FILE_IMPORT, (statement, variable, path) => {
+    if (!isRarelyCalled(path)) return statement;
     return `let ${variable} = new Proxy({}, { get: (_, name) => (${variable} = require("${path}"))[name] });`;
   });
 }
@@ -67,8 +81,8 @@ export const loadAtFirstUse = {
     filter: { id: /^\0first-use:/ },
     handler(stubId) {
       const id = stubId.slice(STUB_PREFIX.length);
-      const code = stubOf(NODE_MODULES.includes(id) ? `require('${id}')` : `require('./${fileOf(id)}')`);
-      return { code, moduleType: 'js' };
+      const path = NODE_MODULES.includes(id) ? id : `./${fileOf(id)}`;
+      return { code: stubOf(`require('${path}')`, id === COMMAND_TABLE), moduleType: 'js' };
     },
   },
 };

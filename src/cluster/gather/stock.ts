@@ -34,7 +34,8 @@ export interface StockRequest {
   readonly timeoutMs: number;
 }
 
-const NOTHING: MemberFiles = { inventory: NO_FILES, epoch: 0 };
+/** As a constant, this would make every command load the readers of ZooKeeper's files. */
+const noFiles = (): MemberFiles => ({ inventory: NO_FILES, epoch: 0 });
 
 /** Reads the files of all members, without changing or starting any member. */
 export function takeStock(request: StockRequest, context: ActionContext): Promise<EnsembleStock> {
@@ -45,7 +46,7 @@ export function takeStock(request: StockRequest, context: ActionContext): Promis
   return step(context, 'take stock of the files of all members', async () => {
     const files = new Map(await read(members, request, context));
     for (const id of request.unsaved ?? [])
-      files.set(id, { ...NOTHING, ...files.get(id), inventory: NO_FILES, isUnread: true });
+      files.set(id, { ...noFiles(), ...files.get(id), inventory: NO_FILES, isUnread: true });
     return buildStock(record, members, files, progress);
   });
 }
@@ -63,7 +64,7 @@ async function readThroughEngine(
   const readAll = async (reader?: string): Promise<FilesByMember> => {
     const entries = members.map(async (member): Promise<[number, MemberFiles]> => {
       const files = openFiles(engine, observed, member.id, reader);
-      return [member.id, files ? await readFiles(files, member) : NOTHING];
+      return [member.id, files ? await readFiles(files, member) : noFiles()];
     });
     return new Map(await settleAll(entries));
   };
@@ -122,14 +123,14 @@ async function loadOnHost(
   { engine }: ActionContext,
 ): Promise<MemberFiles> {
   const member = observed.members.get(id);
-  if (isHostGone(observed, id) || !hasVolumes(observed, id)) return NOTHING;
-  if (!member) return { ...NOTHING, isUnread: true };
+  if (isHostGone(observed, id) || !hasVolumes(observed, id)) return noFiles();
+  if (!member) return { ...noFiles(), isUnread: true };
   try {
     const { zxid, epoch, writtenAtMs } = await loadInTemporaryServer(engine, { record, member, timeoutMs });
     return { inventory: inventoryUpTo(zxid, writtenAtMs), epoch };
   } catch (error) {
     if (!hasReason(error, 'unloadable')) throw error;
-    return { ...NOTHING, loadError: messageOf(error) };
+    return { ...noFiles(), loadError: messageOf(error) };
   }
 }
 

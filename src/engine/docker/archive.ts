@@ -5,7 +5,6 @@
  */
 import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { pack } from 'tar-stream';
 import { readTar, type Bytes } from '../../runtime/streams/tar.js';
 import type { FileEntry } from '../engine.js';
 
@@ -36,6 +35,8 @@ export function groupByExistingDirectory(
  * order is kept.
  */
 export async function packArchive(entries: readonly FileEntry[], root = '/'): Promise<Buffer> {
+  // Most commands write no files, and would only start later with this library.
+  const { pack } = await import('tar-stream');
   const archive = pack();
   const mtime = new Date();
   const prefix = root.endsWith('/') ? root : `${root}/`;
