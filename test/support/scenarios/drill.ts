@@ -17,6 +17,7 @@ import {
   type WriteStore,
 } from './drill-recovery.js';
 import { ACCEPT_DATA_LOSS } from '../../../src/runtime/text/suggestion.js';
+import { epochOf } from '../../../src/zookeeper/four-letter-words.js';
 import { generatePlan, playRound, recordOutcome, suggestionsOf, warningsOf } from './drill-rounds.js';
 
 /** `stall` freezes a server, and `throttle` leaves it almost no CPU time. The engine shows it as running. */
@@ -122,6 +123,12 @@ const faults: fc.Arbitrary<[Fault | Disaster, number][]> = fc.oneof(
 );
 
 const isDisaster = (fault: Fault | Disaster): fault is Disaster => DISASTERS.some((disaster) => disaster === fault);
+
+/** The files of a serving member can also have a branch from an earlier epoch, which the command may name. */
+function choosesServedData(command: string, { mode, epoch }: Member): boolean {
+  const branch = /@(0x[\da-f]+)/.exec(command)?.[1];
+  return mode !== null && (branch === undefined || epochOf(BigInt(branch)) === epoch);
+}
 
 export interface RoundResult {
   readonly transcript: readonly string[];
@@ -308,7 +315,7 @@ class Round implements RoundResult {
     if (!this.#hasDisaster && !this.#recovery) await this.#expectCompleteMember(choices.map(({ member }) => member));
     const { member } = choice;
     const command = choice.command.replace(/ --dry-run$/, '');
-    const served = member.mode === null ? undefined : await this.environment.read(member);
+    const served = choosesServedData(command, member) ? await this.environment.read(member) : undefined;
     await this.#recover(
       command,
       (files) => served ?? this.#selectUndamagedWrites(files.filter(({ id }) => id === member.id)),
