@@ -31,7 +31,7 @@ export default class ClusterPurge extends ClusterCommand<PurgeResult | ServerPur
   static override changes = true;
   static override summary = 'Remove old snapshots and transaction logs.';
   static override description = `Each member keeps its newest intact snapshots and the logs that they need, so no znode is lost. Only the history for "znode history" and "znode restore" gets shorter. The command shows by how much, and asks for confirmation.
-Works on running and stopped members. A member whose old files may be needed for a repair is skipped. For a ZooKeeper that zkd does not manage, use --dry-run with --connect, --kube or a remote. zkd then prints the commands that remove the files.`;
+Works on running and stopped members. A member whose old files may be needed for a repair is skipped. For a ZooKeeper that zkd does not manage, use --dry-run with --connect, --docker, --kube or a remote. zkd then prints the commands that remove the files.`;
   static override examples = [
     { description: 'Show what would be removed', command: '<%= config.bin %> cluster purge zk --dry-run' },
     { description: 'Free as much space as possible', command: '<%= config.bin %> cluster purge zk --keep 2 --yes' },

@@ -30,7 +30,7 @@ export default class ClusterStatus extends ClusterCommand<StatusResult<string>> 
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'negative', 'refused'];
   static override summary = 'Check the health of an ensemble and show its members.';
   static override description = `Sends a test write through each member and compares their data. The write changes no znode. Exits with 0 if all members are healthy. Otherwise it shows what is wrong and how to fix it, and exits with 10.
-To check a ZooKeeper that zkd does not manage, pass --connect or the name of a remote. ZKD_CONNECT does not select the servers.`;
+To check a ZooKeeper that zkd does not manage, pass --connect, --docker, --kube or the name of a remote. ZKD_CONNECT does not select the servers.`;
   static override examples = [
     { description: 'Check the only ensemble on this engine', command: '<%= config.bin %> cluster status' },
     {

@@ -16,7 +16,7 @@ export default class ClusterWait extends ClusterCommand<WaitResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'timeout', 'refused'];
   static override summary = 'Wait until an ensemble is ready, stopped or gone.';
   static override description = `An ensemble is ready when a write succeeds through every member and all have the same data. It is stopped when no member is running, and gone when its containers, network and data volumes have been removed.
-This command starts and stops nothing. It exits with 7 after --timeout, or as soon as a member is in a crash loop. To wait for a ZooKeeper that zkd does not manage, pass --connect; ZKD_CONNECT is ignored.`;
+This command starts and stops nothing. It exits with 7 after --timeout, or as soon as a member is in a crash loop. To wait for a ZooKeeper that zkd does not manage, pass --connect, --docker or --kube. ZKD_CONNECT is ignored.`;
   static override examples = [
     {
       description: 'Wait for an ensemble that was started with --no-wait',
