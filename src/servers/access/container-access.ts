@@ -93,6 +93,11 @@ export class ContainerAccess implements ServerAccess {
   }
 }
 
+function sharedNetworkOf({ networkMode }: ContainerDetails): ServerRuntime['sharedNetwork'] {
+  if (networkMode === 'host') return 'host';
+  return networkMode.startsWith('container:') ? 'container' : undefined;
+}
+
 function toRuntime(container: ContainerDetails): ServerRuntime {
   const { name, state, ports, volumes } = container;
   const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => isAnonymousVolume(volume));
@@ -106,6 +111,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
     memoryLimitBytes: container.memoryBytes === 0 ? undefined : container.memoryBytes,
     env: container.env,
     publishedPorts: ports.map(({ containerPort, ...host }) => ({ serverPort: containerPort, ...host })),
+    sharedNetwork: sharedNetworkOf(container),
     anonymousVolumes: anonymousVolumes.map(([mountPoint]) => mountPoint),
     ensemble: container.labels['zkd.cluster'],
     logCommand: cmd`docker logs --tail 50 ${name}`,

@@ -5,6 +5,7 @@ import { Unavailable } from './unavailable.js';
 const LOG_REQUIRED = "requires the server's log";
 const OTHER_PLATFORMS =
   "use --kube NAMESPACE/NAME for Kubernetes, or add --exec-via 'ssh %h sudo -n -u zookeeper' for VMs";
+const FOR_CONTAINER = 'For a container, use --docker NAME, and set --docker-host if it is on another engine';
 
 /** Returns an access whose parts are all unavailable. */
 export function withoutAccess(reason: Unavailable, withoutLog: Unavailable = reason): ServerAccess {
@@ -26,13 +27,13 @@ function withoutPlatform(reason: string, fix: string): ServerAccess {
 /** For a server whose container was not found. */
 export const NO_CONTAINER: ServerAccess = withoutPlatform(
   "requires access to the server's container or host",
-  `To let zkd reach the server, ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
+  `To let zkd reach the server, ${OTHER_PLATFORMS}. ${FOR_CONTAINER}`,
 );
 
 /** For a server at an address of this machine, whose container was not found. */
 export const ON_THIS_MACHINE: ServerAccess = withoutPlatform(
   "requires access to the server's container or host",
-  `If the server runs on this machine, add --exec-via env. Otherwise ${OTHER_PLATFORMS}. For a container, set --docker-host to its engine`,
+  `If the server runs on this machine, add --exec-via env. Otherwise ${OTHER_PLATFORMS}. ${FOR_CONTAINER}`,
 );
 
 /** For a member that only the configuration of the selected containers lists. */

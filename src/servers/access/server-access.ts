@@ -69,6 +69,8 @@ export interface ServerRuntime {
   readonly memoryLimitBytes: number | undefined;
   readonly env: Readonly<Record<string, string>>;
   readonly publishedPorts: readonly PublishedPort[];
+  /** Whose network a container uses, if it has none of its own. It then publishes no ports itself. */
+  readonly sharedNetwork?: 'host' | 'container';
   /** The mount points of the volumes that have no name, so that a replacement of the server would not get them. */
   readonly anonymousVolumes: readonly string[];
   /** The name of the server's ensemble, if zkd manages it. */

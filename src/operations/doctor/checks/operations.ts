@@ -38,7 +38,7 @@ export const checkOpenAccess = checkEachServer((server) => {
       'every pod that reaches its port can write, without credentials',
       'Unless a NetworkPolicy admits only its clients, add one, or require TLS with client certificates',
     );
-  if (server.runsIn === 'host')
+  if (server.runsIn === 'host' || server.runtime?.sharedNetwork === 'host')
     return warn(OPEN_PORT, 'Close the port with a firewall, or require TLS with client certificates');
   const general =
     'Publish the port on 127.0.0.1 only, close it with a firewall, or require TLS with client certificates';

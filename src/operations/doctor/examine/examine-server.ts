@@ -94,7 +94,7 @@ export async function examineServer(
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
     listensOnLoopback: listensOnLoopback && !reachesLoopback,
-    isExposed: isPod ? !listensOnLoopback : isExposed,
+    isExposed: isPod || runtime?.sharedNetwork === 'host' ? !listensOnLoopback : isExposed,
   };
 }
 
@@ -178,7 +178,8 @@ function isListedOnLoopback({ port }: Address, { id, health }: ServerView): bool
 }
 
 function isPortExposed(address: Address, runtime: ServerRuntime | undefined): boolean | undefined {
-  if (runtime?.pod) return true;
+  if (runtime?.pod || runtime?.sharedNetwork === 'host') return true;
+  if (runtime?.sharedNetwork === 'container') return undefined;
   if (runtime?.state !== 'running') return isLoopback(address.host) ? undefined : true;
   const clientPort = serverPortOf(address, runtime);
   return runtime.publishedPorts.some(
