@@ -1,12 +1,12 @@
 /** Finds the hints for the flags and arguments that a command has rejected. */
 import { InvalidClusterNameError } from '../../cluster/index.js';
-import { hasReason, ZkdError } from '../../errors.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 import { pluralize } from '../../runtime/text/plural.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
 import { ARGUMENT_HINTS, EXTRA_PATH_HINTS } from './table/arguments.js';
 import { FLAG_ALIASES, FLAG_HINTS, hintForAlias, type FlagHint } from './table/flags.js';
-import { parseImageVariable, type ImageVariable } from './table/image-variables.js';
+import { listVariablesFor, parseImageVariable, type ImageVariable } from './table/image-variables.js';
 import { explainVariables } from './table/variable-advice.js';
 import { takesEnsembleSettings, type CommandSummary } from './table/scope.js';
 import { findCommandFacts } from '../command-table/find.js';
@@ -16,6 +16,8 @@ import { findSimilarWords } from '../../runtime/text/similar-words.js';
 const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 
 const ENV_FLAG = /^(-e|--env)$/;
+
+const REPEATED_FLAG = /Flag (--[\w-]+) can only be specified once/;
 
 /** Returns the hints, keyed by the rejected flag or argument. Those for flags come first. */
 export function findHints(error: unknown, command: CommandSummary, argv: readonly string[]): Hints {
@@ -29,6 +31,11 @@ export function findHints(error: unknown, command: CommandSummary, argv: readonl
     if (hint) hints.set(flag, hint.suggest(flag));
     // The flag is not the key, so that similar flags are suggested, too.
     else if (sibling) hints.set(sibling, `Did you mean the command "zkd ${sibling}"?`);
+  }
+  const repeated = REPEATED_FLAG.exec(messageOf(error))?.[1];
+  if (repeated !== undefined && takesEnsembleSettings(command)) {
+    const variables = listVariablesFor(repeated).join(', ');
+    if (variables) hints.set(repeated, `With -e, these variables also set ${repeated}, so merge them: ${variables}`);
   }
   // With an unknown flag, the only path is a suspect, too.
   const argumentHints = unknownFlagsOf(error).length > 0 ? ARGUMENT_HINTS : [...EXTRA_PATH_HINTS, ...ARGUMENT_HINTS];

@@ -54,6 +54,8 @@ describe('cluster up -e', () => {
     ['ZOO_TICK_TIME', 'ZOO_TICK_TIME=VALUE'],
     ['ZOO_ENABLE_AUTH=no', 'Omit'],
     ['ZOO_ENABLE_AUTH=yes', 'JAAS'],
+    ['BITNAMI_DEBUG=true', 'Omit'],
+    ['ZOO_SNAPCOUNT=5', 'snapCount'],
     ['ZOO_ENABLE_QUORUM_AUTH=1', 'JAAS'],
     ['ALLOW_ANONYMOUS_LOGIN=no', 'JAAS'],
     ['ZOOKEEPER_AUTH_PROVIDER_SASL=a.Provider', 'JAAS'],
@@ -74,8 +76,12 @@ describe('cluster up -e', () => {
   });
 
   it('does not let a second variable with Java options drop the logins of the first', async () => {
-    const { message } = await expectRejection('KAFKA_OPTS=-Djava.security.auth.login.config=/a', 'JVMFLAGS=-Xmx1g');
+    const { message, suggestions } = await expectRejection(
+      'KAFKA_OPTS=-Djava.security.auth.login.config=/a',
+      'JVMFLAGS=-Xmx1g',
+    );
     expect(message).toContain('--java-options');
+    expect(suggestions[0]).toMatch(/: JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS$/);
   });
 
   it('warns that four-letter words in Java options have no effect', async () => {

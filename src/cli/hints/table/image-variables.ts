@@ -59,6 +59,16 @@ const findTranslation = (name: string): Translation | undefined =>
 
 export const hasTranslation = (name: string): boolean => findTranslation(name) !== undefined;
 
+/** Values with which the translations show all flags that they can set. */
+const SAMPLE_VALUES = ['1', '-Xmx1g', 'no'];
+
+/** Returns the names of the variables that can stand for a flag, such as `--heap`. */
+export function listVariablesFor(flag: string): string[] {
+  const setsFlag = (translate: Translation): boolean =>
+    SAMPLE_VALUES.flatMap((value) => translate(value) ?? []).some(([key]) => `--${SETTINGS[key].flag}` === flag);
+  return Object.entries(TRANSLATIONS).flatMap(([names, translate]) => (setsFlag(translate) ? names.split(' ') : []));
+}
+
 /** Parses the `NAME=VALUE` or `NAME` of docker's `--env`. */
 export function parseImageVariable(assignment: string): ImageVariable | undefined {
   const [, name, value = ''] = /^(\w+)(?:=(.*))?$/s.exec(assignment) ?? [];

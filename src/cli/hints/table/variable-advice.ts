@@ -42,6 +42,8 @@ const EXPLANATIONS: readonly (readonly [RegExp, Explanation])[] = [
     /^(CONFLUENT_SUPPORT_METRICS_ENABLE|ZOOKEEPER_TOOLS_LOG4J_LOGLEVEL)=/,
     omit("the members run none of Confluent's tools"),
   ],
+  [/^BITNAMI_\w+=/, omit("the members run none of Bitnami's scripts")],
+  [/^ZOO_SNAPCOUNT=/, instead('use --set snapCount=COUNT')],
   [/^ZOO_LOG4J_PROP=/, instead('use --log-level LEVEL')],
   [/^(KAFKA_HEAP_OPTS|ZK_SERVER_HEAP|ZOO_HEAP_SIZE)=/, instead('use --heap SIZE')],
   [/^ZOO(KEEPER)?_\w*(TLS|SSL|SECURE|X509)\w*=/, instead('use --secure, which requires TLS with new certificates')],
