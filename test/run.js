@@ -84,14 +84,21 @@ async function runChecks() {
 /** @param {string} flag */
 const setUp = (flag) => start([process.execPath, 'bin/lib/setup/main.js', '--yes', flag]).end;
 
+/** @param {string} message */
+function reject(message) {
+  console.error(message);
+  return 2;
+}
+
 /** @param {string[]} args */
 async function runSoak(args) {
   const results = new SoakResults();
   const plan = planSoakRun(args, results.listOpenFiles());
+  if (plan.error) return reject(plan.error);
   const setUpCode = await setUp('--with-soak');
   if (setUpCode !== 0 || receivedSignal) return setUpCode;
   const startsOver = args.length === 0;
-  if (startsOver) results.clear();
+  if (startsOver) results.startOver();
   const code = plan.runsTests ? await runTests(plan) : 0;
   if (!startsOver && !args.includes('--failed')) return code;
   console.log(results.summarize());
@@ -103,10 +110,7 @@ async function main() {
   const args = process.argv.slice(2);
   if (args[0] === '--soak') return runSoak(args.slice(1));
   const plan = planRun(args);
-  if (plan.error) {
-    console.error(plan.error);
-    return 2;
-  }
+  if (plan.error) return reject(plan.error);
   if (plan.notice) console.log(plan.notice);
   const setUpCode = await setUp(plan.part === 'short' ? '--with-short-tests' : '--with-tests');
   if (setUpCode !== 0 || receivedSignal) return setUpCode;

@@ -38,6 +38,11 @@ export class FailedFilesReporter {
     this.#isFiltered = config.testNamePattern !== undefined;
   }
 
+  /** @param {{ testLines?: number[] }[]} specifications */
+  onTestRunStart(specifications) {
+    this.#isFiltered ||= specifications.some(({ testLines }) => testLines?.length);
+  }
+
   /**
    * Lists a file from its start, because there is no report of its end if its worker dies.
    * @param {{ moduleId: string }} module

@@ -2,6 +2,7 @@
 import { relative } from 'node:path';
 import { readFailedFiles } from './failed-files.js';
 import { isInShortRun, listTestFiles } from './short-run.js';
+import { listSoakFiles } from './soak-results.js';
 
 /**
  * @typedef {object} RunPlan
@@ -39,8 +40,10 @@ export function planRun(args, failedFiles = readFailedFiles()) {
 export function planSoakRun(args, openFiles) {
   const given = args.filter((argument) => !OWN_FLAGS.includes(argument));
   const project = ['--project', 'soak'];
+  const error =
+    selectFiles(given, listSoakFiles())?.length === 0 ? 'No file of the soak run has such a path.' : undefined;
   if (!args.includes('--failed'))
-    return { part: 'all', vitestArgs: [...project, ...given], runsTests: true, runsChecks: false };
+    return { part: 'all', vitestArgs: [...project, ...given], runsTests: true, runsChecks: false, error };
   const files = selectFiles(given, openFiles) ?? openFiles;
   const options = given.filter((argument, index) => !isPath(argument, index, given));
   return {
@@ -48,6 +51,7 @@ export function planSoakRun(args, openFiles) {
     vitestArgs: [...project, ...files, ...options],
     runsTests: files.length > 0,
     runsChecks: false,
+    error,
   };
 }
 

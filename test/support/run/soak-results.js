@@ -1,6 +1,6 @@
 // Records on which commit each file of the soak run has passed, so that the run can be finished in parts.
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -25,8 +25,12 @@ export class SoakResults {
     this.#files = files;
   }
 
-  clear() {
-    rmSync(this.#journal, { force: true });
+  /** Keeps the earlier results beside the journal, because they may have taken hours. */
+  startOver() {
+    if (!existsSync(this.#journal)) return;
+    const earlier = `${this.#journal}.${Date.now()}`;
+    renameSync(this.#journal, earlier);
+    console.log(`The soak run starts over. The earlier results are now in ${earlier}`);
   }
 
   /** @returns {import('./failed-files.js').RecordResult} */

@@ -123,6 +123,11 @@ describe('the soak run', () => {
     expect(planSoakRun(['--failed', 'kafka'], ['soak/solr']).runsTests).toBe(false);
   });
 
+  it('rejects a path that no file has, but not that of a file that has passed', () => {
+    expect(planSoakRun(['--failed', 'kafak'], []).error).toContain('No file');
+    expect(planSoakRun(['--failed', 'kafka'], []).error).toBeUndefined();
+  });
+
   it('counts the last result of each file, and does not count a file that has not run', () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkd-soak-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
