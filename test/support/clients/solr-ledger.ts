@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
+import { SOLR_POLL } from './solr-node.js';
 import type { Replica, SolrCloud } from './solr.js';
 
 const INDEXING_INTERVAL_MS = 500;
@@ -84,7 +85,9 @@ export class SolrLedger {
     await this.#cloud.waitUntilActive();
     for (const collection of this.collections) {
       await this.add(collection, 10);
-      expect(await this.countMissing(collection), `the documents that ${collection} has lost`).toBe(0);
+      // An active replica can have another recovery queued, during which it ignores the commit.
+      const options = { ...SOLR_POLL, message: `the documents that ${collection} has lost` };
+      await expect.poll(() => this.countMissing(collection), options).toBe(0);
     }
   }
 }
