@@ -38,7 +38,7 @@ export class FailedFilesReporter {
     this.#isFiltered = config.testNamePattern !== undefined;
   }
 
-  /** @param {{ testLines?: number[] }[]} specifications */
+  /** @param {readonly { testLines?: number[] }[]} specifications */
   onTestRunStart(specifications) {
     this.#isFiltered ||= specifications.some(({ testLines }) => testLines?.length);
   }
