@@ -11,7 +11,9 @@ async function checkOpenAccess(network: string, host: string): Promise<string | 
   const member = `ZOO_SERVERS=server.1=localhost:2888:3888;${host}:2181`;
   const variables = ['--env', member, '--env', 'ZOO_ADMINSERVER_ENABLED=false'];
   await docker('run', '--detach', '--name', 'server', '--network', network, ...variables, IMAGE);
-  onTestFinished(async () => void (await docker('rm', '--force', '--volumes', 'server')));
+  onTestFinished(async () => {
+    await docker('rm', '--force', '--volumes', 'server');
+  });
   await succeed(['cluster', 'wait', '--docker', 'server', '--timeout', '100s']);
   return (await readDoctorFindings(['--docker', 'server']))['open-access'];
 }
