@@ -1,6 +1,7 @@
 /** Recognises and creates folders. */
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { hasSystemCode } from '../errors.js';
 import { ignoreError } from './ignore-error.js';
 
 /** Whether a path leads to a folder. It is false for a path that cannot be examined. */
@@ -14,16 +15,25 @@ export async function isFolder(path: string): Promise<boolean> {
  * forever if an existing parent rejects new folders with ENOENT, as /proc does.
  */
 export async function createFolders(path: string): Promise<string | undefined> {
+  const parent = dirname(path);
+  try {
+    return await createFolder(path);
+  } catch (error) {
+    if (!hasSystemCode(error, 'ENOENT') || parent === path) throw error;
+  }
+  // Another command may have created the parent by now, so the second attempt is made in any case.
+  const first = await createFolders(parent);
+  const created = await createFolder(path);
+  return first ?? created;
+}
+
+/** Returns the path, or undefined if the folder already exists. */
+async function createFolder(path: string): Promise<string | undefined> {
   try {
     await mkdir(path, { mode: 0o700 });
     return path;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && (await isFolder(path))) return undefined;
-    const parent = dirname(path);
-    if (code !== 'ENOENT' || parent === path || (await isFolder(parent))) throw error;
-    const first = await createFolders(parent);
-    const created = await createFolders(path);
-    return first ?? created;
+    if (hasSystemCode(error, 'EEXIST') && (await isFolder(path))) return undefined;
+    throw error;
   }
 }
