@@ -106,6 +106,13 @@ describe('the list of failed files', () => {
     report({ b: 'passed' });
     expect(readFailedFiles(list)).toEqual(['a']);
   });
+
+  it('keeps a file of which only one line has run', () => {
+    const reporter = report({ a: 'failed' });
+    reporter.onTestRunStart([{ testLines: [20] }]);
+    reporter.onTestModuleEnd({ moduleId: '/repo/a', state: () => 'passed' });
+    expect(readFailedFiles(list)).toEqual(['a']);
+  });
 });
 
 describe('the soak run', () => {
@@ -126,6 +133,16 @@ describe('the soak run', () => {
   it('rejects a path that no file has, but not that of a file that has passed', () => {
     expect(planSoakRun(['--failed', 'kafak'], []).error).toContain('No file');
     expect(planSoakRun(['--failed', 'kafka'], []).error).toBeUndefined();
+  });
+
+  it('keeps the earlier results in another file when it starts over', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'zkd-soak-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const results = new SoakResults(join(folder, 'journal'), ['a']);
+    results.createRecorder('c1')('a', false);
+    results.startOver();
+    const kept = readdirSync(folder).map((name) => new SoakResults(join(folder, name), ['a']).listOpenFiles());
+    expect([results.listOpenFiles(), kept]).toEqual([['a'], [[]]]);
   });
 
   it('counts the last result of each file, and does not count a file that has not run', () => {
