@@ -149,12 +149,13 @@ it('a deleteall that the replicas have interrupted is undone exactly, and they c
   await session.setAcl('/clickhouse/interrupted/mutations', parseAcl('world:anyone:ra'));
   const tryDelete = async (): Promise<number> => {
     await deleteAll('/clickhouse/interrupted', '-b', '10').catch(() => undefined);
+    // zkCli deletes nothing if a znode vanishes while it lists the tree. On a slow machine, that can happen every time.
+    await stopInserting();
     return (await listDeletesOfZkCli('/clickhouse/interrupted')).length;
   };
   await expect.poll(tryDelete, POLL).toBeGreaterThan(0);
   await session.setAcl('/clickhouse/interrupted/mutations', OPEN_ACL);
   await session.delete('/clickhouse/interrupted/mutations/held');
-  await stopInserting();
   const deletes = await listDeletesOfZkCli('/clickhouse/interrupted');
   expect(await runZkd(...(await expectExactPlan('/clickhouse/interrupted', deletes)))).toMatchObject({ exitCode: 0 });
   await expectRestored(deletes);
