@@ -7,6 +7,7 @@ import { expect, it } from 'vitest';
 import type { BackupOutcome } from '../../src/operations/backup/index.js';
 import { deployZooKeeper, startKubernetes } from '../support/machines/kubernetes/index.js';
 import { docker, run, succeed, useEnsembles, type UpDocument } from '../support/scenario.js';
+import { Operator } from '../support/scenarios/outage.js';
 import { readDoctorFindings, runPlainServers } from '../support/scenarios/plain-servers.js';
 import { childrenIn } from '../support/scenarios/writer.js';
 import type { ZkdOptions } from '../support/zkd.js';
@@ -78,8 +79,10 @@ it('a pod in a crash loop gets the data of the quorum', { tags: ['kubernetes'], 
   await inPod(DAMAGE);
   await node.kubectl('delete', '--namespace=damaged', 'pod', pod);
   let steps = '';
-  await expect.poll(async () => (steps = await readSteps(target, options)), { timeout: 240_000 }).toContain(' run ');
-  await execa('sh', ['-ec', steps], options);
+  await expect
+    .poll(async () => (steps = await readSteps(target, options)), { timeout: 240_000 })
+    .toContain('helper-pod');
+  await new Operator(target, node.env).runInShell(steps.split('\n'));
   await zooKeeper.waitUntilServing();
   expect(await inPod('ls "$0"/damaged-*')).toContain('log.');
 });
