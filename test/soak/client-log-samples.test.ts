@@ -24,6 +24,8 @@ const SCRIPT = join(import.meta.dirname, '../support/logs/provoke-clients.sh');
 const CURATOR_SOURCE = join(import.meta.dirname, '../support/clients/curator/Commands.java');
 /** The namespaces give each scenario its own ports, and end its processes. */
 const ISOLATION = ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+/** The manifests of Debian's jars refer to this folder, where the machine may have another release of ZooKeeper. */
+const HIDE_INSTALLED_JARS = '[ ! -d /usr/share/java ] || mount --types tmpfs tmpfs /usr/share/java; exec "$@"';
 const UNPACK_OLD_RELEASE = `set -e
 . bin/lib/debian.sh
 private_apt "$0" bullseye
@@ -69,7 +71,8 @@ it.concurrent.for(['addresses', 'sessions', 'failover', 'requests', 'security'])
       PYTHONPATH: KAZOO,
     };
     const options = { env, timeout: 570_000, killSignal: 'SIGKILL' } as const;
-    const { stdout, stderr } = await execa('unshare', [...ISOLATION, 'bash', SCRIPT, scenario], options);
+    const command = ['sh', '-ec', HIDE_INSTALLED_JARS, 'sh', 'bash', SCRIPT, scenario];
+    const { stdout, stderr } = await execa('unshare', [...ISOLATION, ...command], options);
     expect.soft(stderr).not.toMatch(/has not logged|does not serve/);
     const recordings = stdout.split(/^=== /m).slice(1);
     expect(recordings).not.toEqual([]);
