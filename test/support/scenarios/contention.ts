@@ -144,7 +144,8 @@ export async function contend({
     return atMs;
   };
   // On a busy machine, many contenders may take a minute to start. That does not count as a hand-over.
-  const hasStarted = async (): Promise<boolean> => (await log.terms()).length > 0;
+  const startupTerms = pauseMs === undefined ? 0 : contenders;
+  const hasStarted = async (): Promise<boolean> => (await log.terms()).length > startupTerms;
   expect(await waitUntil(hasStarted, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
   for (const fault of faults) {
     if (pauseMs !== undefined) await sleep(pauseMs);
@@ -181,7 +182,7 @@ export async function contend({
     [...codes.keys()].filter((code) => ![0, 7, 8, 137].includes(code)),
     `exit codes ${JSON.stringify([...codes])}`,
   ).toEqual([]);
-  return { terms: terms.length, handOversMs };
+  return { terms: terms.length - startupTerms, handOversMs };
 }
 
 async function modesOf(cluster: Cluster) {
