@@ -44,7 +44,9 @@ it('a slow disk is reported while it is slow, whatever the averages since the st
   const folder = await makeFolder();
   await execa('gcc', ['-shared', '-fPIC', '-o', join(folder, 'slow.so'), '-x', 'c', '-'], { input: SLOW_FSYNC });
   const preload = ['--volume', `${folder}:/slow:ro`, '--env', 'LD_PRELOAD=/slow/slow.so'];
-  const server = await runPlainServers(ensembles, 1, ...preload);
+  // A busy disk can push an fsync above a second. The server would log that, and the doctor would keep reporting it.
+  const threshold = ['--env', 'ZOO_CFG_EXTRA=fsync.warningthresholdms=60000'];
+  const server = await runPlainServers(ensembles, 1, ...preload, ...threshold);
   const at = ['--connect', server.connect];
   const session = await server.open();
   for (let count = 0; count < 600; count += 1) await session.exists('/');
