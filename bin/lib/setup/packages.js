@@ -44,8 +44,14 @@ function missingShortTestPackages() {
   return packages;
 }
 
+/** @param {string} name */
+const isInstalled = (name) =>
+  outputOf('dpkg-query', ['--show', '--showformat=${db:Status-Status}', name]) === 'installed';
+
 function missingTestPackages() {
   const packages = selectMissing(TEST_PACKAGES);
+  // Without this package, Debian's Python cannot create the environment for Ruff and mypy.
+  if (isDebian() && !isInstalled('python3-venv')) packages.push('python3-venv');
   if (hasChromiumPackage() && !hasProgram('chromium-headless-shell')) packages.push('chromium-headless-shell');
   if (process.platform === 'linux' && !existsSync(CNI_BRIDGE)) packages.push('containernetworking-plugins');
   return packages;
