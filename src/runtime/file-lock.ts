@@ -1,13 +1,16 @@
 /** Lets the zkd processes of one user take turns at changing files. */
-import { mkdir, rmdir, stat } from 'node:fs/promises';
+import { mkdir, rmdir, stat, utimes } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasSystemCode } from '../errors.js';
 import { retryWhile } from './async/retry-until.js';
 import { createFolders } from './folders.js';
 import { ignoreError } from './ignore-error.js';
 
-/** The work takes milliseconds, so a lock of this age was left by a command that was killed. */
+const RENEWAL_INTERVAL_MS = 1000;
+/** A holder renews its lock, so a lock of this age was left by a command that was killed. */
 const STALE_LOCK_MS = 5000;
+/** The work usually takes milliseconds, but a busy disk can delay each holder by seconds. */
+const LOCK_TIMEOUT_MS = 60_000;
 const LOCK_POLL_MS = 20;
 
 /** Runs short work while it holds the folder `lock`. `toError` converts a failure to take the lock. */
@@ -17,9 +20,11 @@ export async function withFileLock<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   await acquireLock(lock).catch((error: unknown) => Promise.reject(toError(error)));
+  const renewal = setInterval(() => void renewLock(lock), RENEWAL_INTERVAL_MS);
   try {
     return await work();
   } finally {
+    clearInterval(renewal);
     await rmdir(lock).catch(ignoreError('The next command removes a stale lock'));
   }
 }
@@ -31,7 +36,12 @@ async function acquireLock(lock: string): Promise<void> {
     await mkdir(lock);
   };
   const isHeld = (error: unknown): boolean => hasSystemCode(error, 'EEXIST');
-  await retryWhile(isHeld, tryToLock, { timeoutMs: 2 * STALE_LOCK_MS, intervalMs: LOCK_POLL_MS });
+  await retryWhile(isHeld, tryToLock, { timeoutMs: LOCK_TIMEOUT_MS, intervalMs: LOCK_POLL_MS });
+}
+
+async function renewLock(lock: string): Promise<void> {
+  const now = new Date();
+  await utimes(lock, now, now).catch(ignoreError('The lock may just have been released'));
 }
 
 async function removeIfStale(lock: string): Promise<void> {
