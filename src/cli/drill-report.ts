@@ -3,12 +3,13 @@
  * until the drill has finished.
  */
 import type { Stats } from 'node:fs';
-import { access, constants, mkdir, stat, writeFile } from 'node:fs/promises';
+import { access, constants, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { DrillProgress, DrillResult, ScenarioResult } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { renderJunit } from './render/drill.js';
+import { createFolders, SHARED_FOLDER_MODE } from '../runtime/folders.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
 const NOT_FINISHED = 'zkd is still running, or was killed';
@@ -34,7 +35,7 @@ export async function withJunitReport(
   { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
   drill: (onProgress: DrillProgress) => Promise<DrillResult>,
 ): Promise<DrillResult> {
-  await mkdir(dirname(file), { recursive: true }).catch(throwUnwritable);
+  await createFolders(dirname(file), SHARED_FOLDER_MODE).catch(throwUnwritable);
   const existing = await statIfExists(file);
   const isStream = existing?.isFile() === false;
   // The file is written in place, because a file that is mounted into a container cannot be replaced.

@@ -4,6 +4,10 @@ import { dirname } from 'node:path';
 import { hasSystemCode } from '../errors.js';
 import { ignoreError } from './ignore-error.js';
 
+const PRIVATE_FOLDER_MODE = 0o700;
+/** Leaves the permissions to the user's umask. */
+export const SHARED_FOLDER_MODE = 0o777;
+
 /** Whether a path leads to a folder. It is false for a path that cannot be examined. */
 export async function isFolder(path: string): Promise<boolean> {
   const stats = await stat(path).catch(ignoreError('The path is not known to be a folder'));
@@ -14,23 +18,23 @@ export async function isFolder(path: string): Promise<boolean> {
  * Creates a folder and its missing parents, and returns the topmost one it created. Node's `recursive` option loops
  * forever if an existing parent rejects new folders with ENOENT, as /proc does.
  */
-export async function createFolders(path: string): Promise<string | undefined> {
+export async function createFolders(path: string, mode: number = PRIVATE_FOLDER_MODE): Promise<string | undefined> {
   const parent = dirname(path);
   try {
-    return await createFolder(path);
+    return await createFolder(path, mode);
   } catch (error) {
     if (!hasSystemCode(error, 'ENOENT') || parent === path) throw error;
   }
   // Another command may have created the parent by now, so the second attempt is made in any case.
-  const first = await createFolders(parent);
-  const created = await createFolder(path);
+  const first = await createFolders(parent, mode);
+  const created = await createFolder(path, mode);
   return first ?? created;
 }
 
 /** Returns the path, or undefined if the folder already exists. */
-async function createFolder(path: string): Promise<string | undefined> {
+async function createFolder(path: string, mode: number): Promise<string | undefined> {
   try {
-    await mkdir(path, { mode: 0o700 });
+    await mkdir(path, { mode });
     return path;
   } catch (error) {
     if (hasSystemCode(error, 'EEXIST') && (await isFolder(path))) return undefined;

@@ -1,6 +1,7 @@
 /** The lines that the user has entered at a terminal, and the private file that keeps them for later shells. */
-import { mkdir, open, readFile } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { createFolders } from '../../runtime/folders.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { replaceFile } from '../../runtime/replace-file.js';
 import { isOneLine } from '../../runtime/text/encode-text.js';
@@ -38,7 +39,7 @@ export class History {
   }
 
   async #save(file: string, line: string): Promise<void> {
-    await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+    await createFolders(dirname(file));
     // A single append does not mix with that of another shell.
     const handle = await open(file, 'a', 0o600);
     try {

@@ -1,9 +1,10 @@
 /** Plans `cluster backup`: chooses the file, and the older backups to remove. */
-import { mkdir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
+import { createFolders } from '../../runtime/folders.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { backupName, checkBackupFile, unconfirmedBackupName, writeBackupFile } from './backup-file.js';
 import type { BackupSubject, PreparedBackup } from './backup-subject.js';
@@ -124,7 +125,7 @@ async function canWriteAgain(file: string | null): Promise<boolean> {
 }
 
 async function createFolder(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => rejectFolder(folder, error));
+  await createFolders(folder).catch((error: unknown) => rejectFolder(folder, error));
 }
 
 function rejectFolder(folder: string, error: unknown): never {

@@ -4,9 +4,10 @@
  * random, because other users could also compute a credential that is derived from the tree.
  */
 import { randomBytes } from 'node:crypto';
-import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { createFolders } from '../../runtime/folders.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { userFile } from '../../runtime/user-file.js';
 
@@ -49,7 +50,7 @@ async function readKey(): Promise<string | undefined> {
 async function storeKey(): Promise<void> {
   const file = importerKeyFile();
   const temporaryFile = `${file}.${randomBytes(6).toString('hex')}.part`;
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  await createFolders(dirname(file));
   try {
     await writeFile(temporaryFile, `${randomBytes(24).toString('hex')}\n`, { mode: 0o600, flag: 'wx', flush: true });
     await link(temporaryFile, file);

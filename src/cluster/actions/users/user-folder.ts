@@ -1,7 +1,7 @@
 /** Reads and writes the folder with a user's files, which holds the only copy of the user's key. */
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadTlsFiles } from '../../../servers/connection/index.js';
 import { messageOf, ZkdError } from '../../../errors.js';
@@ -11,6 +11,7 @@ import { clientSettingsFiles, VARIABLES_FILE, zkdVariables, type ClientFiles } f
 import { formatIdentity, type Identity } from '../../model/keys.js';
 import type { UserCertificate } from '../../model/security.js';
 import { checkCreatable } from '../../../runtime/check-writable.js';
+import { createFolders, SHARED_FOLDER_MODE } from '../../../runtime/folders.js';
 import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
 export const KEY_FILE = 'user.pem';
@@ -96,7 +97,9 @@ export class UserFolder {
   }
 
   async writeSettings(caCertificate: string, connect: string): Promise<void> {
-    await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#writeError(error)));
+    await createFolders(this.path, SHARED_FOLDER_MODE).catch((error: unknown) =>
+      Promise.reject(this.#writeError(error)),
+    );
     const files = { [CA_FILE]: caCertificate, ...clientSettingsFiles(filesIn(this.path), connect) };
     for (const [name, text] of Object.entries(files)) await this.#write(name, text, 0o644);
   }
