@@ -42,6 +42,8 @@ const COMMON_FILES = {
     'src/runtime/async/retry-during-outage.ts',
     'src/runtime/async/retry-until.ts',
   ],
+  // Otherwise these would share a file with the access to servers, and every cluster command would load all of it.
+  'server-rules': ['src/runtime/text/log-time.ts', 'src/runtime/crash-loop.ts'],
   client: ['src/zookeeper/session/connect.ts'],
   protocol: ['src/zookeeper/protocol/open-protocol-client.ts'],
 };

@@ -1,9 +1,12 @@
 /** The start of a command through oclif, and what `ZKD_DEBUG` shows. */
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { useEnsembles } from '../support/scenario.js';
-import { zkd } from '../support/zkd.js';
+import { startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 
@@ -37,4 +40,16 @@ it('ZKD_DEBUG logs requests with their durations, and neither data nor credentia
   expect(stderr).toMatch(/^engine: GET \/containers\/json: 200 \([\d.]+ ms\)$/m);
   expect(stderr).toMatch(/^zookeeper: create \/debugged: code 0 \([\d.]+ ms\)$/m);
   expect(stderr).not.toContain('hidden');
+});
+
+it('cluster ps does not load the code that reads the files of servers', async () => {
+  const { name } = (await ensembles.share()).cluster;
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-loaded-'));
+  ensembles.defer(() => rm(folder, { recursive: true }));
+  await startZkd(['cluster', 'ps', name], { env: { NODE_V8_COVERAGE: folder } });
+  // The coverage report names the functions of every file that was loaded.
+  const [file = ''] = await readdir(folder);
+  const report = await readFile(join(folder, file), 'utf8');
+  const loaded = ['ClusterPs', 'readProcessFacts'].filter((word) => report.includes(`"${word}"`));
+  expect(loaded).toEqual(['ClusterPs']);
 });
