@@ -50,6 +50,6 @@ it('cluster ps does not load the code that reads the files of servers', async ()
   // The coverage report names the functions of every file that was loaded.
   const [file = ''] = await readdir(folder);
   const report = await readFile(join(folder, file), 'utf8');
-  const loaded = ['ClusterPs', 'readProcessFacts'].filter((word) => report.includes(`"${word}"`));
-  expect(loaded).toEqual(['ClusterPs']);
+  const loaded = ['startCommand', 'readProcessFacts'].filter((word) => report.includes(`"${word}"`));
+  expect(loaded).toEqual(['startCommand']);
 });
