@@ -62,7 +62,9 @@ it('zkd shows the Patroni primary, its replica, their sessions, the reduced time
   await pollOutput('leader', 'ls').toMatch(/^\/databases\/shop\/leader +patroni .*"pg1"/m);
   await startPatroni('pg2', connect);
   await pollOutput('znode', 'get', '/databases/shop/members/pg2').toContain('"running"');
-  await pollOutput('leader', 'inspect', '/databases/shop/leader').toMatch(/led by pg1\n.*\n +1 +candidate .*"pg2"/);
+  await pollOutput('leader', 'inspect', '/databases/shop/leader').toMatch(
+    /led by pg1 \(recipe: patroni\)\n.*\n +1 +candidate .*"pg2"/,
+  );
   await pollOutput('session', 'ls').toMatch(/ 40s +2 /);
   expect(await readDoctorFindings(['--connect', connect])).toMatchObject(
     objectMatching({ 'session-timeouts': /^warn: .*maxSessionTimeout/ }),
