@@ -26,7 +26,7 @@ beforeAll(async () => {
   const programs = {
     0: ['node', '/server.mjs'],
     1: ['node', '/server.mjs'],
-    silent: ['node', '-e', 'setTimeout(()=>{},9000)'],
+    silent: ['node', '-e', "setInterval(() => {}, 1000); process.on('SIGTERM', () => process.exit())"],
     broken: ['node', '/missing'],
   };
   for (const [version, program] of Object.entries(programs))
@@ -149,7 +149,7 @@ it('no request fails if the new image does not work, zkd is killed, or two rollo
     ['silent', 'fails the health check'],
     ['broken', 'code 1'],
   ] as const) {
-    expect(await zkd([...rollout(version), '--timeout', '4s'], here.only)).toMatchObject({
+    expect(await zkd([...rollout(version), '--timeout', '10s'], here.only)).toMatchObject({
       exitCode: 7,
       stderr: expect.stringContaining(cause) as string,
     });
