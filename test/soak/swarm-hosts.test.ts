@@ -18,7 +18,7 @@ http.createServer((request, answer) => {
 }).listen(5000, "127.0.0.1")`;
 const serveRegistry = (host: string) =>
   succeed(detached(`node -e '${REGISTRY}' $(docker image inspect -f '{{.Id}}' ${IMAGE})`), host);
-const UP = `zkd cluster up zk --swarm --yes --size 2 --heap 64m --image ${PRIVATE}`;
+const UP = `zkd cluster up zk --swarm --yes --size 2 --heap 64m --image ${PRIVATE} --pull missing`;
 const IMAGE_OF_SECOND = "docker service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' zkd-zk-2";
 
 beforeAll(async () => {
