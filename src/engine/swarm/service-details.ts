@@ -44,6 +44,13 @@ export const volumeNameOf = (source: string): string => source.replace(/\.[0-9a-
 
 export const shouldRun = ({ Spec }: SwarmService): boolean => (Spec.Mode?.Replicated?.Replicas ?? 0) > 0;
 
+/** Whether the manager will delete a task without waiting for its host. */
+export function isAboutToBeDeleted(task: SwarmTask, service: SwarmService): boolean {
+  if (task.DesiredState === 'remove') return !task.NodeID || !isActive(task);
+  // The task of a lost host is never assigned. The manager marks it only shortly after the service was stopped.
+  return !task.NodeID && !shouldRun(service) && task.DesiredState !== 'shutdown';
+}
+
 /** Returns the host that a service is pinned to, or undefined if that host has left the swarm. */
 export const findHostOf = ({ Labels }: ServiceSpec, hosts: readonly SwarmHost[]): SwarmHost | undefined =>
   hosts.find(({ id }) => id === Labels?.[SERVICE_LABEL.host]);

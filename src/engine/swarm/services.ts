@@ -17,6 +17,7 @@ import { SwarmFiles } from './swarm-files.js';
 import { isHostUnavailable, type SwarmHost } from './placement.js';
 import { SERVICE_LABEL, toServiceBody, toSidecarTemplate, type SwarmContainerSpec } from './service-body.js';
 import {
+  isAboutToBeDeleted,
   isActive,
   isRunning,
   shouldRun,
@@ -167,20 +168,20 @@ export class Services {
         `remove container "${service.Spec.Name}"`,
         'You cannot remove a running container',
       );
-    await this.#waitForTaskCleanup(id);
+    await this.#waitForTaskCleanup(service);
     await this.api.remove(`remove service "${service.Spec.Name}"`, 'Service', id);
     await this.jobs.removeAbandoned();
     await this.#files.remove(service.Spec);
   }
 
   /**
-   * Waits until the service's finished tasks are deleted. Managers can crash if a service is removed while they are
+   * Waits until the service's unneeded tasks are deleted. Managers can crash if a service is removed while they are
    * deleting its tasks.
    */
-  async #waitForTaskCleanup(id: string): Promise<void> {
+  async #waitForTaskCleanup(service: SwarmService): Promise<void> {
     const isCleanedUp = async (): Promise<boolean> => {
-      const tasks = await this.api.tasks([id]);
-      return !tasks.some((task) => task.DesiredState === 'remove' && !isActive(task));
+      const tasks = await this.api.tasks([service.ID]);
+      return !tasks.some((task) => isAboutToBeDeleted(task, service));
     };
     await waitUntil(isCleanedUp, { timeoutMs: TASK_CLEANUP_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
   }

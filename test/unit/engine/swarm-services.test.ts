@@ -3,20 +3,26 @@ import { DockerClient } from '../../../src/engine/docker/client.js';
 import { ZkdError } from '../../../src/errors.js';
 import { Services } from '../../../src/engine/swarm/services.js';
 
-it('removes a service only after its finished tasks are deleted, because the manager could otherwise crash', async () => {
+// The manager can crash if it deletes a task during the removal of its service.
+it.each([
+  ['waits for a finished task', 0, { NodeID: 'n1', DesiredState: 'remove', Status: { State: 'shutdown' } }, 0],
+  ['waits for a task without a host', 0, { DesiredState: 'remove', Status: { State: 'pending' } }, 0],
+  ['waits for one that is not marked yet', 0, { DesiredState: 'running', Status: { State: 'pending' } }, 0],
+  ['does not wait for one that is still wanted', 1, { DesiredState: 'running', Status: { State: 'pending' } }, 2],
+  ['does not wait for a lost host', 0, { NodeID: 'n1', DesiredState: 'remove', Status: { State: 'running' } }, 2],
+])('the removal of a service %s', async (_title, Replicas, task, unusedAnswers) => {
   const service = {
     ID: 's1',
-    Spec: { Name: 'zk', Mode: { Replicated: { Replicas: 0 } }, TaskTemplate: { ContainerSpec: {} } },
+    Spec: { Name: 'zk', Mode: { Replicated: { Replicas } }, TaskTemplate: { ContainerSpec: {} } },
   };
-  const ended = { ServiceID: 's1', DesiredState: 'remove', Status: { State: 'shutdown' } };
-  const answers = [[ended], [ended], []];
+  const answers = [[task], [task], []];
   const removedWith: number[] = [];
   const docker = new DockerClient(async ({ method, path }) => {
     if (method === 'DELETE') return path === '/services/s1' && removedWith.push(answers.length);
     return path === '/tasks?' ? (answers.shift() ?? []) : path === '/services?' ? [service] : [];
   });
-  await new Services((_, work) => work(docker)).remove('s1', false);
-  expect(removedWith).toEqual([0]);
+  await new Services((_, work) => work(docker)).remove('s1', true);
+  expect(removedWith).toEqual([unusedAnswers]);
 });
 
 it('suggests the addresses of the managers if the engine is a worker', async () => {
