@@ -151,7 +151,10 @@ export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot'
 export const commandsOn = (hosts: SwarmHosts) => ({
   succeed: async (command: string, host = 'host1'): Promise<string> => {
     const { exitCode, all } = await hosts.run(host, command);
-    expect(exitCode, `${command}\n${all}`).toBe(0);
+    // The swarm names only the id of a task that keeps a network in use.
+    const [, task] = /in use by task (\w+)/.exec(all) ?? [];
+    const details = task ? (await hosts.run(host, `docker inspect --type task ${task}`)).all : '';
+    expect(exitCode, `${command}\n${all}\n${details}`).toBe(0);
     return all;
   },
   see: (command: string, text: string, host = 'host1') =>
