@@ -12,7 +12,7 @@ it('waits for a holder whose work takes longer than a stale lock is kept', { tim
   onTestFinished(() => rm(folder, { recursive: true }));
   const lock = join(folder, 'lock');
   const finished: string[] = [];
-  let second;
+  let second: Promise<unknown> = Promise.resolve();
   await withFileLock(lock, toError, async () => {
     second = withFileLock(lock, toError, () => Promise.resolve(finished.push('second')));
     await sleep(6000);
