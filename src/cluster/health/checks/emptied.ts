@@ -57,6 +57,7 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
   const emptiedMembers = await settleAll(
     examined.map(async (voter): Promise<EmptiedMember[]> => {
       if (!(await isEmptied(voter, examined, quorum))) return [];
+      if (await hasFileAppeared(voter)) return [];
       if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined }];
       const { snapshot, zxid } = await voter.files.data();
       return [{ id: voter.id, zxid: snapshot === undefined ? undefined : zxid }];
@@ -100,6 +101,15 @@ async function isEmptied(voter: ExaminedVoter, all: readonly ExaminedVoter[], qu
     case 'no-log':
       return files.hasRemovedLog();
   }
+}
+
+/**
+ * Returns whether the file that a member lacked exists by now. A new server can write its first snapshot or log between
+ * two reads, and the change of its folder then looks like a removal. So this has to be the last read.
+ */
+async function hasFileAppeared({ state, files }: ExaminedVoter): Promise<boolean> {
+  if (state === 'no-snapshot') return files.hasSnapshot();
+  return state === 'no-log' && files.hasLog();
 }
 
 /**
