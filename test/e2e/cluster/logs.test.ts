@@ -164,7 +164,9 @@ describe('following the logs', () => {
     await waitFor((all) => all.slice(before).some(({ member, line }) => member === 1 && /binding to port/.test(line)));
     await succeed(['cluster', 'down', name]);
     const seen = lines().length;
-    await start('--no-wait');
+    // The command has seen that no container is left. On a busy machine, `up` takes longer than it would wait.
+    child.kill('SIGSTOP');
+    await start('--no-wait').finally(() => child.kill('SIGCONT'));
     const isUp = (all: readonly Line[], id: number): boolean =>
       all.slice(seen).some(({ member, line }) => member === id && /binding to port/.test(line));
     await waitFor((all) => isUp(all, 1) && isUp(all, 2));

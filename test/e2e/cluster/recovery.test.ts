@@ -149,12 +149,10 @@ for (const [kept, other, keptZnode, otherZnode] of [
     const { cluster, holder } = await restartEmpty();
     await createZnode(cluster, '/since', 'precious');
     const { suggestions } = await expectFailure(['cluster', ...accept()], { ...REFUSED, messageParts: ['histories'] });
-    expect(
-      suggestions
-        .map((text) => /--from-member (\d)@0x\w+ --dry-run$/.exec(text)?.[1])
-        .sort()
-        .join(),
-    ).toMatch(/^1,[23]$/);
+    const [firstStep, ...choices] = suggestions;
+    expect(firstStep).toContain('uses this ensemble, stop it first');
+    const members = choices.map((text) => /--from-member (\d)@0x\w+ --dry-run$/.exec(text)?.[1]);
+    expect(members.sort().join()).toMatch(/^1,[23]$/);
     const output = await recover(holder, ...accept('--from-member', String(kept)));
     expect(await listRoot()).toEqual([keptZnode]);
     expect(await openFilesOf(other, output)).toEqual([otherZnode]);
