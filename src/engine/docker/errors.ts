@@ -85,7 +85,7 @@ const MESSAGE_PATTERNS: readonly (readonly [RegExp, EngineErrorReason])[] = [
   // A recent swarm reports why the pull of a missing image has failed.
   [/no such image|manifest unknown|pull access denied|failed to resolve reference/i, 'no-such-image'],
   [
-    /no such container|container is marked for removal|rwlayer of container .* is unexpectedly nil/i,
+    /no such container|container (?:is|which is dead or) marked for removal|rwlayer of container .* is unexpectedly nil/i,
     'no-such-container',
   ],
   [/could not find the file|extraction point is not a directory|bind source path does not exist/i, 'no-such-file'],

@@ -73,8 +73,11 @@ function follow(args: readonly string[] = [], env: Readonly<Record<string, strin
     child,
     lines,
     stderr: () => stderr,
-    waitFor: (predicate: (lines: readonly Line[]) => boolean) =>
-      expect.poll(() => predicate(lines()), { timeout: 60_000, interval: 100 }).toBe(true),
+    waitFor: (predicate: (lines: readonly Line[]) => boolean) => {
+      // If the command has failed, its last line has the error.
+      const check = () => predicate(lines()) || lines().at(-1);
+      return expect.poll(check, { timeout: 60_000, interval: 100 }).toBe(true);
+    },
   };
 }
 
@@ -164,7 +167,7 @@ describe('following the logs', () => {
     await waitFor((all) => all.slice(before).some(({ member, line }) => member === 1 && /binding to port/.test(line)));
     await succeed(['cluster', 'down', name]);
     const seen = lines().length;
-    // The command has seen that no container is left. On a busy machine, `up` takes longer than it would wait.
+    // The command has seen that no container is left. On a busy machine, `up` can take longer than it would wait.
     child.kill('SIGSTOP');
     await start('--no-wait').finally(() => child.kill('SIGCONT'));
     const isUp = (all: readonly Line[], id: number): boolean =>

@@ -58,6 +58,7 @@ describe('the error messages of an engine', () => {
     ['get v: no such volume', 'no-such-volume'],
     ['No such image: zkd/x:1', 'no-such-image'],
     ['No such container: x', 'no-such-container'],
+    ['can not get logs from container which is dead or marked for removal', 'no-such-container'],
     [`RWLayer of container ${ID} is unexpectedly nil`, 'no-such-container'],
     ['Could not find the file /x in container y', 'no-such-file'],
     ['extraction point is not a directory', 'no-such-file'],
