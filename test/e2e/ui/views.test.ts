@@ -188,6 +188,7 @@ itInSoak('the overview names the server for which the doctor has skipped checks,
   const page = await open('overview');
   await see(page, `because ${cluster.connect} did not respond in time`);
   await see(page, /skipped\s+[^\n]*writes, [^\n]*\s+no response/);
+  await see(page, 'stale data');
   await expectAccessible(page);
   await resume();
   await see(page, /^(?![^]*did not respond in time)[^]*\d\d checks passed/);
