@@ -190,6 +190,8 @@ it.each([
     );
     const label = `failed at change ${point}\n${world.progressLines.join('\n')}`;
     expect(failure, label).toMatchObject({ code: 'engine-unavailable' });
+    // The failed process exits.
+    await abandonTemporaryContainers(world.engine);
     // The engine restarts the members, except those that had not joined yet.
     for (const { id, state } of await world.engine.listContainers({}))
       if (state === 'running' && (await world.engine.findContainer(id))?.restartPolicy === 'no')
