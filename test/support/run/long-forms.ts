@@ -15,3 +15,8 @@ export const sampleSteps = (first: number, last: number, offset = 0): number[] =
   Array.from({ length: last - first + 1 }, (_, index) => first + index).filter(
     (step, index) => isSoak || step === first || step === last || index % 4 === offset,
   );
+
+/** Returns the options of a test that uses `sampleSteps`, and therefore has four times the work in the soak run. */
+export const withSampledTimeout = (timeoutMs: number): { timeout: number } => ({
+  timeout: isSoak ? 4 * timeoutMs : timeoutMs,
+});

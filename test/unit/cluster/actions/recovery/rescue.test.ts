@@ -17,7 +17,7 @@ import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../../f
 import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../../support/failure-of.js';
 import { loseData, makeUnloadable, setLastWrite } from '../../../../support/scenarios/lost-members.js';
-import { sampleSteps } from '../../../../support/run/long-forms.js';
+import { sampleSteps, withSampledTimeout } from '../../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { abandonTemporaryContainers } from '../../../../support/worlds/process-owners.js';
 
@@ -237,7 +237,7 @@ describe('a rescue', () => {
     expect(await failureOf(rescueIn(createWorld()))).toMatchObject({ code: 'not-found' });
   });
 
-  it('is finished by the same command, wherever it was killed', { timeout: 120_000 }, async () => {
+  it('is finished by the same command, wherever it was killed', withSampledTimeout(120_000), async () => {
     const createDamaged = async (): Promise<World> => {
       const world = await createLossy({ 1: 20, 2: 32, 4: 33 });
       await makeUnloadable(world, [1]);

@@ -8,7 +8,7 @@ import type { UpRequest } from '../../../../../src/cluster/plan/up-request.js';
 import { useFakeHostPorts } from '../../../../fakes/fake-host-ports.js';
 import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
-import { sampleSteps } from '../../../../support/run/long-forms.js';
+import { sampleSteps, withSampledTimeout } from '../../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { failureOf } from '../../../../support/failure-of.js';
 
@@ -121,7 +121,7 @@ describe('a changed heap', () => {
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
   });
 
-  it('resumes a killed roll, with or without repeating the setting', { timeout: 60_000 }, async () => {
+  it('resumes a killed roll, with or without repeating the setting', withSampledTimeout(60_000), async () => {
     let total = 0;
     const counted = await runningWorld({}, ({ method }) => void (total += isReadOnlyCall(method) ? 0 : 1));
     await counted.up({ explicitSettings: HEAP_512 });

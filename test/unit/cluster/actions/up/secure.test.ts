@@ -26,6 +26,7 @@ import { replaceCertificate } from '../../../../support/member-certificate.js';
 import { useQuickTime } from '../../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../../support/worlds/ensemble-world.js';
 import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../../support/worlds/kill-at-each-step.js';
+import { withSampledTimeout } from '../../../../support/run/long-forms.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -64,7 +65,7 @@ const trusting = async (world: World, certificate: X509Certificate): Promise<num
     findPemBlocks(text, 'CERTIFICATE').some((issuer) => certificate.verify(new X509Certificate(issuer).publicKey)),
   ).length;
 
-describe('a secure ensemble', { timeout: 180_000 }, () => {
+describe('a secure ensemble', withSampledTimeout(180_000), () => {
   const expectFinished = async (world: World, where: string): Promise<void> => {
     await world.up(SECURE);
     expect(await statusOf(world), where).toMatchObject({
@@ -179,7 +180,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
   });
 });
 
-describe.each([false, true])('a user (ephemeral ensemble: %s)', { timeout: 180_000 }, (ephemeral) => {
+describe.each([false, true])('a user (ephemeral ensemble: %s)', withSampledTimeout(180_000), (ephemeral) => {
   const empty = () => worldWith({ secure: true, ephemeral });
   const withAlice = async (): Promise<World> => {
     const world = await empty();
