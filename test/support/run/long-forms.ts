@@ -16,7 +16,7 @@ export const sampleSteps = (first: number, last: number, offset = 0): number[] =
     (step, index) => isSoak || step === first || step === last || index % 4 === offset,
   );
 
-/** Returns the options of a test that uses `sampleSteps`, and therefore has four times the work in the soak run. */
+/** Returns the options of a test that takes only a sample of its steps, but all of them in the soak run. */
 export const withSampledTimeout = (timeoutMs: number): { timeout: number } => ({
   timeout: isSoak ? 4 * timeoutMs : timeoutMs,
 });

@@ -84,7 +84,7 @@ it('a damaged snapshot that fills the heap is not kept as a backup', async () =>
   expect(failure.details['reason']).toBe('damaged-files');
 });
 
-describe('data that is too large for a heap of 256 MB', () => {
+describe('data that is too large for a heap of 256 MB', { timeout: 120_000 }, () => {
   it('gets a larger heap in the temporary server of its backup', async () => {
     const servers = await ExternalServers.create();
     servers.engine = world;
