@@ -123,17 +123,19 @@ export async function contend({
     });
     return (await Promise.all(contenders)).sort().join('\n');
   };
-  const whyNoHolder = async (sinceMs: number): Promise<string> => {
+  const describeContention = async (sinceMs: number): Promise<string> => {
     const terms = await log.terms();
     const since = terms.filter(({ firstMs }) => firstMs > sinceMs).length;
     const queue = await describeQueue().catch(String);
-    return `nobody has the lock for ${Date.now() - sinceMs} ms; ${since} of ${terms.length} terms began meanwhile; exit codes ${JSON.stringify([...codes])}; in the queue:\n${queue}`;
+    return `for ${Date.now() - sinceMs} ms; ${since} of ${terms.length} terms began meanwhile; exit codes ${JSON.stringify([...codes])}; in the queue:\n${queue}`;
   };
   const signalHolder = async (name: 'SIGKILL' | 'SIGSTOP'): Promise<number> => {
     const pollHolder = () => findHolder().catch(() => undefined);
     const pollOptions = { timeoutMs: boundMs(tickMs) + ELECTION_MS + toleranceMs, intervalMs: 50 };
     const sinceMs = Date.now();
-    const pid = (await retryUntil(pollHolder, pollOptions)) ?? expect.fail(await whyNoHolder(sinceMs));
+    const pid =
+      (await retryUntil(pollHolder, pollOptions)) ??
+      expect.fail(`nobody has the lock ${await describeContention(sinceMs)}`);
     const atMs = Date.now();
     signal(pid, name);
     if (name === 'SIGSTOP') stopped.add(pid);
@@ -146,7 +148,9 @@ export async function contend({
   // On a busy machine, many contenders may take a minute to start. That does not count as a hand-over.
   const startupTerms = pauseMs === undefined ? 0 : contenders;
   const hasStarted = async (): Promise<boolean> => (await log.terms()).length > startupTerms;
-  expect(await waitUntil(hasStarted, { timeoutMs: 180_000, intervalMs: 100 })).toBe(true);
+  const startedAtMs = Date.now();
+  if (!(await waitUntil(hasStarted, { timeoutMs: 180_000, intervalMs: 100 })))
+    expect.fail(`the contenders have not started ${await describeContention(startedAtMs)}`);
   for (const fault of faults) {
     if (pauseMs !== undefined) await sleep(pauseMs);
     if (fault === 'kill the holder') kills.push(await signalHolder('SIGKILL'));
