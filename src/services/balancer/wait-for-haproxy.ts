@@ -27,19 +27,23 @@ export async function waitForHaproxy(
   { timeoutMs, signal }: WaitOptions,
   configuration = '',
 ): Promise<void> {
+  const explainExit = async (cause: unknown): Promise<ZkdError> => {
+    const lines = await readLogTail(engine, id);
+    const message = `HAProxy of balancer "${name}" exited right after starting: ${selectErrorLine(lines)}`;
+    return (
+      findCustomLineError(lines.join('\n'), configuration) ??
+      new ZkdError('failure', message, { cause, details: { balancer: name } })
+    );
+  };
   const isResponding = async (): Promise<boolean> => {
     try {
       const { running } = await readHaproxyState(engine, id);
       return running !== undefined;
     } catch (error) {
-      if (!hasReason(error, 'not-running', 'no-answer')) throw error;
-      if (!(await hasExited(engine, id))) return false;
-      const lines = await readLogTail(engine, id);
-      const message = `HAProxy of balancer "${name}" exited right after starting: ${selectErrorLine(lines)}`;
-      throw (
-        findCustomLineError(lines.join('\n'), configuration) ??
-        new ZkdError('failure', message, { cause: error, details: { balancer: name } })
-      );
+      // An exit can interrupt the command at any stage, and the engine has another error for each.
+      if (await hasExited(engine, id)) throw await explainExit(error);
+      if (hasReason(error, 'not-running', 'no-answer')) return false;
+      throw error;
     }
   };
   if (await waitUntil(isResponding, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;

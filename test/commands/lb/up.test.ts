@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
 import { createBalancerWorld, HAPROXY_IMAGE, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 import { signalsFromNow } from '../../support/signals.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
@@ -41,6 +42,19 @@ describe('lb up', () => {
     const { stderr, exitCode } = await world.run('up', ['web', '--image', 'missing:1']);
     expect(exitCode).toBe(5);
     expect(stderr).toContain('Run the same command with --image REFERENCE');
+  });
+
+  it('reports the alert of an HAProxy that exits while the engine starts a command in its container', async () => {
+    await world.serve('web', 'web-1');
+    world.engine.onExec = ({ id }) => {
+      world.engine.log(id, '[ALERT] cannot bind socket');
+      world.engine.exit(id, 1);
+      throw new ZkdError('failure', 'No such exec instance');
+    };
+    const { stderr, exitCode } = await world.run('up', ['web']);
+    expect(stderr).toContain('exited right after starting: [ALERT] cannot bind socket');
+    expect(exitCode).toBe(1);
+    expect(await names()).toEqual([]);
   });
 
   it('prints the documented fields', async () => {
