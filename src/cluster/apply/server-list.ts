@@ -66,6 +66,13 @@ async function reconfigureThrough(
   return send();
 }
 
+/** Repeats a failed attempt once, because the response to a committed change can get lost. */
+async function tryTwice(attempt: () => Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> {
+  const failure = await attempt();
+  if (!failure || failure.isLoginRequired || failure.isCredentialRejected) return failure;
+  return attempt();
+}
+
 /**
  * If a member's port changes, announces the new port to all members. The member keeps using its old port until it is
  * replaced.
@@ -77,7 +84,7 @@ export async function announcePort(
 ): Promise<void> {
   const peer = context.members.find(({ id }) => id !== member.id && context.containers.has(id));
   if (!peer || readRecord(old.container.labels)?.ports[member.id] === member.port) return;
-  const failure = await reconfigureThrough(peer, { action: 'add', members: [member] }, context);
+  const failure = await tryTwice(() => reconfigureThrough(peer, { action: 'add', members: [member] }, context));
   if (failure)
     throw new ZkdError('failure', `Cannot change the address of member ${member.id}: ${failure.reason}`, {
       suggestions: suggestOptionalLogin(failure, context.record),
@@ -96,12 +103,18 @@ export async function dropClientParts(
 ): Promise<void> {
   const ownRecord = readRecord(old.container.labels);
   if (ownRecord && omitsClientParts(ownRecord)) return;
-  const { members } = (await context.rollingSteps.awaitAll()).ensemble;
-  const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
-  if (!listed || ![...listed.values()].some(({ clientPort }) => clientPort !== undefined)) return;
-  const existing = members.flatMap(({ observed }) => observed ?? []);
-  await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
-  const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
+  let lastFailure: ReconfigFailure | undefined;
+  const failure = await tryTwice(async () => {
+    const { members } = (await context.rollingSteps.awaitAll()).ensemble;
+    const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
+    // Without a list, nothing shows that an earlier attempt was committed.
+    if (!listed) return lastFailure;
+    if ([...listed.values()].every(({ clientPort }) => clientPort === undefined)) return undefined;
+    const existing = members.flatMap(({ observed }) => observed ?? []);
+    await Promise.all(existing.map((observed) => pinPort(observed, context.placement)));
+    lastFailure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
+    return lastFailure;
+  });
   if (failure)
     throw new ZkdError('failure', `Cannot remove the client addresses from the server list: ${failure.reason}`, {
       suggestions: [...suggestOptionalLogin(failure, context.record), 'Run the same command again'],
