@@ -288,12 +288,13 @@ describe('a session whose connection breaks', () => {
   });
 
   it('times out with an unknown outcome if the server is frozen', async () => {
-    const { proxy, session } = await wired({ timeoutMs: 1500 });
+    // The request must time out before the session gives up its silent connection.
+    const { proxy, session } = await wired({ timeoutMs: 4000, sessionTimeoutMs: 20_000 });
     const root = await fresh(session);
     proxy.become('frozen');
     const startedAt = performance.now();
     const [read, write] = await Promise.all([failureOf(session.get(root)), failureOf(session.set(root, none))]);
-    expect(performance.now() - startedAt).toBeLessThan(1500 + 5000);
+    expect(performance.now() - startedAt).toBeLessThan(4000 + 5000);
     expect([read.details['reason'], write.details['reason'], write.details['outcome']]).toEqual([
       'timeout',
       'timeout',

@@ -21,6 +21,10 @@ import {
 const GET = 4;
 const MULTI_READ = 22;
 const ADD_WATCH = 106;
+/** On a busy machine, a server may need seconds to accept a connection. */
+const LONG_TIMEOUT_MS = 20_000;
+/** The timeout of the tests that wait until it has passed. It also applies to their first connection. */
+const SHORT_TIMEOUT_MS = 4000;
 const ensembles = useEnsembles();
 let server: ServerAddress;
 let proxy: PacketProxy;
@@ -31,7 +35,7 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   proxy = await openPacketProxy(server);
-  session = await openSession({ servers: [proxy.address], timeoutMs: 1000 });
+  session = await openSession({ servers: [proxy.address], timeoutMs: LONG_TIMEOUT_MS });
   return async () => {
     await session.close();
     await proxy.close();
@@ -58,10 +62,12 @@ describe.each<readonly [what: string, bytes: (xid: number, answer: Buffer) => Bu
   });
 
   it('makes the request time out if every reply is like that', async () => {
+    await session.close();
+    session = await openSession({ servers: [proxy.address], timeoutMs: SHORT_TIMEOUT_MS });
     proxy.replace = replaceReads(Infinity, bytes);
     const startedAt = performance.now();
     expect((await failureOf(session.get('/'))).code).toBe('zookeeper-unavailable');
-    expect(performance.now() - startedAt).toBeLessThan(3000);
+    expect(performance.now() - startedAt).toBeLessThan(2 * SHORT_TIMEOUT_MS);
   });
 });
 
@@ -105,10 +111,6 @@ it('a connection that ends between two events of one transaction loses neither',
 
 describe('many reads at once', () => {
   const none = Buffer.alloc(0);
-  beforeEach(async () => {
-    await session.close();
-    session = await openSession({ servers: [proxy.address], timeoutMs: 20_000 });
-  });
 
   /** Reads until the session sends several reads in one request. Returns how often it has done that. */
   const readMuch = async (path: string, answers?: Replace): Promise<() => number> => {

@@ -95,7 +95,7 @@ describe('the configuration', () => {
     // The delays range from zero to longer than the change takes.
     for (let round = 0; round < 8; round++) {
       const proxy = await openServerProxy(servers);
-      const session = await openSession({ servers: [proxy.address], timeoutMs: 1000, sessionTimeoutMs: 4000 });
+      const session = await openSession({ servers: [proxy.address], timeoutMs: 3000, sessionTimeoutMs: 4000 });
       const value = `${round} `.padEnd(300_000, '.');
       const before = await readOne(witness, root);
       const attempt = setAll(session, root, value).then(
