@@ -10,7 +10,7 @@ useQuickTime();
 
 const OPTIONS = { timeoutMs: 20_000, yes: true };
 const CONNECTION_LOSS = { exitCode: 1, stderr: Buffer.from('KeeperErrorCode = ConnectionLoss') };
-const CHANGES = [{ secure: true }, { clientPort: 3181 }];
+const CHANGES = [{ secure: true }, { clientPort: 3181 }, { alias: ['zookeeper'] }];
 
 async function startEnsemble(): Promise<World> {
   const world = createWorld();
