@@ -24,6 +24,8 @@ export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly onEngineAvailability?: (isAvailable: boolean) => void;
   /** Called if there is no container whose log could be read. */
   readonly onNoContainers?: () => void;
+  /** Called for each member whose log is left out. */
+  readonly warn?: (message: string) => void;
   readonly clock?: Clock;
 }
 
@@ -61,7 +63,7 @@ async function* readExistingLog(
   { id, container }: ObservedMember,
   position: LogPosition | undefined,
   range: Pick<LogSelection, 'tail' | 'since'>,
-  { engine, signal }: LogsContext,
+  { engine, signal, warn }: LogsContext,
 ): MemberLog {
   try {
     for await (const line of engine.logs(container.id, { ...range, signal })) {
@@ -70,7 +72,8 @@ async function* readExistingLog(
       yield { time: line.time, stream: line.stream, line: line.line, member: id };
     }
   } catch (error) {
-    // The container was removed while other logs were being read.
+    // The engine reports a dead container like one that was removed while other logs were being read.
     if (!hasReason(error, 'no-such-container')) throw error;
+    if (container.state === 'dead') warn?.(`Cannot read the log of member ${id}: its container is dead`);
   }
 }

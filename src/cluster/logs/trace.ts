@@ -52,7 +52,7 @@ export async function traceEnsemble(
   const { engine, signal } = context;
   const timeline = new Timeline(output, since);
   const now = await readEngineTime(engine);
-  for await (const lines of readLogs({ name, members: [], follow: false }, context))
+  for await (const lines of readLogs({ name, members: [], follow: false }, { ...context, warn: output.warn }))
     timeline.read(follow ? lines.filter(({ time }) => time < now) : lines);
   for await (const event of readEngineLines(engine, name, { since: undefined, until: now, signal }))
     timeline.add(event);

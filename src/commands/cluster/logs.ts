@@ -135,6 +135,7 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
             : 'The container engine is unavailable: waiting for it',
         ),
       onNoContainers: () => this.output.printInfo(`Ensemble "${request.name}" has no containers with a log`),
+      warn: (message: string) => this.output.printWarning(message),
     };
     const print = (): Promise<void> => this.#print(readLogs(request, context), flags.timestamps);
     await (request.follow ? this.stream(print) : print());

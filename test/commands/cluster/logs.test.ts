@@ -2,6 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
 import { runCommand, runJson } from '../../support/run-command.js';
@@ -146,5 +147,28 @@ describe('cluster logs --export', () => {
       document: { error: { code: 'conflict', details: { dir: folder } } },
     });
     expect(await readdir(folder)).toEqual(['mine']);
+  });
+});
+
+describe('a container whose log the engine no longer provides', () => {
+  const WARNING = 'Cannot read the log of member 1: its container is dead';
+
+  function loseLog(state: 'dead' | 'removing'): void {
+    world.engine.container('zkd-zk-1').state = state;
+    const details = { reason: 'no-such-container' } as const;
+    world.engine.failNext('logs', new ZkdError('not-found', 'dead or marked for removal', { details }));
+  }
+
+  it('is left out silently if it is being removed', async () => {
+    loseLog('removing');
+    const result = await runCommand('cluster:logs', [], world);
+    expect(result).toMatchObject({ stdout: 'member-2 | first\n', stderr: '', exitCode: 0 });
+  });
+
+  it.each(['cluster:logs', 'cluster:trace'])('makes %s warn if it is dead', async (command) => {
+    loseLog('dead');
+    const { stderr, exitCode } = await runCommand(command, [], world);
+    expect(stderr).toContain(WARNING);
+    expect(exitCode).toBe(0);
   });
 });
