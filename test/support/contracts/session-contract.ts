@@ -15,7 +15,7 @@ import {
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
 
-export interface OpenOptions extends Pick<SessionOptions, 'auth' | 'chroot' | 'timeoutMs'> {
+export interface OpenOptions extends Pick<SessionOptions, 'auth' | 'chroot' | 'timeoutMs' | 'sessionTimeoutMs'> {
   /** Whether the test is going to break the session's connection. */
   readonly isBreakable?: true;
 }
@@ -647,7 +647,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
 
     it('times out a request while there is no connection', async () => {
       await fresh();
-      const other = await open({ timeoutMs: 1500, isBreakable: true });
+      const other = await open({ timeoutMs: 3000, sessionTimeoutMs: 20_000, isBreakable: true });
       await subject.disconnect(other);
       const error = await rejection(other.create(`${root}/a`, bytes('')), 'connection-lost');
       expect(error.details['outcome'] ?? 'not-applied').toBe('not-applied');
