@@ -35,6 +35,7 @@ it('twelve contenders hold the lock one at a time for ten minutes, through chang
     tickMs: 2000,
     contenders: 12,
     faults: faultsFor(10),
+    usesProxies: true,
     pauseMs: 2000,
     toleranceMs: TOLERANCE_MS,
   });

@@ -38,6 +38,11 @@ export interface Contention {
   /** The faults in order. After a fault of a holder, the scenario waits until the next contender has the lock. */
   readonly faults: Iterable<ContentionFault>;
   /**
+   * Whether the contenders connect through proxies, which a change of the session timeout needs. The proxies run in
+   * this process, and cannot keep up with dozens of contenders, because the start of each one blocks them.
+   */
+  readonly usesProxies?: boolean;
+  /**
    * The pause between two faults, during which many contenders hold the lock briefly. Without it, no holder releases
    * the lock before the last fault.
    */
@@ -62,6 +67,7 @@ export async function contend({
   tickMs,
   contenders,
   faults,
+  usesProxies = false,
   pauseMs,
   toleranceMs = 0,
 }: Contention): Promise<ContentionResult> {
@@ -74,14 +80,15 @@ export async function contend({
   });
   const line = log.beat('${ZKD_LOCK_NODE##*-lock-}', pauseMs === undefined ? undefined : 200);
   const { servers } = parseConnectString(cluster.connect);
-  const proxies = await Promise.all(servers.map((server) => openServerProxy([server])));
-  const connect = proxies.map(({ address: { host, port } }) => `${host}:${port}`).join();
+  const proxies = usesProxies ? await Promise.all(servers.map((server) => openServerProxy([server]))) : [];
+  const addresses = usesProxies ? proxies.map(({ address }) => address) : servers;
+  const connect = addresses.map(({ host, port }) => `${host}:${port}`).join();
   let grantedMs = SESSION_MS;
   const codes = new Map<number, number>();
   const stopped = new Set<number>();
   let isOver = false;
   const contender = async (_: unknown, index: number): Promise<void> => {
-    // Starting a process blocks this one, and with it the proxies through which the others connect.
+    // Simultaneous starts would leave no CPU time for the contenders that have connected, or for their proxies.
     await sleep(250 * index);
     while (!isOver) {
       const running = startZkd(
