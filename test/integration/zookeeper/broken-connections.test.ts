@@ -289,7 +289,7 @@ describe('a session whose connection breaks', () => {
 
   it('times out with an unknown outcome if the server is frozen', async () => {
     // The request must time out before the session gives up its silent connection.
-    const { proxy, session } = await wired({ timeoutMs: 4000, sessionTimeoutMs: 20_000 });
+    const { proxy, session } = await wired({ timeoutMs: 4000, sessionTimeoutMs: 10_000 });
     const root = await fresh(session);
     proxy.become('frozen');
     const startedAt = performance.now();

@@ -647,7 +647,7 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
 
     it('times out a request while there is no connection', async () => {
       await fresh();
-      const other = await open({ timeoutMs: 3000, sessionTimeoutMs: 20_000, isBreakable: true });
+      const other = await open({ timeoutMs: 2500, sessionTimeoutMs: 10_000, isBreakable: true });
       await subject.disconnect(other);
       const error = await rejection(other.create(`${root}/a`, bytes('')), 'connection-lost');
       expect(error.details['outcome'] ?? 'not-applied').toBe('not-applied');
