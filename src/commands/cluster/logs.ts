@@ -134,7 +134,12 @@ For a ZooKeeper that zkd does not manage, pass --docker, --kube, --connect or th
             ? 'The container engine is available again'
             : 'The container engine is unavailable: waiting for it',
         ),
-      onNoContainers: () => this.output.printInfo(`Ensemble "${request.name}" has no containers with a log`),
+      onNoContainers: () =>
+        this.output.printInfo(
+          request.members.length === 0
+            ? `Ensemble "${request.name}" has no containers with a log`
+            : `No selected member of ensemble "${request.name}" has a container with a log`,
+        ),
       warn: (message: string) => this.output.printWarning(message),
     };
     const print = (): Promise<void> => this.#print(readLogs(request, context), flags.timestamps);

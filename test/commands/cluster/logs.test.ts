@@ -71,6 +71,12 @@ describe('cluster logs', () => {
     expect(stderr).toContain('has no container');
   });
 
+  it('does not say that of the whole ensemble if only the selected member has none', async () => {
+    await world.engine.removeContainer('zkd-zk-2', { force: true });
+    const { stderr } = await runCommand('cluster:logs', ['zk', '--member', '2'], world);
+    expect(stderr).toBe('No selected member of ensemble "zk" has a container with a log\n');
+  });
+
   it('exits with 3 if the ensemble or the member does not exist', async () => {
     expect((await runCommand('cluster:logs', ['other'], world)).exitCode).toBe(3);
     const { exitCode, stderr } = await runCommand('cluster:logs', ['zk', '--member', '3'], world);
