@@ -147,8 +147,15 @@ it('shows a killed leader and the election, marks stale data without a quorum, a
     (
       await succeed<{ members: number[] }>(['cluster', 'fault', 'kill', 'leader', '--cluster', cluster.name])
     ).members.join();
-  const old = await kill();
+  const readOnceUnhealthy = async () => {
+    await page.locator('.health', { hasText: 'unhealthy' }).waitFor({ timeout: 60_000 });
+    return page.innerText('body');
+  };
+  const [old, text] = await Promise.all([kill(), readOnceUnhealthy()]);
+  // The doctor is slower than the status, so its earlier conclusion must not pass for the current one.
+  expect(text).not.toMatch(/Conclusion(?!\s+stale data)[^]*3 of 3 servers are serving/i);
   await see(page, new RegExp(`Member ${old}\\s+exited[^]*Member [^${old}] won`));
+  await see(page, /Conclusion(?!\s+stale data)[^]*2 of 3 servers/i);
   await page.goto(page.url().replace('overview', 'znodes?path=/lasting'));
   await see(page, 'before');
   await kill();

@@ -32,6 +32,7 @@ export const doctor = {
   async *follow(_: string, context: FeedContext) {
     const { inspectorOptions, managedCluster, monitor, probe, signal, connection, renderSuggestions } = context;
     const read = async () => {
+      const { healthy: wasHealthy } = await monitor.status.read(signal);
       const facts = await examine({
         ...inspectorOptions,
         own: managedCluster,
@@ -44,6 +45,7 @@ export const doctor = {
       const { conclusion, checks } = mapAdvice(createReport(facts), renderSuggestions);
       return {
         time: new Date(facts.nowMs).toISOString(),
+        wasHealthy,
         conclusion,
         checks,
         lateServers: findLateServers(facts.servers, cluster.members),
