@@ -87,7 +87,8 @@ it('a lost host that comes back receives no data, and accepts no writes', async 
   expect((await succeed('zkd znode ls /')).match(/by-/g)).toHaveLength(1);
   expect(await succeed('zkd cluster status')).toMatch(/healthy, secure[^]*user stayer keep working/);
 
-  await succeed('docker rm --force returned', 'host3');
+  // The swarm can keep the network attachment of a removed container, but it ends those of a removed node.
+  await succeed('docker node rm --force host3');
   await succeed('zkd cluster down zk --volumes');
   expect(await succeed('docker secret ls --quiet; docker config ls --quiet; docker service ls --quiet')).toBe('');
 });
