@@ -57,7 +57,7 @@ const shared = {
 };
 
 const setupFiles = (...names: string[]): string[] =>
-  ['suggestions-as-text', ...names].map((name) => `test/support/run/${name}.ts`);
+  ['suggestions-as-text', 'wake-thread-pool', ...names].map((name) => `test/support/run/${name}.ts`);
 
 /**
  * Settings for tests on fakes. There are more workers than the two CPUs, because some tests wait, but not many more,
