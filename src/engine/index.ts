@@ -16,6 +16,7 @@ export { readConnections } from './connections.js';
 export { describeState, explicitAliases, isUp, restartHistoryOf, uptimeMsOf } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
 export { guardChanges } from './guard-changes.js';
+export { readLogTail } from './log-tail.js';
 
 /**
  * Opens the engine that the options, the environment and the docker configuration select. This does not connect yet, so

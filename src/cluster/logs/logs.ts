@@ -24,7 +24,7 @@ export interface LogsContext extends Pick<ActionContext, 'engine' | 'signal'> {
   readonly onEngineAvailability?: (isAvailable: boolean) => void;
   /** Called if there is no container whose log could be read. */
   readonly onNoContainers?: () => void;
-  /** Called for each member whose log is left out. */
+  /** Called for each member whose log cannot be read because its container is dead. */
   readonly warn?: (message: string) => void;
   readonly clock?: Clock;
 }

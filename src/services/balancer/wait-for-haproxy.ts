@@ -1,10 +1,9 @@
 /** Waits until HAProxy responds in a container that has just been started. */
-import type { Engine } from '../../engine/index.js';
+import { readLogTail, type Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { findCustomLineError } from './model/custom-lines.js';
 import { readHaproxyState } from './haproxy/inside.js';
-import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { waitUntil } from '../../runtime/async/retry-until.js';
 
 export interface WaitOptions {
@@ -28,7 +27,7 @@ export async function waitForHaproxy(
   configuration = '',
 ): Promise<void> {
   const explainExit = async (cause: unknown): Promise<ZkdError> => {
-    const lines = await readLogTail(engine, id);
+    const lines = await readLogTail(engine, id, LOG_TAIL_LINES);
     const message = `HAProxy of balancer "${name}" exited right after starting: ${selectErrorLine(lines)}`;
     return (
       findCustomLineError(lines.join('\n'), configuration) ??
@@ -47,7 +46,7 @@ export async function waitForHaproxy(
     }
   };
   if (await waitUntil(isResponding, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
-  const errorLine = selectErrorLine(await readLogTail(engine, id));
+  const errorLine = selectErrorLine(await readLogTail(engine, id, LOG_TAIL_LINES));
   const message = `HAProxy of balancer "${name}" did not respond within ${timeoutMs / 1000} s: ${errorLine}`;
   throw new ZkdError('timeout', message, { suggestions: [cmd`docker logs ${name}`], details: { balancer: name } });
 }
@@ -55,16 +54,6 @@ export async function waitForHaproxy(
 async function hasExited(engine: Engine, id: string): Promise<boolean> {
   const found = await engine.findContainer(id);
   return found === undefined || found.state === 'exited' || found.state === 'dead' || found.restarts > 0;
-}
-
-async function readLogTail(engine: Engine, id: string): Promise<string[]> {
-  const lines: string[] = [];
-  try {
-    for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
-  } catch (error) {
-    logIgnoredError('The error message is useful without the log', error);
-  }
-  return lines;
 }
 
 const selectErrorLine = (lines: readonly string[]): string =>

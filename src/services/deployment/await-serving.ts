@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { ServerState } from '../balancer/index.js';
+import { readLogTail } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import {
   awaitRegistered,
   selectEndpoints,
   effectiveHealth,
-  readLogTail,
   isRestartedOnPurpose,
   waitAgainIfDelayed,
 } from '../registry/index.js';

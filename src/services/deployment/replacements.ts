@@ -1,13 +1,14 @@
 /** Plans the replacements of one rollout, and checks that its new containers keep working. */
 import {
   isUp,
+  readLogTail,
   uptimeMsOf,
   type ContainerDetails,
   type ContainerSpec,
   type ContainerSummary,
 } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { readLogTail, readMarks, hasAnnouncedRestart } from '../registry/index.js';
+import { readMarks, hasAnnouncedRestart } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { describeLeftVolumes, describeLostAddresses, findLeftVolumes, type LeftVolume } from './carry-over.js';

@@ -5,7 +5,7 @@ export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
 export type { AgentLogEntry } from './agent/agent-log.js';
 export { readAgentCluster } from './agent/agent-cluster.js';
 export { describeLostNetwork } from './records/lost-network.js';
-export { awaitRegistered, readLogTail } from './run/await-registered.js';
+export { awaitRegistered } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
 export { START_AGENT } from './agent/running-agent.js';

@@ -1,6 +1,6 @@
 /** Waits until containers are registered and usable. If that fails, reports the cause for each container. */
 import { ZkdError } from '../../../errors.js';
-import type { ContainerDetails, Engine } from '../../../engine/index.js';
+import { readLogTail, type ContainerDetails, type Engine } from '../../../engine/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
@@ -12,11 +12,9 @@ import { START_AGENT } from '../agent/running-agent.js';
 import { findStateProblem } from '../records/container-state.js';
 import { explainNoService } from '../records/labels.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { logIgnoredError } from '../../../runtime/ignore-error.js';
 import { isRestartedOnPurpose } from '../records/announced-restarts.js';
 
 const POLL_INTERVAL_MS = 200;
-const LOG_TAIL_LINES = 8;
 
 export interface AwaitRequest {
   readonly root: string;
@@ -127,14 +125,4 @@ function causeOf(
   if (record.drained) return 'it is drained';
   const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
   return `its record ${record.path} cannot be used: ${reason}`;
-}
-
-export async function readLogTail(engine: Engine, id: string): Promise<string[]> {
-  const lines: string[] = [];
-  try {
-    for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
-  } catch (error) {
-    logIgnoredError('The container may be gone, or its log driver may not allow reading', error);
-  }
-  return lines;
 }

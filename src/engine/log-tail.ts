@@ -1,0 +1,17 @@
+/** Reads the end of a container's log, which explains why the container has failed. */
+import { logIgnoredError } from '../runtime/ignore-error.js';
+import type { Engine } from './engine.js';
+
+/** An error message can show this many lines. */
+const DEFAULT_LINES = 8;
+
+/** Returns the lines that could be read. It never rejects, because an error message is useful without the log. */
+export async function readLogTail(engine: Engine, id: string, tail: number = DEFAULT_LINES): Promise<string[]> {
+  const lines: string[] = [];
+  try {
+    for await (const { line } of engine.logs(id, { tail })) lines.push(line);
+  } catch (error) {
+    logIgnoredError('The container may be gone, or its log driver may not allow reading', error);
+  }
+  return lines;
+}
