@@ -27,3 +27,6 @@ export const restartHistoryOf = (container: ContainerDetails): RestartHistory =>
   isRestarting: container.state === 'restarting',
   uptimeMs: uptimeMsOf(container),
 });
+
+/** Whether a volume has a name that the engine has generated. */
+export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name);

@@ -38,7 +38,7 @@ export interface VolumeMount {
   readonly noCopy?: boolean;
 }
 
-/** The health check of a container. Absent fields have the engine's defaults. */
+/** The health check of a container. Fields that are absent or 0 have the engine's defaults. */
 export interface HealthCheck {
   /** A command with its arguments, or a line for the image's shell. */
   readonly test: readonly ['CMD', ...string[]] | readonly ['CMD-SHELL', string];
@@ -123,6 +123,8 @@ export interface ContainerSummary {
   readonly imageId: string;
   readonly labels: Labels;
   readonly state: ContainerState;
+  /** Exit code of the last run; null while the container runs or if it never ran. */
+  readonly exitCode: number | null;
   /** ISO-8601, UTC. */
   readonly createdAt: string;
   /** Ports that are currently published; empty while the container is not running. */
@@ -158,8 +160,6 @@ export interface ContainerNetwork {
 export interface ContainerDetails extends ContainerSummary {
   /** How often the restart policy has restarted the container since the last explicit start. */
   readonly restarts: number;
-  /** Exit code of the last run; null while the container runs or if it never ran. */
-  readonly exitCode: number | null;
   readonly outOfMemory: boolean;
   /** The engine's error message if the last start failed; otherwise empty. */
   readonly startError: string;
@@ -186,6 +186,8 @@ export interface ContainerDetails extends ContainerSummary {
     readonly hasPassed: boolean;
     readonly output?: string;
   } | null;
+  /** The health check, whether it was set at creation or comes from the image. */
+  readonly healthCheck?: HealthCheck;
   /** Whether the container has its own PID namespace. If not, process 1 belongs to the host or to another container. */
   readonly hasOwnPidNamespace: boolean;
   /** Whether the engine removes the container when it stops. */

@@ -13,9 +13,17 @@ export type * from './engine.js';
 export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
 export { COMPOSE_LABEL, isOneOff } from './compose-labels.js';
 export { readConnections } from './connections.js';
-export { describeState, explicitAliases, isUp, restartHistoryOf, uptimeMsOf } from './container-state.js';
+export {
+  describeState,
+  explicitAliases,
+  isAnonymousVolume,
+  isUp,
+  restartHistoryOf,
+  uptimeMsOf,
+} from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
 export { guardChanges } from './guard-changes.js';
+export { findLastExitCode } from './last-exit.js';
 export { readLogTail } from './log-tail.js';
 
 /**

@@ -1075,6 +1075,7 @@ export class FakeEngine implements port.Engine {
       imageId: image.id,
       labels: { ...image.labels, ...spec.labels },
       state,
+      exitCode: state === 'running' || state === 'paused' || state === 'created' ? null : container.exitCode,
       createdAt,
       ports: [...container.ports],
       exposedPorts: isAlive(container) ? exposedPorts(container) : [],
@@ -1091,13 +1092,12 @@ export class FakeEngine implements port.Engine {
   }
 
   #details(container: FakeContainer): port.ContainerDetails {
-    const { spec, image, state, exitCode } = container;
+    const { spec, image } = container;
     return {
       ...this.#summary(container),
       declaredPorts: exposedPorts({ ...container, ports: [] }),
       stopSignal: image.stopSignal ?? 'SIGTERM',
       restarts: container.restarts,
-      exitCode: state === 'running' || state === 'paused' || state === 'created' ? null : exitCode,
       outOfMemory: container.outOfMemory,
       startError: container.startError,
       startedAt: container.startedAt,
@@ -1109,6 +1109,7 @@ export class FakeEngine implements port.Engine {
       memoryBytes: spec.memoryBytes ?? 0,
       tty: false,
       lastHealthCheck: container.lastHealthCheck,
+      healthCheck: spec.healthCheck,
       hasOwnPidNamespace: true,
       networkAliases: Object.fromEntries([...container.networks].map(([name, { aliases }]) => [name, aliases])),
       command: spec.command ?? image.command ?? [],

@@ -8,6 +8,7 @@ import type {
   ContainerNetwork,
   ContainerState,
   ContainerSummary,
+  HealthCheck,
   Labels,
 } from '../engine.js';
 import { toPortBindings, exposedPorts, listedPorts, publishedPorts, type ListedPorts, type PortMap } from './ports.js';
@@ -31,7 +32,7 @@ export interface ListedContainer {
   readonly ImageID: string;
   readonly Labels?: Nullable<Labels>;
   readonly State: string;
-  /** A text such as `Up 3 minutes (healthy)`. It is the only field of a listing that contains the health. */
+  /** A text such as `Up 3 minutes (healthy)` or `Exited (1) 2 hours ago`. No other field has the health or exit code. */
   readonly Status?: string;
   readonly Created: number;
   readonly Ports?: ListedPorts;
@@ -64,6 +65,7 @@ export interface InspectedContainer {
     readonly User?: string;
     readonly Tty?: boolean;
     readonly StopSignal?: string;
+    readonly Healthcheck?: Nullable<HealthCheckConfig>;
     readonly ExposedPorts?: Nullable<Record<string, unknown>>;
     /** podman 4 reports a string. */
     readonly Entrypoint?: Nullable<readonly string[] | string>;
@@ -82,6 +84,15 @@ export interface InspectedContainer {
   readonly Mounts?: Mounts;
 }
 
+/** The durations are in nanoseconds. */
+interface HealthCheckConfig {
+  readonly Test?: Nullable<readonly string[]>;
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly Retries?: number;
+}
+
 interface HealthCheckResult {
   readonly Start: string;
   readonly ExitCode: number;
@@ -98,6 +109,7 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
     imageId: listed.ImageID,
     labels: listed.Labels ?? {},
     state: toContainerState(listed.State),
+    exitCode: parseExitCode(listed.Status ?? ''),
     createdAt: new Date(listed.Created * 1000).toISOString(),
     ports: publishedPorts(listed.Ports),
     exposedPorts: listedPorts(listed.Ports),
@@ -106,6 +118,11 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
     volumes: toVolumes(listed.Mounts),
     health: toContainerHealth(/\((?:health: )?(healthy|unhealthy|starting)\)$/.exec(listed.Status ?? '')?.[1]),
   };
+}
+
+function parseExitCode(status: string): number | null {
+  const code = /^(?:Exited|Restarting) \((-?\d+)\)/.exec(status)?.[1];
+  return code === undefined ? null : Number(code);
 }
 
 /** The engine lists those of `--tmpfs` apart from those of `--mount`. */
@@ -151,6 +168,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     declaredPorts: exposedPorts(config.ExposedPorts),
     stopSignal: config.StopSignal || 'SIGTERM',
     lastHealthCheck: toLastHealthCheck(state.Health?.Log?.at(-1)),
+    healthCheck: toHealthCheck(config.Healthcheck),
     hasOwnPidNamespace: !host.PidMode,
     autoRemove: host.AutoRemove,
     bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
@@ -166,6 +184,17 @@ const aliasesByNetwork = (attached: Networks): ContainerDetails['networkAliases'
 
 const toContainerHealth = (text: string | undefined): ContainerHealth | null =>
   text === 'healthy' || text === 'unhealthy' || text === 'starting' ? text : null;
+
+function toHealthCheck(check: Nullable<HealthCheckConfig>): HealthCheck | undefined {
+  if (!check?.Test) return undefined;
+  return {
+    test: check.Test as HealthCheck['test'],
+    intervalMs: (check.Interval ?? 0) / 1e6,
+    timeoutMs: (check.Timeout ?? 0) / 1e6,
+    startPeriodMs: (check.StartPeriod ?? 0) / 1e6,
+    retries: check.Retries ?? 0,
+  };
+}
 
 function toLastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
   return last ? { startedAt: toUtc(last.Start), hasPassed: last.ExitCode === 0, output: last.Output } : null;

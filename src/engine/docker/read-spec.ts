@@ -1,6 +1,7 @@
 /** Reads the settings of a container from its inspection. Pure. */
 import type { DockerClient } from './client.js';
-import type { ContainerSpec, HealthCheck, VolumeMount } from '../containers.js';
+import type { ContainerSpec, VolumeMount } from '../containers.js';
+import { isAnonymousVolume } from '../container-state.js';
 import { toContainerDetails } from './containers.js';
 import { readLimits } from './limits.js';
 import type { PortMap } from './ports.js';
@@ -8,11 +9,8 @@ import type { PortMap } from './ports.js';
 type Inspection = Awaited<ReturnType<ReturnType<DockerClient['getContainer']>['inspect']>>;
 
 export function toContainerSpec(inspected: Inspection): ContainerSpec {
-  const { name, image, command, env, labels, user, restartPolicy } = toContainerDetails(inspected);
-  const {
-    HostConfig: host,
-    Config: { Healthcheck: check },
-  } = inspected;
+  const { name, image, command, env, labels, user, restartPolicy, healthCheck } = toContainerDetails(inspected);
+  const { HostConfig: host } = inspected;
   const restartRetries = host.RestartPolicy?.MaximumRetryCount;
   return {
     name,
@@ -32,21 +30,12 @@ export function toContainerSpec(inspected: Inspection): ContainerSpec {
     restart: restartPolicy as NonNullable<ContainerSpec['restart']>,
     ...(restartRetries ? { restartRetries } : {}),
     ...readLimits(host),
-    ...(check?.Test && {
-      healthCheck: {
-        test: check.Test as readonly string[] as HealthCheck['test'],
-        intervalMs: (check.Interval ?? 0) / 1e6,
-        timeoutMs: (check.Timeout ?? 0) / 1e6,
-        startPeriodMs: (check.StartPeriod ?? 0) / 1e6,
-        retries: check.Retries ?? 0,
-      },
-    }),
+    ...(healthCheck && { healthCheck }),
   };
 }
 
 function toVolumeMount({ Name, Source, Destination, RW }: Inspection['Mounts'][number]): VolumeMount {
   const mount = { target: Destination, readOnly: !RW };
   if (!Name) return { ...mount, hostPath: Source };
-  const isAnonymous = /^[0-9a-f]{64}$/.test(Name);
-  return isAnonymous ? mount : { ...mount, volume: Name };
+  return isAnonymousVolume(Name) ? mount : { ...mount, volume: Name };
 }

@@ -1,5 +1,11 @@
 /** Reaches a server that runs in a container, through the engine. */
-import { describeState, type AttachedExec, type ContainerDetails, type Engine } from '../../engine/index.js';
+import {
+  describeState,
+  isAnonymousVolume,
+  type AttachedExec,
+  type ContainerDetails,
+  type Engine,
+} from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { AccessOptions } from './access-options.js';
@@ -20,8 +26,6 @@ import { Shell, type Scope, type ShellProcess } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
 const NETWORKS_WITHOUT_ADDRESS = ['host', 'none'];
-
-export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name);
 
 /** Returns the reason for a part that needs a container which this engine does not provide. */
 const withoutContainer = (cause?: unknown): Unavailable =>

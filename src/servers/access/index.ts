@@ -3,7 +3,8 @@
  * from this file.
  */
 export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
-export { ContainerAccess, isAnonymousVolume } from './container-access.js';
+export { isAnonymousVolume } from '../../engine/index.js';
+export { ContainerAccess } from './container-access.js';
 export { readContainerSetup } from './container-setup.js';
 export { findContainerAccess, findStoppedContainers, inspectAll, isOnThisMachine } from './find-container.js';
 export { RUN_AS_OWNER } from './find-server.js';

@@ -2,6 +2,7 @@
 import { copyDeliveredFiles } from '../configuration/index.js';
 import {
   explicitAliases,
+  isAnonymousVolume,
   type ContainerDetails,
   type ContainerSpec,
   type ContainerSummary,
@@ -46,7 +47,7 @@ export function findLeftVolumes(old: ContainerSummary, spec: ContainerSpec): Lef
   const namedMounts = (spec.mounts ?? []).filter(({ volume, hostPath }) => (volume ?? hostPath) !== undefined);
   return Object.entries(old.volumes)
     .map(([target, volume]) => ({ target, volume, isReplaced: namedMounts.some((mount) => mount.target === target) }))
-    .filter(({ volume }) => /^[0-9a-f]{64}$/.test(volume))
+    .filter(({ volume }) => isAnonymousVolume(volume))
     .filter(({ volume }) => namedMounts.every((mount) => mount.volume !== volume));
 }
 

@@ -404,6 +404,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         await engine.startContainer(id);
         await engine.killContainer(id, 'KILL');
         await until('it is dead', async () => (await found(id)).exitCode === 137);
+        const findListed = async () => (await engine.listContainers({})).find((listed) => listed.id === id);
+        await until('the listing has its exit code', async () => (await findListed())?.exitCode === 137);
       });
 
       it('can be restarted whether it runs or not, and keeps its files', async () => {

@@ -41,6 +41,7 @@ describe('a listed container', () => {
   it('has each published port once, and its own name', () => {
     expect(toContainerSummary(LISTED)).toEqual({
       id: 'c1',
+      exitCode: null,
       name: 'zkd-dev-1',
       image: 'zookeeper:3.9',
       imageId: 'sha256:i',

@@ -4,7 +4,7 @@ import { effectiveHealth } from './labels.js';
 
 /** Returns why a container is not running and healthy. The text is more precise for an inspected container. */
 export function findStateProblem(container: ContainerSummary & Partial<ContainerDetails>): string | undefined {
-  const { state, exitCode = null, lastHealthCheck, outOfMemory } = container;
+  const { state, exitCode, lastHealthCheck, outOfMemory } = container;
   if (state !== 'running') {
     if (exitCode === null) return `it is not running (${state})`;
     return `it is not running (${state}, exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
