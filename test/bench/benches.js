@@ -7,6 +7,7 @@ import { distantBenches } from './distant.js';
 import { dockerFlagBenches } from './docker-flag.js';
 import { doctorBenches } from './doctor.js';
 import { drillBenches } from './drills.js';
+import { engineRestartBenches } from './engine-restart.js';
 import { ensembleBenches } from './ensembles.js';
 import { explorationBenches } from './exploration.js';
 import { historyBenches } from './history.js';
@@ -56,6 +57,7 @@ export function allBenches({ image, ...options }) {
     distantBenches,
     explorationBenches,
     registryBenches,
+    engineRestartBenches,
     lockBenches,
     configBenches,
     deliveryBenches,

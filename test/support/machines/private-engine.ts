@@ -28,6 +28,8 @@ export interface PrivateEngine {
   readonly socket: string;
   /** Starts the engine with its existing data, and waits until it responds. */
   start(): Promise<void>;
+  /** Stops the engine gracefully, which first stops its containers. */
+  stop(): Promise<void>;
   /** Sends SIGKILL to the engine only. Its containers keep running unsupervised. */
   kill(): Promise<void>;
   /**
@@ -78,6 +80,7 @@ export function usePrivateEngine({ isSecondary = false, parts }: PrivateEngineOp
       return get().socket;
     },
     start: () => get().start(),
+    stop: () => get().stop(),
     kill: () => get().kill(),
     cutPower: () => get().cutPower(),
     fillDisk: (by, freeBytes) => get().fillDisk(by, freeBytes),
@@ -148,11 +151,15 @@ export class NamespacedEngine {
     await mkdir(this.#run);
   }
 
-  /** Stops the engine gracefully, and unmounts its disk cleanly. */
-  async shutDown(): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#daemon) process.kill(this.#daemon.pid, 'SIGTERM');
     await this.#daemon?.ended;
     this.#daemon = undefined;
+  }
+
+  /** Stops the engine gracefully, and unmounts its disk cleanly. */
+  async shutDown(): Promise<void> {
+    await this.stop();
     // After a trim, deleted temporary files take no space in copies of the disk.
     await this.inside(['fstrim', this.#disk], { reject: false });
     await this.inside(['umount', this.#disk]);

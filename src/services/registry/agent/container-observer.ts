@@ -14,10 +14,16 @@ const MAX_CONCURRENT_INSPECTIONS = 8;
 const FIRST_REALTIME_SIGNAL = 34;
 const SIGKILL_NUMBER = 9;
 
+interface StopSignal {
+  /** The time of the event, by the engine's clock. */
+  readonly sentAt: string;
+  readonly observedAtMs: number;
+}
+
 interface ObservedContainer {
   details: ContainerDetails;
-  /** When the container received its stop signal; null if it did not, or did so before the agent started. */
-  stoppingSinceMs: number | null;
+  /** The stop signal of the current run; null if there was none, or if it came before the agent started. */
+  stop: StopSignal | null;
 }
 
 export interface ObserverOptions {
@@ -58,7 +64,7 @@ export class ContainerObserver {
   /** Returns whether the container is running and has not received its stop signal. */
   isUp(id: string): boolean {
     const observed = this.#containers.get(id);
-    return observed?.details.state === 'running' && observed.stoppingSinceMs === null;
+    return observed?.details.state === 'running' && observed.stop === null;
   }
 
   /** Returns whether the container with this name is still running after its stop signal. */
@@ -68,14 +74,15 @@ export class ContainerObserver {
   }
 
   /**
-   * Lists all containers, with two requests plus one for each new container. Rejects if the engine does not respond.
+   * Lists all containers, and inspects those that are new or that the listing leaves in doubt. Rejects if the engine
+   * does not respond.
    */
   async refresh(): Promise<void> {
     const before = new Map(this.#eventCounts);
     const isNewest = (id: string): boolean => before.get(id) === this.#eventCounts.get(id);
     const listed = await this.#engine.listContainers({});
     const unknown = listed.filter(({ id }) => !this.#containers.has(id));
-    await forEachConcurrently(unknown, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => this.#inspect(id));
+    await this.#inspectAll(unknown);
     const listedIds = new Set(listed.map(({ id }) => id));
     const gone = this.ids.filter((id) => !listedIds.has(id) && isNewest(id));
     for (const id of gone) this.#containers.delete(id);
@@ -85,11 +92,14 @@ export class ContainerObserver {
       observed.details = { ...observed.details, ...summary };
       this.#expireStopGrace(observed);
     }
+    // Events may have been missed. A listing does not show whether a container has started again since its stop signal,
+    // and an event during the listing has updated only a part of the state.
+    await this.#inspectAll(listed.filter(({ id, state }) => !isNewest(id) || (state === 'running' && !this.isUp(id))));
     for (const id of [...gone, ...listedIds]) this.#options.onChange(id);
   }
 
   /** Processes an event; resolves when its changes are applied. */
-  async handleEvent({ type, action, id, attributes }: EngineEvent): Promise<void> {
+  async handleEvent({ type, action, id, time, attributes }: EngineEvent): Promise<void> {
     if (type === 'network') {
       const container = attributes['container'];
       if (container !== undefined && (action === 'connect' || action === 'disconnect'))
@@ -99,7 +109,7 @@ export class ContainerObserver {
     if (type !== 'container') return;
     const health = /^health_status: (healthy|unhealthy|starting)$/.exec(action)?.[1] as ContainerHealth | undefined;
     if (health !== undefined) await this.#applyUpdate(id, { health });
-    else if (action === 'kill') this.#onKill(id, attributes['signal'] ?? '');
+    else if (action === 'kill') this.#onKill(id, attributes['signal'] ?? '', time);
     else if (action === 'rename')
       await this.#applyUpdate(id, attributes['name'] === undefined ? {} : { name: attributes['name'] });
     else if (action === 'start') await this.#onStart(id);
@@ -110,7 +120,7 @@ export class ContainerObserver {
 
   async #onStart(id: string): Promise<void> {
     const observed = this.#containers.get(id);
-    if (observed) observed.stoppingSinceMs = null;
+    if (observed) observed.stop = null;
     await this.#inspectAgain(id);
   }
 
@@ -134,20 +144,23 @@ export class ContainerObserver {
   }
 
   /** Marks the container as stopping if it got SIGKILL or its stop signal. Other signals also cause a `kill` event. */
-  #onKill(id: string, signal: string): void {
+  #onKill(id: string, signal: string, sentAt: string): void {
     const observed = this.#containers.get(id);
     if (!observed) return;
     const number = signalNumber(signal);
     if (number !== SIGKILL_NUMBER && number !== signalNumber(observed.details.stopSignal)) return;
     this.#countEvent(id);
-    observed.stoppingSinceMs = this.#options.now();
+    observed.stop = { sentAt, observedAtMs: this.#options.now() };
     this.#options.onChange(id);
   }
 
   #expireStopGrace(observed: ObservedContainer): void {
-    const { stoppingSinceMs } = observed;
-    if (stoppingSinceMs !== null && this.#options.now() - stoppingSinceMs >= this.#options.stopGraceMs)
-      observed.stoppingSinceMs = null;
+    const { stop } = observed;
+    if (stop && this.#options.now() - stop.observedAtMs >= this.#options.stopGraceMs) observed.stop = null;
+  }
+
+  async #inspectAll(containers: readonly { readonly id: string }[]): Promise<void> {
+    await forEachConcurrently(containers, MAX_CONCURRENT_INSPECTIONS, ({ id }) => this.#inspect(id));
   }
 
   #inspectAgain(id: string): Promise<void> {
@@ -164,8 +177,8 @@ export class ContainerObserver {
         const count = this.#eventCounts.get(id);
         const details = await this.#engine.findContainer(id);
         if (count !== this.#eventCounts.get(id)) continue;
-        const stoppingSinceMs = this.#containers.get(id)?.stoppingSinceMs ?? null;
-        if (details) this.#containers.set(id, { details, stoppingSinceMs });
+        const stop = this.#containers.get(id)?.stop ?? null;
+        if (details) this.#containers.set(id, { details, stop: stop && hasStartedAfter(details, stop) ? null : stop });
         else this.#containers.delete(id);
         this.#options.onChange(id);
         return;
@@ -179,6 +192,9 @@ export class ContainerObserver {
     this.#eventCounts.set(id, (this.#eventCounts.get(id) ?? 0) + 1);
   }
 }
+
+const hasStartedAfter = ({ startedAt }: ContainerDetails, { sentAt }: StopSignal): boolean =>
+  startedAt !== null && Date.parse(startedAt) > Date.parse(sentAt);
 
 const STATE_AFTER_ACTION: Readonly<Record<string, ContainerState>> = {
   die: 'exited',
