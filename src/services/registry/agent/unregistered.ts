@@ -1,5 +1,5 @@
 /** Finds the containers that a user misses in the registry. */
-import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
+import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { forEachConcurrently } from '../../../runtime/async/work-pool.js';
 import { compare } from '../../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
@@ -8,12 +8,14 @@ import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/jo
 import { explainNoService, labelledService } from '../records/labels.js';
 import type { RegistryQuery } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { belongsElsewhere, OWNER_LABEL, ownerOf, type RegistryIdentity } from '../records/ownership.js';
+import { belongsElsewhere, OWNER_LABEL, ownerOf, RUN_LABEL, type RegistryIdentity } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
 import type { AgentPresence } from './running-agent.js';
 
 const MAX_CONCURRENT_INSPECTIONS = 8;
+/** The exit codes of a program that has finished, or that SIGTERM has stopped. */
+const ORDERLY_EXIT_CODES = [0, 143];
 
 export interface Unregistered {
   readonly container: string;
@@ -81,12 +83,10 @@ export async function explainUnregistered(
 /** Returns whether a container is worth an inspection. One without a label may name its service in a variable. */
 function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boolean {
   const service = labelledService(container.labels);
-  if (service === undefined) return isActive(container);
+  if (service === undefined) return isUp(container);
   if (isForUnselectedEnsemble(container, query)) return false;
   return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
 }
-
-const isActive = ({ state }: ContainerSummary): boolean => ['running', 'paused', 'restarting'].includes(state);
 
 async function inspectAll(engine: Engine, summaries: readonly ContainerSummary[]): Promise<ContainerDetails[]> {
   const containers: ContainerDetails[] = [];
@@ -97,7 +97,11 @@ async function inspectAll(engine: Engine, summaries: readonly ContainerSummary[]
   return containers;
 }
 
-/** Returns the active containers without a record whose cause the listing already shows. Pure. */
+/** Whether a container of `containers run` has failed. A listing does not tell a kill from a lack of memory. */
+const hasCrashed = ({ labels, exitCode }: ContainerSummary): boolean =>
+  RUN_LABEL in labels && exitCode !== null && !ORDERLY_EXIT_CODES.includes(exitCode);
+
+/** Returns the active or crashed containers without a record whose cause the listing already shows. Pure. */
 export function listEvidentlyUnregistered({ view, registrations }: Listing, query: UnregisteredQuery): Unregistered[] {
   const registeredIds = new Set(registrations.map(({ container }) => container?.id));
   const listedServices = new Set(registrations.map(({ service }) => service));
@@ -105,11 +109,13 @@ export function listEvidentlyUnregistered({ view, registrations }: Listing, quer
   const listedOwners = new Set(
     view.containers.filter(({ id }) => registeredIds.has(id)).map((container) => ownerOf(container).cluster),
   );
-  const isWholeRegistry = query.service === undefined && query.root === DEFAULT_ROOT;
+  const isInListedRoot = ({ labels }: ContainerSummary): boolean =>
+    query.service === undefined && query.root === (labels[OWNER_LABEL.root] ?? DEFAULT_ROOT);
   const unregistered = view.containers.flatMap((container): Unregistered[] => {
     const service = labelledService(container.labels);
-    if (service === undefined || !(isWholeRegistry || listedServices.has(service))) return [];
-    if (registeredIds.has(container.id) || !isActive(container) || !mayBelongTo(container, query)) return [];
+    if (service === undefined || !(isInListedRoot(container) || listedServices.has(service))) return [];
+    if (!isUp(container) && !hasCrashed(container)) return [];
+    if (registeredIds.has(container.id) || !mayBelongTo(container, query)) return [];
     if (isForUnselectedEnsemble(container, query) && !listedOwners.has(ownerOf(container).cluster)) return [];
     const cause = describeLostNetwork(container) ?? findStateProblem(container);
     return cause === undefined ? [] : [{ container: container.name, service, cause }];

@@ -205,3 +205,31 @@ it('containers ls for another ZooKeeper ignores the containers of a managed ense
   await run('agent', '--once', ...other);
   expect(await json('ls', ...other)).not.toHaveProperty('unregistered');
 });
+
+it.each(['/docker', '/other'])(
+  'containers ls names crashed containers beside healthy ones below %s, without more requests',
+  async (root) => {
+    await run('run', '--service', 'api', '--port', '80', '--replicas', '4', '--root', root, 'api:1');
+    await run('run', '--service', 'jobs', '--port', '80', '--root', root, 'api:1');
+    await start('by-hand');
+    const list = async () => {
+      await run('agent', '--once', '--explicit', '--root', root);
+      const before = world.engine.calls.length;
+      const { unregistered } = await json('ls', '--root', root);
+      return { unregistered, calls: world.engine.calls.length - before };
+    };
+    const { calls } = await list();
+    world.engine.exit('api-2', 3);
+    world.engine.exit('api-3', 0);
+    await world.engine.stopContainer('api-4');
+    world.engine.exit('jobs-1', 137, { oom: true });
+    world.engine.exit('by-hand', 1);
+    expect(await list()).toEqual({
+      calls,
+      unregistered: [
+        { container: 'api-2', service: 'api', cause: 'it is not running (exited, exit code 3)' },
+        { container: 'jobs-1', service: 'jobs', cause: 'it is not running (exited, exit code 137)' },
+      ],
+    });
+  },
+);
