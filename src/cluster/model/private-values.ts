@@ -3,7 +3,7 @@
  * replaced with a reference, such as `<private:3fa19c2e>`. Only the members' private files have the value itself. Pure.
  */
 import { createHash } from 'node:crypto';
-import { isSecretKey, Redactor } from '../../runtime/text/redact.js';
+import { containsSecret, isSecretSetting } from '../../runtime/text/redact.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ExplicitSettings } from './settings.js';
 
@@ -40,30 +40,21 @@ const REFERENCE = /^[^=]*=<private:([0-9a-f]{8})>$/;
 /** Matches the same name in an option and in its concealed form, such as `-javaagent=<private:3fa19c2e>`. */
 const OPTION_NAME = /^-(D[\w.-]+(?==)|XX:\w+(?==)|[A-Za-z]+(?=[:=]))/;
 const PROPERTY = /^-D([\w.-]+)=(.*)$/s;
-/** Matches a key such as `jmxremote.password.file`, whose value is a path. */
-const FILE_KEY = /[._-]file$/i;
 
 export const privateFilePath = (id: string): string => `/conf/zkd-set-${id}`;
 
 const referenceIn = (option: string): string | undefined => REFERENCE.exec(option)?.[1];
-const containsSecret = (text: string): boolean => new Redactor([]).text(text) !== text;
-
-function isSecretProperty(key: string, value: string): boolean {
-  // An empty value removes the key.
-  if (value === '') return false;
-  return (isSecretKey(key) && !FILE_KEY.test(key)) || containsSecret(value);
-}
 
 function toSetEntry(key: string, value: string): CustomEntry {
   const prefix = `-D${key}=`;
-  const isSecret = isSecretProperty(key, value);
+  const isSecret = isSecretSetting(key, value);
   return { name: String(cmd`--set ${key}`), option: `${prefix}${value}`, prefix, isSecret };
 }
 
 function toJavaEntry(option: string): CustomEntry {
   const [name = '-option'] = OPTION_NAME.exec(option) ?? [];
   const [, key, value = ''] = PROPERTY.exec(option) ?? [];
-  const isSecret = key === undefined ? containsSecret(option) : isSecretProperty(key, value);
+  const isSecret = key === undefined ? containsSecret(option) : isSecretSetting(key, value);
   return { name: String(cmd`--java-options ${name}`), option, prefix: `${name}=`, isSecret };
 }
 

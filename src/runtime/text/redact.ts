@@ -23,8 +23,8 @@ const ASSIGNMENT = new RegExp(
   'gi',
 );
 
-/** The password in `scheme://user:password@host`. */
-const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{1,200}:)[^\s/@]+(?=@)/g;
+/** The password in `scheme://user:password@host`. The user may be empty, as in the URLs of Redis. */
+const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{0,200}:)[^\s/@]+(?=@)/g;
 
 /** Secrets that are shorter than this are not redacted, because they would match ordinary text. */
 const MIN_SECRET_LENGTH = 8;
@@ -65,4 +65,15 @@ export class Redactor {
     if (typeof value !== 'object' || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, this.document(item, name)]));
   }
+}
+
+/** Matches a key such as `jmxremote.password.file`, whose value is a path. */
+const FILE_KEY = /[._-]file$/i;
+
+export const containsSecret = (text: string): boolean => new Redactor([]).text(text) !== text;
+
+/** Returns whether the key or the value of a setting looks secret. An empty value reveals nothing. */
+export function isSecretSetting(key: string, value: string): boolean {
+  if (value === '') return false;
+  return (isSecretKey(key) && !FILE_KEY.test(key)) || containsSecret(value);
 }

@@ -26,6 +26,8 @@ export class AgentLog {
   readonly #write: (entry: AgentLogEntry) => void;
   /** The problems already reported for each container, so that each is reported only once. */
   readonly #reportedProblems = new Map<string, ReadonlySet<string>>();
+  /** The containers whose notes have been reported. Notes are about settings, which last as long as the container. */
+  readonly #notedContainers = new Set<string>();
 
   constructor(write: (entry: AgentLogEntry) => void) {
     this.#write = write;
@@ -48,18 +50,28 @@ export class AgentLog {
     this.#write({ level: 'info', event: type, message, service, id, container, path });
   }
 
-  /** Reports the problems of a container that are new since the last call. `name` is undefined if it was removed. */
-  reportProblems(containerId: string, name: string | undefined, problems: readonly string[]): void {
+  /**
+   * Reports the problems of a container that are new since the last call, and its notes only once. `name` is undefined
+   * if it was removed.
+   */
+  reportProblems(
+    containerId: string,
+    name: string | undefined,
+    problems: readonly string[],
+    notes: readonly string[],
+  ): void {
     if (name === undefined) {
       this.#reportedProblems.delete(containerId);
+      this.#notedContainers.delete(containerId);
       return;
     }
     const reported = this.#reportedProblems.get(containerId);
+    const newProblems = problems.filter((problem) => !reported?.has(problem));
+    const newNotes = this.#notedContainers.has(containerId) ? [] : notes;
     this.#reportedProblems.set(containerId, new Set(problems));
-    for (const problem of problems) {
-      if (reported?.has(problem)) continue;
-      this.#write({ level: 'warning', event: 'problem', message: `${name}: ${problem}`, container: name });
-    }
+    if (notes.length > 0) this.#notedContainers.add(containerId);
+    for (const text of [...newProblems, ...newNotes])
+      this.#write({ level: 'warning', event: 'problem', message: `${name}: ${text}`, container: name });
   }
 
   reportSessionEnd(error: unknown): void {

@@ -236,7 +236,7 @@ class Agent {
     const conflicts = await reconciler.reconcile(id, records);
     if (conflicts.length > 0) this.#conflicting.add(id);
     else this.#conflicting.delete(id);
-    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts, ...notes]);
+    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts], notes);
   }
 
   #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {

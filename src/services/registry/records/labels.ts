@@ -7,6 +7,7 @@ import { UDP_TAG } from './filter-instances.js';
 import { isOneOff, type ContainerDetails, type ContainerHealth, type ExposedPort } from '../../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
 import type { ZkdRecord } from './records.js';
+import { describeSecretMetadata, withoutSecretMetadata } from './secret-variables.js';
 
 /** Labels that control how a container is registered. */
 export const SERVICE_LABEL = {
@@ -105,7 +106,7 @@ export interface DesiredServices {
   readonly network: string | undefined;
   /** Descriptions of the settings that cannot be applied. */
   readonly problems: readonly string[];
-  /** Warnings about settings that may cause problems for other clients. */
+  /** Warnings about settings that are left out, or that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
@@ -121,8 +122,9 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
   const zkdLabels = parseZkdLabels(labels);
   const problems = [...zkdLabels.problems];
   const ports = portsOf(container, rules, zkdLabels, problems);
+  const withoutSecrets = { ...container, env: withoutSecretMetadata(container.env) };
   const services = ports.flatMap(({ port, protocol }) => {
-    const settings = portSettings(container, String(port));
+    const settings = portSettings(withoutSecrets, String(port));
     if (settings.ignore) return [];
     const explicitName = zkdLabels.service ?? settings.name;
     if (explicitName === '' && rules.isExplicit) return [];
@@ -144,6 +146,8 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
     ];
   });
   const notes = zkdLabels.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
+  const [first] = services;
+  if (first) notes.push(...describeSecretMetadata(container, first.service));
   return { services, network: labels[SERVICE_LABEL.network] || undefined, problems, notes };
 }
 
