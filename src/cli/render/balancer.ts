@@ -7,6 +7,7 @@ import {
 } from '../../services/balancer/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
+import { imageColumn } from './image-column.js';
 import type { ListView } from './list.js';
 
 const serversOf = ({ up, total }: BalancerSummary): string => (up === null || total === null ? '-' : `${up}/${total}`);
@@ -44,7 +45,7 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
     { title: 'REGISTRY', dropOrder: 1, cell: ({ registry }) => registry ?? '-' },
     { title: 'ROOT', wide: true, cell: ({ root }) => root },
     { title: 'NETWORK', wide: true, cell: ({ network }) => network },
-    { title: 'IMAGE', wide: true, cell: ({ image }) => image },
+    { ...imageColumn(({ image }) => image), wide: true },
     { title: 'CHECK', wide: true, cell: ({ checkPath }) => checkPath ?? 'connection' },
     { title: 'CERTIFICATE', wide: true, cell: ({ certificate }) => certificate?.names.join(' ') ?? '-' },
     { title: 'HOLD', wide: true, cell: ({ holdMs }) => formatDurationMs(holdMs) },

@@ -4,6 +4,7 @@ import type { Cluster, Member } from '../../servers/health/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
+import { imageColumn } from './image-column.js';
 import { renderTable, type Column, type ListView } from './list.js';
 import { DEFAULT_SETTINGS, formatSetting, SETTING_KEYS, SETTINGS, type Settings } from '../../cluster/index.js';
 
@@ -23,7 +24,7 @@ export const clusterList = (style: Style): ListView<ClusterSummary> => ({
     { title: 'STATE', cell: ({ state }) => colourClusterState(state, style) },
     { title: 'SIZE', dropOrder: 3, cell: ({ size }) => String(size) },
     { title: 'RUNNING', dropOrder: 2, cell: ({ running }) => String(running) },
-    { title: 'IMAGE', dropOrder: 1, cell: ({ image }) => image },
+    { ...imageColumn(({ image }) => image), dropOrder: 1 },
     { title: 'CONNECT', dropOrder: 4, cell: ({ connect }) => connect },
   ],
 });

@@ -8,6 +8,8 @@ import { wrapLine } from '../terminal/wrap.js';
 
 export interface Column<Row> extends Heading {
   readonly cell: (row: Row) => string;
+  /** A shorter form of the cell for a terminal. Scripts always get the whole value. */
+  readonly terminalCell?: (row: Row) => string;
   /** Whether the column is shown only with `--output wide`. */
   readonly wide?: boolean;
 }
@@ -40,9 +42,14 @@ export async function* listParts<Row>(
   else yield* listTableParts(rows, view, format === 'wide', layout);
 }
 
+function cellsOf<Row>(row: Row, columns: readonly Column<Row>[], { width }: TableLayout): string[] {
+  const isTerminal = Number.isFinite(width);
+  return columns.map(({ cell, terminalCell }) => (isTerminal && terminalCell ? terminalCell(row) : cell(row)));
+}
+
 /** Returns the lines of a table within a report. */
 export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], layout: TableLayout): string[] {
-  const cells = rows.map((row) => columns.map(({ cell }) => cell(row)));
+  const cells = rows.map((row) => cellsOf(row, columns, layout));
   return [...tableParts(columns, [cells], layout)].flat();
 }
 
@@ -55,7 +62,7 @@ function* listTableParts<Row>(
 ): Generator<string[], void, undefined> {
   const columns = view.columns.filter(({ wide }) => !wide || isWide);
   function* cells(): Generator<string[][], void, undefined> {
-    for (const part of partsOf(rows)) yield part.map((row) => columns.map(({ cell }) => cell(row)));
+    for (const part of partsOf(rows)) yield part.map((row) => cellsOf(row, columns, layout));
   }
   for (const lines of tableParts(columns, cells(), isWide ? { ...layout, width: Infinity } : layout))
     yield lines.map((line) => wrapLine(line, layout.width));

@@ -2,6 +2,7 @@
 import type { Registration, RegistrationEvent } from '../../services/registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
+import { imageColumn } from './image-column.js';
 import type { ListView } from './list.js';
 import { changeLabel } from './change-colours.js';
 
@@ -44,7 +45,7 @@ export const registrationList = (style: Style, now: Date): ListView<Registration
     { title: 'ID', cell: ({ id }) => id },
     { title: 'ADDRESS', cell: addressOf },
     { title: 'CONTAINER', dropOrder: 5, cell: ({ container }) => container?.name ?? '-' },
-    { title: 'IMAGE', dropOrder: 1, cell: ({ container }) => container?.image ?? '-' },
+    { ...imageColumn(({ container }) => container?.image ?? '-'), dropOrder: 1 },
     { title: 'STATE', dropOrder: 4, cell: ({ container }) => container?.state ?? '-' },
     { title: 'HEALTH', dropOrder: 3, cell: ({ container }) => container?.health ?? '-' },
     { title: 'AGE', dropOrder: 2, cell: ({ registeredAt }) => formatAge(now.getTime() - Date.parse(registeredAt)) },
