@@ -46,6 +46,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
       ...identity,
       root: flags.root,
       timeoutMs: flags.timeout,
+      isDefaultTimeout: !this.invocation.isSet('timeout'),
     };
   }
 }

@@ -21,7 +21,7 @@ interface ConnectionWait {
 export function connectionWaitMsOf(invocation: Invocation, wait: unknown): number {
   const input = invocation.explicitValueOf('wait');
   if (typeof wait !== 'number' || input === undefined || parseBoolean(input) !== undefined) return 0;
-  const hasTimeout = invocation.isExplicit('timeout') || invocation.variables.some(({ flag }) => flag === 'timeout');
+  const hasTimeout = invocation.isSet('timeout');
   return hasTimeout ? 0 : wait;
 }
 

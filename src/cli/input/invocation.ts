@@ -89,6 +89,11 @@ export class Invocation {
   /** Returns whether a flag is on the command line, rather than set by a variable or a default. */
   readonly isExplicit = (flag: string): boolean => this.#tokens.some((token) => token.flag === flag);
 
+  /** Returns whether the command line or a variable sets a flag, so that it does not have its default. */
+  isSet(flag: string): boolean {
+    return this.isExplicit(flag) || this.variables.some((variable) => variable.flag === flag);
+  }
+
   /** Returns whether a boolean flag is on the command line, and only as its letter. */
   isOnlyShort(flag: string): boolean {
     const tokens = this.#tokens.filter((token) => token.flag === flag);

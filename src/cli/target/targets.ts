@@ -234,8 +234,7 @@ export class Targets {
     const access = await readTargetAccess(target, options, this.context);
     const { context, flags, interruption, invocation } = this.#options;
     const timeout = flags['timeout'] as number | undefined;
-    const isTimeoutExplicit =
-      invocation.isExplicit('timeout') || invocation.variables.some(({ flag }) => flag === 'timeout');
+    const isTimeoutExplicit = invocation.isSet('timeout');
     const accessOptions = { configFile: target.serverConfig, timeoutMs: timeout, isTimeoutExplicit, interruption };
     return new Connection({ ...access, accessOptions, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, context);
   }

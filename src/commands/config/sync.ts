@@ -121,7 +121,7 @@ Containers are updated one at a time, and each must be healthy again before the 
   async #sync(flags: SyncFlags, selector: DeliverySpec['selector'], source: DeliverySource): Promise<SyncResult> {
     const by = readDeclaration(declareSelf(this.context.env));
     const roots = { root: flags.root, registry: flags.registry };
-    const rules = deliveryRulesOf(flags);
+    const rules = { ...deliveryRulesOf(flags), isDefaultTimeout: !this.invocation.isSet('health-timeout') };
     const engine = await this.engine(flags);
     const identity = selector.kind === 'service' ? await this.registryIdentity(engine) : undefined;
     const createDrain = identity && (await loadDrain(identity, (text) => this.output.printWarning(text)));

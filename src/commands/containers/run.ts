@@ -22,7 +22,7 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import {
-  awaitRegistered,
+  awaitStable,
   checkRun,
   CONNECT_VARIABLE,
   fullNetworkName,
@@ -105,7 +105,7 @@ Running the command again creates missing containers, and starts or reconnects e
       env: 'ZKD_WAIT',
       allowNo: true,
       default: false,
-      summary: 'Wait until all containers are registered.',
+      summary: 'Wait until all containers are registered, and healthy or up for two seconds.',
     }),
     name: string({
       env: 'ZKD_NAME',
@@ -183,8 +183,18 @@ Running the command again creates missing containers, and starts or reconnects e
     const onWait = (missing: number): void => observer.update(stepName, `${missing} remaining`);
     const hasKept = containers.some(({ action }) => action !== 'created');
     const remedies = hasKept ? [advice`To replace broken containers: ${cmd`zkd containers rollout ${service}`}`] : [];
-    const request = { root, service, containers: containers.map(({ id }) => id), timeoutMs, signal, onWait, remedies };
-    await step({ observer, signal }, stepName, () => unlessAborted(awaitRegistered(session, engine, request), signal));
+    const request = {
+      root,
+      service,
+      containers: containers.map(({ id }) => id),
+      timeoutMs,
+      isDefaultTimeout: !this.invocation.isSet('timeout'),
+      signal,
+      observer,
+      onWait,
+      remedies,
+    };
+    await step({ observer, signal }, stepName, () => unlessAborted(awaitStable(session, engine, request), signal));
   }
 
   async #desiredApp(image: string, flags: AppFlags): Promise<DesiredApp> {

@@ -8,10 +8,11 @@ import {
   awaitRegistered,
   selectEndpoints,
   effectiveHealth,
+  HealthWait,
   isRestartedOnPurpose,
+  stabilityPeriodMs,
   waitAgainIfDelayed,
 } from '../registry/index.js';
-import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import {
@@ -23,9 +24,6 @@ import {
 } from './instance.js';
 import { adviseOnBrokenBalancers, adviseOnInherited, findInheritedBalancers, readStates } from './balancer-guards.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
-
-/** How long a container without any health check has to keep running. A broken program usually exits sooner. */
-const STABILITY_PERIOD_MS = 2000;
 
 const BALANCER_PROBLEMS = {
   absent: 'is not a server of',
@@ -63,12 +61,13 @@ async function awaitReady(
   context: DeploymentContext,
   mustAccept?: () => Promise<boolean>,
 ): Promise<void> {
-  const { engine, session, signal, timeoutMs } = context;
+  const { engine, session } = context;
   const { id, name, restarts } = container;
   const isRestartFatal = mustAccept !== undefined;
   for (const service of services)
     await awaitRegistered(session, engine, { ...context, service, containers: [id], isRestartFatal });
   const checks = await selectChecks(container, context, mustAccept);
+  const wait = new HealthWait(context);
   let cause = '';
   const poll = async (): Promise<'ready' | 'exited' | undefined> => {
     const problems = await runChecks(checks);
@@ -78,10 +77,11 @@ async function awaitReady(
       return (await isRestartedOnPurpose(session, engine, id)) ? undefined : 'exited';
     }
     if (effectiveHealth(current) === 'unhealthy') problems.push('it is unhealthy');
-    cause = `after ${formatDurationMs(timeoutMs)}, ${problems.join(', and ')}`;
+    wait.extendIfStarting(current);
+    cause = `after ${formatDurationMs(wait.timeoutMs)}, ${problems.join(', and ')}`;
     return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;
   };
-  const outcome = await retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  const outcome = await wait.until(poll, POLL_INTERVAL_MS);
   if (outcome === 'ready') return;
   const log = await readLogTail(engine, id);
   const lines = [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)];
@@ -112,7 +112,7 @@ async function selectChecks(
     context.observer.warn(
       `${name} has no health check and no balancer on this engine, so zkd can only check that it keeps running`,
     );
-  const stabilityMs = isUnchecked ? Math.min(STABILITY_PERIOD_MS, context.timeoutMs) : 0;
+  const stabilityMs = isUnchecked ? stabilityPeriodMs(context.timeoutMs) : 0;
   const suggestions = inherited.map(adviseOnInherited);
   return { instance, queryBalancers, suggestions, needsPort, stableAt: performance.now() + stabilityMs };
 }

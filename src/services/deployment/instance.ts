@@ -8,6 +8,7 @@ import {
   SERVICE_LABEL,
   viewEngine,
   type EngineView,
+  type HealthTimeout,
   type AddressedRegistration,
 } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -15,7 +16,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { rejectOtherOwner, type Scope } from './scope.js';
 import type { ActionContext } from '../../action-context.js';
 
-export interface DeploymentContext extends Scope, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
+export interface DeploymentContext extends Scope, HealthTimeout, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
   readonly session: ZooKeeperSession;
   /** The timeout of each single wait. */
   readonly timeoutMs: number;

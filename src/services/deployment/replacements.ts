@@ -8,7 +8,7 @@ import {
   type ContainerSummary,
 } from '../../engine/index.js';
 import { hasCode, ZkdError } from '../../errors.js';
-import { readMarks, hasAnnouncedRestart } from '../registry/index.js';
+import { readMarks, hasAnnouncedRestart, HealthWait } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { describeLeftVolumes, describeLostAddresses, findLeftVolumes, type LeftVolume } from './carry-over.js';
@@ -18,7 +18,6 @@ import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance }
 import { findExclusiveSources, findSharedResource, sharedResourceError } from './order.js';
 import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
 import { drainAndStop, stopWithTimeout } from './drain-and-stop.js';
-import { waitUntil } from '../../runtime/async/retry-until.js';
 import type { Revision } from './history.js';
 import { pinImage } from './images.js';
 
@@ -206,7 +205,8 @@ export class Replacements {
 
   /** Returns why a container has failed. If `config sync` is restarting it, waits for the result of that first. */
   async #findLastingFailure(id: string, restarts: number): Promise<string | undefined> {
-    const { engine, session, timeoutMs, signal } = this.#context;
+    const { engine, session } = this.#context;
+    const wait = new HealthWait(this.#context);
     const { id: engineId } = await engine.identify();
     let wasRestarted = false;
     let failure: string | undefined;
@@ -214,18 +214,19 @@ export class Replacements {
       hasAnnouncedRestart(await readMarks(session, engineId), id, session);
     const isDecided = async (): Promise<boolean> => {
       wasRestarted ||= await isRestarting();
-      failure = await this.#findFailure(id, restarts);
+      failure = await this.#findFailure(id, restarts, wait);
       if (!(await isRestarting())) return failure === undefined || !wasRestarted;
       wasRestarted = true;
       return false;
     };
-    await waitUntil(isDecided, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+    await wait.until(async () => ((await isDecided()) ? 'decided' : undefined), POLL_INTERVAL_MS);
     return failure;
   }
 
-  async #findFailure(id: string, restarts: number): Promise<string | undefined> {
+  async #findFailure(id: string, restarts: number, wait: HealthWait): Promise<string | undefined> {
     const current = await this.#context.engine.findContainer(id);
     if (!current) return 'it has been removed';
+    wait.extendIfStarting(current);
     const failure = findEngineFailure(current);
     if (failure !== undefined) return failure;
     if (current.restarts > restarts) return RESTARTED;

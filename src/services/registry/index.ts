@@ -6,6 +6,8 @@ export type { AgentLogEntry } from './agent/agent-log.js';
 export { readAgentCluster } from './agent/agent-cluster.js';
 export { describeLostNetwork } from './records/lost-network.js';
 export { awaitRegistered } from './run/await-registered.js';
+export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
+export { HealthWait, type HealthTimeout } from './run/health-wait.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
 export { START_AGENT } from './agent/running-agent.js';

@@ -392,3 +392,37 @@ async function registerWhenRunning(name: string, service: string): Promise<void>
   const isRegistered = async () => ((await zkd(register, only)).exitCode === 0 ? true : undefined);
   expect(await retryUntil(isRegistered, { timeoutMs: 60_000, intervalMs: 100 })).toBe(true);
 }
+
+describe('containers run --wait with an agent', () => {
+  const CRASH = [IMAGE, '--', 'sh', '-c', 'sleep 0.5; echo invalid settings >&2; exit 3'];
+  beforeAll(async () => {
+    await succeed(['containers', 'agent', '--explicit', '--detach'], only);
+    return () => succeed(['containers', 'agent', '--stop'], only);
+  });
+
+  it.each(['no', 'unless-stopped'])('reports a crash at the start with the restart policy "%s"', async (policy) => {
+    const service = named(`crash-${policy}`);
+    const { exitCode, stderr } = await zkd(
+      command(service, '--wait', '--timeout', '5s', '--restart', policy, ...CRASH),
+      only,
+    );
+    await removeContainers(service);
+    expect(exitCode).toBe(7);
+    expect(stderr).toMatch(/code 3.*\| invalid settings/s);
+  });
+
+  itInSoak('waits beyond its default timeout for the health check of an image', async () => {
+    const service = named('slow');
+    await docker('create', '--name', `${service}-base`, image);
+    await docker(
+      'commit',
+      '--change',
+      'HEALTHCHECK --interval=40s CMD ["server", "check"]',
+      `${service}-base`,
+      service,
+    );
+    ensembles.defer(() => removeContainers(service).then(() => docker('rmi', service)));
+    await succeed(command(service, '--wait', service), only);
+    expect(await docker('inspect', '--format', '{{.State.Health.Status}}', `${service}-1`)).toBe('healthy');
+  });
+});

@@ -15,7 +15,7 @@ import type { Rejection } from './rejections.js';
 import { announceRestart, runUnderLease } from '../../registry/index.js';
 
 /** Delivery settings that do not depend on the content. */
-export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
+export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs' | 'isDefaultTimeout'> {
   readonly maxUnavailable: MaxUnavailable;
   readonly by: DeclaredOwner | null;
   /**
@@ -138,7 +138,7 @@ export function deliveryOf(
   request: DeliveryRequest,
   { container, records, outcome, isOutOfService }: ContainerRollout,
 ): ContainerDelivery {
-  const { content, appliedVersions, owner, after, timeoutMs, isSecret, signal } = request;
+  const { content, appliedVersions, owner, after, timeoutMs, isDefaultTimeout, isSecret, signal } = request;
   const notificationId = notificationIdOf(after);
   // The program must be notified again if the last delivery used another kind of notification, or none.
   const isNotified = notificationId === null || records.every(({ applied }) => applied?.told === notificationId);
@@ -152,6 +152,7 @@ export function deliveryOf(
     owner,
     after,
     timeoutMs,
+    isDefaultTimeout,
     isServiceInstance: isServiceInstance(records),
     isOutOfService,
     isSecret,
@@ -167,9 +168,17 @@ export async function deliverToContainer(
   rollout: ContainerRollout,
   write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
 ): Promise<DeliveryOutcome> {
-  const { content, after, by, appliedVersions, roots, timeoutMs, signal } = request;
+  const { content, after, by, appliedVersions, roots, timeoutMs, isDefaultTimeout, signal } = request;
   const { records, outcome } = rollout;
-  const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
+  const context = {
+    session,
+    engine,
+    engineId: request.engine.id,
+    root: roots.registry,
+    timeoutMs,
+    isDefaultTimeout,
+    signal,
+  };
   let drain: RestartDrain | undefined;
   const delivery: ContainerDelivery = {
     ...deliveryOf(request, rollout),

@@ -23,11 +23,12 @@ import {
   type ContainerFile,
   type FileWithBackup,
 } from './backup.js';
+import type { HealthTimeout } from '../../registry/index.js';
 import type { RestartDrain } from './restart-drain.js';
 import { restoreAfterExit, rollBack, undoFailedWrite, type FileReplacement } from './rollback.js';
 import type { Rejection } from './rejections.js';
 
-export interface ContainerDelivery {
+export interface ContainerDelivery extends HealthTimeout {
   /** The container's name. If the container is replaced, the new container is found by the same name. */
   readonly container: string;
   /** Absolute paths in the container. */
@@ -238,7 +239,7 @@ async function replaceFiles(
   if (!areFilesCurrent) await writeOrRestore(engine, [...backups, ...desired], replacement);
   const waitUntilServing = async (): Promise<void> => {
     if (after.kind !== 'nothing' && (isUnfinished || delivery.isCanary || !delivery.isOutOfService))
-      await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, { timeoutMs, signal });
+      await waitUntilHealthy(engine, { container, wasRestarted: after.kind === 'restart' }, delivery);
     // The health checks of the load balancers may reject the new file, too.
     await delivery.drain?.undrain();
   };

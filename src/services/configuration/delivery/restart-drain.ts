@@ -1,6 +1,7 @@
 /** The interface through which a delivery drains an instance while it restarts. `deployment` implements it. */
 import type { Engine } from '../../../engine/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import type { HealthTimeout } from '../../registry/index.js';
 
 export interface RestartDrain {
   /** Takes the instance out of service, and waits for its connections to close. */
@@ -18,7 +19,7 @@ export interface RestartDrain {
   readonly warnings: ReadonlySet<string>;
 }
 
-export interface RestartDrainRequest {
+export interface RestartDrainRequest extends HealthTimeout {
   readonly engine: Engine;
   readonly engineId: string;
   readonly session: ZooKeeperSession;

@@ -3,7 +3,7 @@ import type { ContainerDetails, Engine, EngineEvent } from '../../../engine/inde
 import { hasCode, hasReason, ZkdError } from '../../../errors.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { waitUntil } from '../../../runtime/async/retry-until.js';
-import { effectiveHealth } from '../../registry/index.js';
+import { effectiveHealth, HealthWait, type HealthTimeout } from '../../registry/index.js';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -27,7 +27,8 @@ export interface NotifiedContainer {
   readonly wasRestarted: boolean;
 }
 
-export type HealthResult = 'healthy' | 'not-yet' | { readonly problem: string };
+/** With `still-unhealthy`, the container was unhealthy before the new file, and may yet recover. */
+export type HealthResult = 'healthy' | 'not-yet' | 'still-unhealthy' | { readonly problem: string };
 
 /**
  * Evaluates the health of a container that was notified of a new file. If the container has a health check, a new check
@@ -49,8 +50,8 @@ export function evaluateHealth(
   if (state !== 'running') return { problem: `its state is "${state}"${describeExit(current)}` };
   if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
   const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
-  if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
-    return { problem: 'its health check failed' };
+  if (health === 'unhealthy' && hasNewCheck)
+    return before.health === 'unhealthy' ? 'still-unhealthy' : { problem: 'its health check failed' };
   return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
 }
 
@@ -66,24 +67,26 @@ function describeExit({ exitCode, outOfMemory }: ContainerDetails): string {
 export async function waitUntilHealthy(
   engine: Engine,
   notified: NotifiedContainer,
-  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  options: HealthTimeout & { readonly signal: AbortSignal },
 ): Promise<void> {
   const { id } = notified.container;
   const health = effectiveHealth(notified.container);
   const startedAt = performance.now();
   // A health check that started before the notification says nothing about the new file.
   const notifiedAt = health === null ? 0 : await engine.readClock();
-  const isHealthy = async (): Promise<boolean> => {
-    const result = evaluateHealth(notified, await engine.findContainer(id), {
-      elapsedMs: performance.now() - startedAt,
-      notifiedAt,
-    });
+  const wait = new HealthWait(options);
+  const poll = async (): Promise<'healthy' | undefined> => {
+    const current = await engine.findContainer(id);
+    const result = evaluateHealth(notified, current, { elapsedMs: performance.now() - startedAt, notifiedAt });
     if (typeof result === 'object') throw new ZkdError('failure', result.problem, { details: { reason: 'unwell' } });
-    return result === 'healthy';
+    if (current && result === 'not-yet') wait.extendFor(current);
+    return result === 'healthy' ? result : undefined;
   };
-  if (await waitUntil(isHealthy, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  if (await wait.until(poll, POLL_INTERVAL_MS)) return;
   const problem = health === null ? 'it did not become stable' : 'no health check succeeded';
-  throw new ZkdError('timeout', `${problem} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
+  throw new ZkdError('timeout', `${problem} within ${formatDurationMs(wait.timeoutMs)}`, {
+    details: { reason: 'unwell' },
+  });
 }
 
 /**

@@ -52,7 +52,7 @@ describe('a container that was notified of a new file', () => {
     expect(evaluate({ health: 'healthy', lastHealthCheck: check(1) }, current)).toEqual({
       problem: 'its health check failed',
     });
-    expect(evaluate({ health: 'unhealthy', lastHealthCheck: check(1, false) }, current)).toBe('not-yet');
+    expect(evaluate({ health: 'unhealthy', lastHealthCheck: check(1, false) }, current)).toBe('still-unhealthy');
   });
 
   it('fails if it exits, crashes or is removed', () => {

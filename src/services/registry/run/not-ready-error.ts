@@ -1,0 +1,105 @@
+/** Explains for each container why a wait for its service has failed. */
+import {
+  findLastExitCode,
+  readLogTail,
+  restartHistoryOf,
+  type ContainerDetails,
+  type Engine,
+} from '../../../engine/index.js';
+import { ZkdError } from '../../../errors.js';
+import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
+import { START_AGENT } from '../agent/running-agent.js';
+import { findStateProblem } from '../records/container-state.js';
+import type { Registration } from '../records/join-containers.js';
+import { explainNoService } from '../records/labels.js';
+import { viewEngine } from '../records/list-registrations.js';
+import { describeLostNetwork } from '../records/lost-network.js';
+
+export interface AwaitedService {
+  readonly root: string;
+  readonly service: string;
+  readonly signal: AbortSignal;
+  /** What to suggest if the cause may lie in the containers. */
+  readonly remedies?: readonly Suggestion[];
+}
+
+interface FailedWait {
+  /** Completes a sentence about the containers of the service. */
+  readonly summary: string;
+  /** Ids of the containers that are not ready. */
+  readonly containers: readonly string[];
+  readonly registrations: readonly Registration[];
+}
+
+interface UnregisteredContainer {
+  readonly container: string;
+  readonly cause: string;
+  readonly log: readonly string[];
+}
+
+export async function notReadyError(
+  session: ZooKeeperSession,
+  engine: Engine,
+  { root, service, signal, remedies = [] }: AwaitedService,
+  { summary, containers, registrations }: FailedWait,
+): Promise<ZkdError> {
+  const agentView = await readAgentView(session, await viewEngine(engine), { root });
+  const explained = await Promise.all(
+    containers.map(async (id) => {
+      const container = await engine.findContainer(id);
+      const record = registrations.find((registration) => registration.container?.id === id);
+      const hasEnded = container !== undefined && container.state !== 'running' && container.state !== 'paused';
+      const missing =
+        container && explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
+      const restart = container && (await describeRecentRestart(engine, container, signal));
+      return {
+        container: container?.name ?? id.slice(0, 12),
+        cause: restart ?? causeOf(container, record, missing),
+        isUnwritten: missing?.kind === 'unwritten',
+        log: hasEnded || restart !== undefined ? await readLogTail(engine, id) : [],
+      };
+    }),
+  );
+  const needsAgent = agentView.agent.state === 'absent' && explained.some(({ isUnwritten }) => isUnwritten);
+  const unregistered = explained.map(({ container, cause, log }): UnregisteredContainer => ({ container, cause, log }));
+  const lines = unregistered.map(({ container, cause, log }) =>
+    [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
+  );
+  return new ZkdError('timeout', [`The containers of service "${service}" ${summary}`, ...lines].join('\n'), {
+    suggestions: [...(needsAgent ? [START_AGENT] : remedies), cmd`zkd containers ls ${service}`],
+    details: { service, lacking: unregistered },
+  });
+}
+
+/** Describes the last crash of a container that is running again by now. */
+async function describeRecentRestart(
+  engine: Engine,
+  container: ContainerDetails,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (container.state !== 'running' || !isInCrashLoop(restartHistoryOf(container), CRASH_LOOP_RULES.distrust))
+    return undefined;
+  const exitCode = await findLastExitCode(engine, container, signal);
+  const exit = exitCode === undefined ? 'it has exited' : `it has exited with code ${exitCode}`;
+  const restart = `${exit}, and the engine has restarted it`;
+  const problem = findStateProblem(container);
+  return problem === undefined ? restart : `${restart}; ${problem}`;
+}
+
+function causeOf(
+  container: ContainerDetails | undefined,
+  record: Registration | undefined,
+  missing: MissingRecord | undefined,
+): string {
+  if (!container) return 'it has been removed';
+  const problem = describeLostNetwork(container) ?? missing?.cause ?? findStateProblem(container);
+  if (problem !== undefined) return problem;
+  if (!record) return explainNoService(container);
+  if (record.drained) return 'it is drained';
+  if (record.usable || record.weight === 0) return 'it has only just started';
+  const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
+  return `its record ${record.path} cannot be used: ${reason}`;
+}
