@@ -46,20 +46,24 @@ it('the tutorial works as written, and prints what it shows', async () => {
   ensembles.defer(() => removeContainers(`${service}-`));
   const page = await readPage('docs/getting-started.md');
   const steps = readSteps(page.replaceAll(/\btutorial\b/g, name).replaceAll(/\bshop\b/g, service));
-  const removeVolumesLater = async (): Promise<void> => {
-    const mounted = await docker(
+  let mounted: string[] = [];
+  const readVolumes = async (): Promise<void> => {
+    const names = await docker(
       'inspect',
       '--format',
       '{{range .Mounts}}{{.Name}} {{end}}',
       `${service}-1`,
       `${service}-2`,
     );
-    ensembles.defer(() => docker('volume', 'rm', ...mounted.trim().split(/\s+/)));
+    mounted = names.trim().split(/\s+/);
   };
-  const withCleanUp = steps.map((step) =>
-    step.command.startsWith('zkd containers rm') ? { ...step, before: removeVolumesLater } : step,
+  const observed = steps.map((step) =>
+    step.command.startsWith('zkd containers rm') ? { ...step, before: readVolumes } : step,
   );
-  const failures = await followSteps(withCleanUp, SETTINGS);
+  const failures = await followSteps(observed, SETTINGS);
+  const remaining = await docker('volume', 'ls', '--quiet');
+  expect(mounted).toHaveLength(6);
+  expect(mounted.filter((volume) => remaining.includes(volume))).toEqual([]);
   // This is the status while the leader is dead.
   expect(failures).toEqual([expect.stringMatching(/^zkd cluster status: exit 10\n/)]);
   await expectNothingLeft(name);

@@ -24,14 +24,14 @@ export default class ContainersRm extends DeploymentCommand<ContainersRmResult> 
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict', 'partial'];
   static override changes = true;
   static override summary = 'Remove the containers of a service.';
-  static override description = `Removes the containers that "zkd containers run" has created for this service, ensemble and root. Running containers require --force or a confirmation, and get their stop signal first. Volumes and load balancers are kept.
+  static override description = `Removes the containers that "zkd containers run" has created for this service, ensemble and root. Running containers require --force or a confirmation, and get their stop signal first. Load balancers and named volumes are kept.
 The command waits for a rollout of the service to end. If the ensemble no longer exists, pass its name with --cluster.`;
   static override examples = [
     { description: 'Stop and remove the service web', command: '<%= config.bin %> containers rm web --force' },
     { description: 'Show what would be removed', command: '<%= config.bin %> containers rm web --dry-run' },
     {
       description: 'Clean up after a job that may not have started the service',
-      command: '<%= config.bin %> containers rm web --force --missing-ok',
+      command: '<%= config.bin %> containers rm web --force --volumes --missing-ok',
     },
   ];
   static override args = {
@@ -39,6 +39,7 @@ The command waits for a rollout of the service to end. If the ensemble no longer
   };
   static override flags = {
     force: boolean({ summary: 'Stop and remove running containers without a prompt.' }),
+    volumes: boolean({ default: false, summary: 'Also remove the anonymous volumes of the containers.' }),
     ...missingOkFlag('the service'),
     ...dryRunFlag,
     ...yesFlag,
@@ -50,7 +51,7 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     const { service } = args;
     if (service === '') throw new ZkdError('usage', 'The name of a service cannot be empty');
     if (await namesInstance(service, await this.engine(flags))) this.#suggestDeregister(service, flags['missing-ok']);
-    const context = await this.#removalContext(service, flags);
+    const context = { ...(await this.#removalContext(service, flags)), removesVolumes: flags.volumes };
     const request = { service, force: flags.force || flags.yes };
     const plan = await this.allowMissing({ service }, () => planServiceRemoval(request, context));
     const result = plan ? await this.execute(plan) : await describeServiceRemoval(service, [], context);
@@ -67,7 +68,10 @@ The command waits for a rollout of the service to end. If the ensemble no longer
   }
 
   /** Connects to ZooKeeper, unless the user has named an ensemble that no longer exists. */
-  async #removalContext(service: string, flags: Flags & { readonly root: string }): Promise<ServiceRemovalContext> {
+  async #removalContext(
+    service: string,
+    flags: Flags & { readonly root: string },
+  ): Promise<Omit<ServiceRemovalContext, 'removesVolumes'>> {
     const engine = await this.engine(flags);
     const target = await this.targets.first().catch(async (error: unknown) => {
       if (!(error instanceof ZkdError) || !('clusters' in error.details)) throw error;
@@ -94,9 +98,10 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     }
   }
 
-  #printResult({ containers, keptVolumes, keptBalancers }: ServiceRemoval): void {
+  #printResult({ containers, removedVolumes = [], keptVolumes, keptBalancers }: ServiceRemoval): void {
     const outcome = this.isDryRun ? 'would be removed' : 'removed';
     for (const name of containers) this.output.summarize(`${this.output.style.stdout.strong(name)}: ${outcome}`);
+    for (const volume of removedVolumes) this.output.print(`volume ${volume}: ${outcome}`);
     for (const volume of keptVolumes) this.output.print(`volume ${volume}: kept`);
     for (const name of keptBalancers)
       this.output.printWarning(advice`Balancer "${name}" remains. To remove it: ${cmd`zkd lb rm ${name} --force`}`);

@@ -1,4 +1,4 @@
-/** `containers rm`: stops and removes the containers of a service, and keeps their volumes. */
+/** `containers rm`: stops and removes the containers of a service. */
 import { isUp, shutDownContainer, type ContainerSummary } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
@@ -14,6 +14,7 @@ import { findRegistryId, runUnderLease, type FailedContainer } from '../registry
 import type { DeploymentContext } from './instance.js';
 import { acquireServiceLease } from './lease.js';
 import { findRemovable, nothingToRemoveError } from './removal-scope.js';
+import { checkVolumes, predictVolumes, type VolumeOutcome } from './removed-volumes.js';
 
 interface ServiceRemovalRequest {
   readonly service: string;
@@ -24,35 +25,33 @@ interface ServiceRemovalRequest {
 export interface ServiceRemovalContext extends Omit<DeploymentContext, 'session'> {
   /** Undefined if the ensemble no longer exists. */
   readonly session: ZooKeeperSession | undefined;
+  /** Whether the anonymous volumes are removed with their containers. */
+  readonly removesVolumes: boolean;
 }
 
-export interface ServiceRemoval {
+export interface ServiceRemoval extends VolumeOutcome {
   readonly service: string;
   readonly changed: boolean;
   /** The names of the containers that were removed, or would be in a dry run. */
   readonly containers: readonly string[];
-  readonly keptVolumes: readonly string[];
   readonly keptBalancers: readonly string[];
 }
 
 const namesOf = (containers: readonly ContainerSummary[]): string[] => containers.map(({ name }) => name);
-
-const volumesOf = (containers: readonly ContainerSummary[]): string[] =>
-  [...new Set(containers.flatMap(({ volumes }) => Object.values(volumes)))].sort();
 
 /** Plans the removal. Rejects with `not-found` if the service has no container for this ensemble and root. */
 export async function planServiceRemoval(
   { service, force }: ServiceRemovalRequest,
   context: ServiceRemovalContext,
 ): Promise<ChangePlan<ServiceRemoval>> {
-  const { engine, session, observer } = context;
+  const { engine, session, observer, removesVolumes } = context;
   const { own: planned, skipped } = await findRemovable(service, engine, context);
   for (const reason of skipped) observer.warn(`${reason}, so it is not removed`);
   if (planned.length === 0) throw await nothingToRemoveError(service, engine, context.root);
   const running = planned.filter(isUp);
   return {
-    steps: planned.map(describeStep),
-    questions: running.length > 0 && !force ? [runningQuestion(service, namesOf(running))] : [],
+    steps: planned.map((container) => describeStep(container, removesVolumes)),
+    questions: running.length > 0 && !force ? [runningQuestion(service, namesOf(running), removesVolumes)] : [],
     preview: () => describeServiceRemoval(service, planned, context),
     async apply() {
       const clients = session && (await acquireServiceLease(service, { ...context, session }));
@@ -62,7 +61,7 @@ export async function planServiceRemoval(
       if (!force) rejectUnplanned(service, planned, current);
       const result = await describeServiceRemoval(service, current, leased);
       await runUnderLease(leased.engine, () => removeAll(service, current, leased));
-      return result;
+      return { ...result, ...(await checkVolumes(current, context)) };
     },
   };
 }
@@ -83,17 +82,20 @@ export async function describeServiceRemoval(
     service,
     changed: containers.length > 0,
     containers: namesOf(containers),
-    keptVolumes: volumesOf(containers),
+    ...(await predictVolumes(containers, context)),
     keptBalancers,
   };
 }
 
-const describeStep = (container: ContainerSummary): string =>
-  `${isUp(container) ? 'stop and remove' : 'remove'} container ${container.name}`;
+function describeStep(container: ContainerSummary, removesVolumes: boolean): string {
+  const removal = `${isUp(container) ? 'stop and remove' : 'remove'} container ${container.name}`;
+  return removesVolumes ? `${removal}, with its anonymous volumes` : removal;
+}
 
-function runningQuestion(service: string, names: readonly string[]): Question {
+function runningQuestion(service: string, names: readonly string[], removesVolumes: boolean): Question {
+  const volumes = removesVolumes ? ", and the service's anonymous volumes" : '';
   return {
-    text: `Stop and remove ${formatCount(names.length, 'running container')} of service "${service}"?`,
+    text: `Stop and remove ${formatCount(names.length, 'running container')} of service "${service}"${volumes}?`,
     noTerminalError: new ZkdError('refused', `Service "${service}" is still running in ${names.join(', ')}`, {
       suggestions: ['Run the same command with --force'],
       details: { service, containers: names, override: '--force' },
@@ -138,22 +140,24 @@ async function removeAll(
   const removed = containers.filter((container) => !errors.has(container));
   if (removed.length === 0) throw cause;
   const failed = Array.from(errors, ([{ name }, error]): FailedContainer => ({ name, error: messageOf(error) }));
-  const keptVolumes = volumesOf(removed);
+  const volumes = await checkVolumes(removed, context).catch(
+    ignoreError('The failed removals matter more than the list of volumes', { fallback: { keptVolumes: [] } }),
+  );
   const lines = [
     `Only some containers of service "${service}" were removed: ${namesOf(removed).join(', ')}`,
     ...failed.map(({ name, error }) => `  ${name}: ${error}`),
-    ...keptVolumes.map((volume) => `Volume ${volume} is kept`),
+    ...volumes.keptVolumes.map((volume) => `Volume ${volume} is kept`),
   ];
   throw new ZkdError('partial', lines.join('\n'), {
     cause,
     suggestions: ['Run the same command again'],
-    details: { service, removedContainers: namesOf(removed), keptVolumes, failed },
+    details: { service, removedContainers: namesOf(removed), ...volumes, failed },
   });
 }
 
 async function removeOne(
   container: ContainerSummary,
-  { engine, session, signal }: ServiceRemovalContext,
+  { engine, session, signal, removesVolumes }: ServiceRemovalContext,
 ): Promise<void> {
   const ignoreMissing = ignoreError('The container is gone', {
     only: (error) => hasReason(error, 'no-such-container'),
@@ -161,5 +165,5 @@ async function removeOne(
   if (isUp(container)) await unlessAborted(shutDownContainer(engine, container), signal).catch(ignoreMissing);
   // The records go first, because a repeated command finds them only through the container.
   if (session) await moveDeliveryRecords(session, await engine.identify(), container.name, null);
-  await engine.removeContainer(container.id).catch(ignoreMissing);
+  await engine.removeContainer(container.id, { anonymousVolumes: removesVolumes }).catch(ignoreMissing);
 }

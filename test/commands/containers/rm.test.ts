@@ -62,6 +62,24 @@ describe('containers rm', () => {
     expect(await world.engine.listVolumes({})).toContainEqual(expect.objectContaining({ name: 'data' }));
   });
 
+  it('removes only the anonymous volumes that no other container uses, and only with --volumes', async () => {
+    world.engine.addImage('db:1', { volumes: ['/own', '/shared'] });
+    await succeed('containers:run --service db --port 80 --volume named:/named db:1');
+    const { volumes } = world.engine.container('db-1');
+    const mounts = [{ volume: volumes.get('/shared'), target: '/in' }];
+    await world.engine.createContainer({ name: 'reader', image: 'web:1', mounts });
+    const withVariable = await zkd('containers:rm db --dry-run', { env: { ZKD_VOLUMES: 'true' } });
+    expect(withVariable.stdout).toContain(`volume ${volumes.get('/own')}: kept`);
+
+    const outcome = { removedVolumes: [volumes.get('/own')], keptVolumes: [volumes.get('/shared'), 'named'] };
+    expect(await succeed('containers:rm db --volumes --dry-run')).toMatchObject(outcome);
+    expect(await zkd('containers:rm db --volumes')).toMatchObject({ exitCode: 12 });
+    expect(await succeed('containers:rm db --volumes --force')).toMatchObject(outcome);
+    const remaining = (await world.engine.listVolumes({})).map(({ name }) => name);
+    expect(remaining).toEqual(expect.arrayContaining(outcome.keptVolumes));
+    expect(remaining).not.toContain(volumes.get('/own'));
+  });
+
   it('needs no --force for a dry run, or for stopped containers', async () => {
     const result = { service: 'web', changed: true, containers: REPLICAS, keptVolumes: ['data'], keptBalancers: [] };
     expect(await succeed('containers:rm web --dry-run')).toEqual({ ...result, dryRun: true });

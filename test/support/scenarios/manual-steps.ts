@@ -24,8 +24,8 @@ interface Outcome {
 /** A job in the background can write after the prompt, so the prompt need not end the output. */
 const PROMPT = /<exit (\d+)>/;
 const STEP_TIMEOUT_MS = 120_000;
-/** Commands that change nothing. They are repeated, because a reader is slower than a job in the background. */
-const REPEATABLE = /^zkd \w+ (ls|inspect|status)\b/;
+/** Commands that are repeated, because their output can lag behind an election or an event of the engine. */
+const REPEATABLE = /^zkd \w+ (ls|status)\b/;
 
 function stepsOfBlock(language: string, block: string): Step[] {
   const separator = language === 'sh' ? /\n/ : /^\$ /m;

@@ -1,0 +1,42 @@
+/** Determines what happens to the volumes of the containers that `containers rm` removes. */
+import { isAnonymousVolume, type ContainerSummary, type Engine } from '../../engine/index.js';
+
+export interface VolumeOutcome {
+  readonly keptVolumes: readonly string[];
+  /** Present only with `--volumes`. */
+  readonly removedVolumes?: readonly string[];
+}
+
+interface VolumeContext {
+  readonly engine: Engine;
+  readonly removesVolumes: boolean;
+}
+
+const volumesOf = (containers: readonly ContainerSummary[]): string[] =>
+  [...new Set(containers.flatMap(({ volumes }) => Object.values(volumes)))].sort();
+
+function divideVolumes(containers: readonly ContainerSummary[], isKept: (name: string) => boolean): VolumeOutcome {
+  const volumes = volumesOf(containers);
+  return { keptVolumes: volumes.filter(isKept), removedVolumes: volumes.filter((name) => !isKept(name)) };
+}
+
+/** Predicts the outcome. The engine keeps named volumes, and those that another container uses. */
+export async function predictVolumes(
+  containers: readonly ContainerSummary[],
+  { engine, removesVolumes }: VolumeContext,
+): Promise<VolumeOutcome> {
+  if (!removesVolumes) return { keptVolumes: volumesOf(containers) };
+  const all = await engine.listContainers({});
+  const shared = volumesOf(all.filter((other) => !containers.some(({ id }) => id === other.id)));
+  return divideVolumes(containers, (name) => !isAnonymousVolume(name) || shared.includes(name));
+}
+
+/** Reads the outcome after the removal, because the engine does not report a volume that it has kept. */
+export async function checkVolumes(
+  containers: readonly ContainerSummary[],
+  { engine, removesVolumes }: VolumeContext,
+): Promise<VolumeOutcome> {
+  if (!removesVolumes) return { keptVolumes: volumesOf(containers) };
+  const existing = await engine.listVolumes({});
+  return divideVolumes(containers, (name) => existing.some((volume) => volume.name === name));
+}
