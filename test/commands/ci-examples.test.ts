@@ -18,6 +18,13 @@ describe('the examples for CI', () => {
     expect(read('docs/ci.md')).toContain(`\`\`\`yaml\n${readExample(name)}\`\`\`\n`);
   });
 
+  it.each(readdirSync(join(ROOT, EXAMPLES)).filter((name) => name !== 'zkd.yaml'))(
+    'install zkd outside the workspace, and start it without npx: %s',
+    (name) => {
+      expect(readExample(name).match(/\bnp[mx] .*/g)).toEqual(['npm install --global ./vendor/zkd.tgz']);
+    },
+  );
+
   it('pass actionlint', { tags: ['actionlint'] }, () => {
     const workflows = ['github-actions.yml', 'github-service.yml'].map((name) => join(ROOT, EXAMPLES, name));
     expect(spawnSync(ACTIONLINT, workflows, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
@@ -36,7 +43,7 @@ describe('the examples for CI', () => {
 });
 
 const RUNS_ZKD = /\b(?:npx|pnpx|bunx|bun x|npm exec|(?:pnpm|yarn) dlx)(?:\s+-\S+)*\s+zkd\b/g;
-const RUNS_LOCAL_ZKD = /^npx (?:--no|--package=\.\/\S+) zkd$/;
+const RUNS_LOCAL_ZKD = /^npx --package=\.\/\S+ zkd$/;
 const INSTALLS_BY_NAME = /\b(?:npm|pnpm|bun|yarn)\s+(?:install|i|add)(?:\s+-\S+)*\s+zkd(?![\w/-]|\.\w)/g;
 
 /** Returns the commands that would look for zkd in a package registry. */

@@ -69,7 +69,7 @@ describe.each(pages)('%s', (page) => {
   const text = read(page);
 
   it('uses only commands and flags that exist', () => {
-    const lines = found(text, /(?:^ *(?:\$ )?|`|\$\(|sudo |npx --no | -- )zkd ([^`#|;)\n]*)/gm);
+    const lines = found(text, /(?:^ *(?:\$ )?|`|\$\(|sudo | -- )zkd ([^`#|;)\n]*)/gm);
     expect(lines.map((line) => line.trim()).flatMap(unknownIn)).toEqual([]);
   });
 

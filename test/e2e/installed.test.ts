@@ -3,7 +3,7 @@
  * test/soak/installed.test.ts covers every installation method of the manual with all releases.
  */
 // @module-tag node-releases
-import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,6 +22,7 @@ import {
 } from '../support/machines/installation.js';
 import { isSoak, itInSoak } from '../support/run/long-forms.js';
 import { useEnsembles } from '../support/scenario.js';
+import { codeBlocksOf, readManual } from '../support/scenarios/manual-section.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const ensembles = useEnsembles();
@@ -197,21 +198,27 @@ itInSoak('npx runs zkd from the archive', async () => {
   await expectVersion(await homeWith(24), ['npx', '--yes', `--package=${packed.archive}`, 'zkd']);
 });
 
-it('"npx --no zkd" downloads nothing without zkd, and with it passes on all flags and provides a nested zkd', async () => {
-  const home = await homeWith(24);
-  const { env, requests } = await openStrangersRegistry();
-  const run = (...words: string[]) => home.run(words, { ...env, CI: 'true' });
-  const missing = await run('npx', '--no', 'zkd', 'cluster', 'ls');
-  expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('missing packages') as string });
-  expect(requests).not.toContain('GET /zkd.tgz');
-
-  expect(await run('npm', 'install', '--no-save', '--prefix', '.', packed.archive)).toMatchObject({ exitCode: 0 });
-  const { connect } = (await ensembles.share()).cluster;
-  const nested = ['zkd', 'znode', 'ls', '/zookeeper', '--connect', connect, '--json'];
-  const result = await run('npx', '--no', 'zkd', 'lock', 'run', '/npx', '--connect', connect, '--', ...nested);
-  expect(result.exitCode, result.stderr).toBe(0);
-  expect(JSON.parse(result.stdout)).toMatchObject({ path: '/zookeeper' });
-});
+it.each(codeBlocksOf(readManual('docs/ci.md', 'Install zkd in a job'), 'sh'))(
+  'installation %$ of the CI guide survives npm ci, provides a nested zkd, and passes on SIGTERM',
+  async (install) => {
+    const home = await homeWith(24);
+    await cp(packed.archive, join(home.folder, 'workspace/vendor/zkd.tgz'));
+    await writeFile(join(home.folder, 'workspace/package.json'), '{}');
+    const script = `cd workspace
+npm install --package-lock-only
+${install}
+npm ci
+zkd lock run /job -- sh -ec 'trap "echo cancelled; exit" TERM; zkd znode ls /job; touch ready; sleep 60 & wait' &
+while [ ! -e ready ] && kill -0 $!; do sleep 0.1; done
+kill $!
+wait`;
+    const { env, requests } = await openStrangersRegistry();
+    const { connect } = (await ensembles.share()).cluster;
+    const job = await home.run(['bash', '-ec', script], { ...env, ZKD_CONNECT: connect, TMPDIR: home.folder });
+    expect(job.stdout, job.stderr).toContain('cancelled');
+    expect(requests).not.toContain('GET /zkd.tgz');
+  },
+);
 
 it('unbuilt sources explain how to build them, and a global npm install builds them', async () => {
   const sources = await copySources(join(folder, 'clone'));

@@ -11,12 +11,12 @@ jobs:
         with:
           node-version: 24
       - name: Install zkd from the archive in this repository
-        run: npm install --no-save ./vendor/zkd.tgz
+        run: npm install --global ./vendor/zkd.tgz
       - name: Run the tests
-        run: npx --no zkd cluster run --size 1 --logs zk-logs -- make test
+        run: zkd cluster run --size 1 --logs zk-logs -- make test
       - name: Run a test while members fail
         run: >-
-          npx --no zkd cluster run --file zkd.yaml --logs zk-logs --
+          zkd cluster run --file zkd.yaml --logs zk-logs --
           zkd cluster drill --yes -- ./my-test
       - name: Keep the server logs of a failed run
         if: failure()

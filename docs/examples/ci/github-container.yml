@@ -10,5 +10,5 @@ jobs:
       options: --dns-option ndots:0 --dns-search .
     steps:
       - uses: actions/checkout@v5
-      - run: npm install --no-save ./vendor/zkd.tgz
-      - run: npx --no zkd cluster run --network ${{ job.container.network }} -- make test
+      - run: npm install --global ./vendor/zkd.tgz
+      - run: zkd cluster run --network ${{ job.container.network }} -- make test

@@ -12,15 +12,15 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-      - run: npm install --no-save ./vendor/zkd.tgz
-      - run: npx --no zkd cluster up --size 1 --client-port auto
-      - run: npx --no zkd containers agent --explicit --detach
+      - run: npm install --global ./vendor/zkd.tgz
+      - run: zkd cluster up --size 1 --client-port auto
+      - run: zkd containers agent --explicit --detach
       - run: >-
-          npx --no zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
+          zkd containers run --service shop --name "$ZKD_CLUSTER-shop"
           --port 80 --replicas 2 --wait nginx:1.28
-      - run: npx --no zkd containers ls
+      - run: zkd containers ls
       - run: make test
       - if: always()
-        run: npx --no zkd cluster down "$ZKD_CLUSTER" --volumes --force
+        run: zkd cluster down "$ZKD_CLUSTER" --volumes --force
       - if: always()
-        run: npx --no zkd containers rm shop --force --missing-ok
+        run: zkd containers rm shop --force --missing-ok

@@ -8,11 +8,11 @@ test:
     DOCKER_CERT_PATH: /certs/client
     DOCKER_TLS_VERIFY: '1'
   before_script:
-    - npm install --no-save ./vendor/zkd.tgz
+    - npm install --global ./vendor/zkd.tgz
   script:
-    - npx --no zkd cluster run --size 1 --bind 0.0.0.0 --logs zk-logs -- make test
+    - zkd cluster run --size 1 --bind 0.0.0.0 --logs zk-logs -- make test
     - >-
-      npx --no zkd cluster run --file zkd.yaml --bind 0.0.0.0 --logs zk-logs --
+      zkd cluster run --file zkd.yaml --bind 0.0.0.0 --logs zk-logs --
       zkd cluster drill --yes --junit drill.xml -- ./my-test
   artifacts:
     when: always

@@ -34,7 +34,7 @@ interface GitHubJob {
 const parseGitHubJob = (text: string): GitHubJob =>
   (parse(findCodeBlock(GUIDE, text)) as { jobs: { test: GitHubJob } }).jobs.test;
 const toScript = ({ steps }: GitHubJob): string =>
-  steps.flatMap(({ run = '' }) => (run.startsWith('npx') ? [run] : [])).join('\n');
+  steps.flatMap(({ run = '' }) => (run.startsWith('zkd ') ? [run] : [])).join('\n');
 
 type Recipe = Pick<JobRequest, 'script' | 'containerOptions'>;
 

@@ -29,7 +29,7 @@ beforeEach(() => {
 /** Runs a step in its own shell, and returns its stdout. Like a runner, it waits until the step's pipes are closed. */
 async function runStep(line: string): Promise<string> {
   const env = { ZKD_CLUSTER: name, ZKD_CLUSTER_IMAGE: IMAGE, ZKD_CLIENT_PORT: 'auto', ZKD_SIZE: '1' };
-  const { stdout } = await execa('sh', ['-ec', line.replaceAll(/(npx --no )?\bzkd /g, `${ZKD} `)], {
+  const { stdout } = await execa('sh', ['-ec', line.replaceAll(/\bzkd /g, `${ZKD} `)], {
     env,
     stdin: 'ignore',
   });
@@ -74,7 +74,7 @@ describe('a job with a service', () => {
     let output = '';
     for (const { run = '' } of [...steps, ...cleanUp]) {
       if (run === 'make test') await runStep(`zkd cluster stop ${name}`);
-      if (run.startsWith('npx')) output += await runStep(run.replace('nginx:1.28', image));
+      if (run.startsWith('zkd ')) output += await runStep(run.replace('nginx:1.28', image));
     }
     expect(output).toContain(`${service}-2: removed`);
     expect(await listContainers('{{.Names}}')).toBe('');

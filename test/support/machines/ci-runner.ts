@@ -117,7 +117,6 @@ async function startJob(
   const { prefix, zkd } = await startExecutor(request, folder, engine, ensembles);
   const programs = {
     zkd: `exec ${zkd.join(' ')} "$@"`,
-    npx: '[ "$1" = --no ] && shift && exec "$@"',
     ...request.programs,
   };
   await mkdir(join(folder, 'bin'));
