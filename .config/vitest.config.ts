@@ -77,7 +77,7 @@ const inMemory = {
  */
 const onEngine = {
   env: { ...shared.env, ...engineVariable },
-  setupFiles: setupFiles(),
+  setupFiles: setupFiles('working-folder'),
   expect: { poll: { timeout: 20_000 } },
   sequence: { groupOrder: 1 },
   maxWorkers: 3,
@@ -108,7 +108,7 @@ export default defineConfig({
   root,
   test: {
     sequence: { sequencer: SlowFilesFirst },
-    globalSetup: ['test/support/run/stop-on-signal.ts'],
+    globalSetup: ['test/support/run/stop-on-signal.ts', 'test/support/run/guard-checkout.ts'],
     reporters: [
       'default',
       ...(process.env['GITHUB_ACTIONS'] ? ['github-actions'] : []),

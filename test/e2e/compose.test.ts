@@ -165,9 +165,8 @@ describe('a project with three servers', () => {
   itInSoak('gets its quorum back from a runbook', async () => {
     await run(`znode create /kept x ${target}`);
     await project.compose('stop', '--timeout', '0');
-    const cwd = await temporaryFolder();
-    await run(`cluster rescue --runbook ${join(cwd, 'recover.sh')} ${target}`);
-    await execa('bash', ['recover.sh'], { cwd, input: 'yes\nyes\n' });
+    await run(`cluster rescue --runbook recover.sh ${target}`);
+    await execa('bash', ['recover.sh'], { input: 'yes\nyes\n' });
     expect(await read(`znode get /kept ${target}`)).toMatchObject({ data: 'x' });
   });
 

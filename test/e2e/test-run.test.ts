@@ -9,6 +9,7 @@ it('SIGTERM to npm test ends its processes, and removes the servers of its tests
   const tree = new ProcessTree();
   // Another reporter keeps this run out of the list of failed files.
   const run = execa('npm', ['test', '--', 'test/e2e/cluster/lifecycle', '--reporter=dot'], {
+    cwd: new URL('../..', import.meta.url),
     env: tree.withMark({ ZKD_KEEP_FAILED: undefined }),
     reject: false,
     all: true,

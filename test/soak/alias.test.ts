@@ -95,8 +95,7 @@ it('an alias survives other ports, a restore and a rescue, and is in the certifi
 
   const backup = join(folder, 'backup.tar.gz');
   await succeed(['cluster', 'backup', backup, '--cluster', name]);
-  const { saved } = await succeed<{ saved: string }>(['cluster', 'restore', backup, name, '--replace']);
-  await rm(saved);
+  await succeed(['cluster', 'restore', backup, name, '--replace']);
   await expectAliasServes(name);
 
   await succeed(['cluster', 'rm', name, '--member', '2', '--member', '3', '--force', '--volumes']);

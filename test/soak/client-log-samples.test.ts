@@ -39,7 +39,7 @@ let classes = '';
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-client-logs-'));
   classes = await javaClasses(CURATOR_SOURCE);
-  await execa('bash', ['-c', UNPACK_OLD_RELEASE, join(folder, 'old')]);
+  await execa('bash', ['-c', UNPACK_OLD_RELEASE, join(folder, 'old')], { cwd: new URL('../..', import.meta.url) });
   // Without JLine, zkCli.sh reads its commands from a pipe.
   const copy = `mkdir /out/new && cp /apache-zookeeper-*/lib/*.jar /out/new && rm /out/new/jline* && chmod 777 /out/new`;
   await docker(

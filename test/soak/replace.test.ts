@@ -1,5 +1,4 @@
 /** `restore --replace` while an application writes. On fakes: test/unit/operations/backup/final-copy.test.ts. */
-import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { IMAGE, createZnode, succeed, up, useEnsembles, type Cluster } from '../support/scenario.js';
@@ -56,9 +55,6 @@ it.each([
   },
 ])('restore --replace saves every acknowledged write of $what', { timeout: 900_000 }, async ({ flags, kills }) => {
   const name = ensembles.name();
-  onTestFinished(async () => {
-    for (const file of await readdir('.')) if (file.startsWith(`${name}-`)) await rm(file);
-  });
   const { cluster } = await up(name, ...UP_FLAGS, ...flags);
   await createZnode(cluster, '/first', 'precious');
   await createZnode(cluster, '/orders', '');

@@ -51,7 +51,7 @@ describe('a secure ensemble', () => {
   const replaceData = async (name: string): Promise<void> => {
     const file = join(folder, `${name}.tar.gz`);
     await succeed(['cluster', 'backup', file, '--cluster', name]);
-    await rm((await succeed<{ saved: string }>(['cluster', 'restore', file, name, '--replace'])).saved);
+    await succeed(['cluster', 'restore', file, name, '--replace']);
   };
 
   it.each(['--size 1', '--size 1 --growable', '--size 2 --observers 1', '--ephemeral'])(

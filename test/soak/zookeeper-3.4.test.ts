@@ -26,7 +26,7 @@ let folder: string;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-old-server-'));
-  await execa('bash', ['-c', UNPACK, folder]);
+  await execa('bash', ['-c', UNPACK, folder], { cwd: new URL('../..', import.meta.url) });
   await writeFile(join(folder, 'log4j.properties'), LOG4J);
 });
 afterAll(() => rm(folder, { recursive: true }));
