@@ -1,12 +1,13 @@
 /** Recognises and creates folders. */
-import { mkdir, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { mkdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { hasSystemCode } from '../errors.js';
 import { ignoreError } from './ignore-error.js';
 
 const PRIVATE_FOLDER_MODE = 0o700;
 /** Leaves the permissions to the user's umask. */
 export const SHARED_FOLDER_MODE = 0o777;
+export const GITIGNORE_FILE = '.gitignore';
 
 /** Whether a path leads to a folder. It is false for a path that cannot be examined. */
 export async function isFolder(path: string): Promise<boolean> {
@@ -29,6 +30,27 @@ export async function createFolders(path: string, mode: number = PRIVATE_FOLDER_
   const first = await createFolders(parent, mode);
   const created = await createFolder(path, mode);
   return first ?? created;
+}
+
+/**
+ * Creates a folder for servers' files or private keys like {@link createFolders}, and makes git ignore it. An existing
+ * folder and the parents get no `.gitignore`, because the user may track other files there.
+ */
+export async function createIgnoredFolder(path: string, mode?: number): Promise<string | undefined> {
+  const folder = resolve(path);
+  const hasExisted = await isFolder(folder);
+  const first = await createFolders(path, mode);
+  if (hasExisted) return first;
+  const file = join(folder, GITIGNORE_FILE);
+  try {
+    await writeFile(file, '*\n');
+  } catch (error) {
+    // The next attempt would take the folder for one of the user's.
+    await rm(file, { force: true });
+    await rmdir(folder).catch(ignoreError('Another command may already use the folder'));
+    throw error;
+  }
+  return first;
 }
 
 /** Returns the path, or undefined if the folder already exists. */

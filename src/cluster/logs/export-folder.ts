@@ -1,6 +1,6 @@
 /**
- * Manages the folder of an export. The folder must be empty or contain only an earlier export. It is readable only by
- * its owner, and is emptied again if the export fails.
+ * Manages the folder of an export. The folder must be empty or contain only an earlier export, apart from a
+ * `.gitignore`. It is readable only by its owner, and is emptied again if the export fails.
  */
 import { existsSync } from 'node:fs';
 import { open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { createFolders, isFolder } from '../../runtime/folders.js';
+import { createFolders, createIgnoredFolder, GITIGNORE_FILE, isFolder } from '../../runtime/folders.js';
 
 /** The file that marks a folder as an export. It is written last. */
 export const INDEX_FILE = 'export.json';
@@ -57,10 +57,10 @@ export class ExportFolder {
     await ExportFolder.check(path);
     const folder = new ExportFolder(resolve(path));
     await folder.#attempt('', async () => {
-      const first = await createFolders(folder.path);
+      const first = await createIgnoredFolder(folder.path);
       for (let created = folder.path; first !== undefined && created.startsWith(first); created = dirname(created))
         folder.#createdFolders.push(created);
-      for (const entry of await readdir(folder.path)) await rm(join(folder.path, entry), { recursive: true });
+      await folder.#removeExport();
     });
     return folder;
   }
@@ -92,11 +92,17 @@ export class ExportFolder {
 
   /** Removes everything that was written. Rejects if files are left. */
   async discard(): Promise<void> {
-    const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
-    for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
+    await this.#removeExport();
+    if (this.#createdFolders.length > 0) await rm(join(this.path, GITIGNORE_FILE), { force: true });
     // Other processes may have put files into a parent folder by now.
     for (const created of this.#createdFolders)
       await rmdir(created).catch(ignoreError('The folder is kept, because it may contain other files'));
+  }
+
+  async #removeExport(): Promise<void> {
+    const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
+    for (const entry of entries)
+      if (entry !== GITIGNORE_FILE) await rm(join(this.path, entry), { recursive: true, force: true });
   }
 
   async #attempt<T>(name: string, work: () => Promise<T>): Promise<T> {
@@ -117,9 +123,9 @@ async function findObstacle(path: string): Promise<string | undefined> {
   try {
     // Mark folders with a trailing slash.
     const dirents = await readdir(path, { recursive: true, withFileTypes: true });
-    entries = dirents.map(
-      (entry) => `${relative(path, join(entry.parentPath, entry.name))}${entry.isDirectory() ? '/' : ''}`,
-    );
+    entries = dirents
+      .map((entry) => `${relative(path, join(entry.parentPath, entry.name))}${entry.isDirectory() ? '/' : ''}`)
+      .filter((entry) => entry !== GITIGNORE_FILE);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return undefined;

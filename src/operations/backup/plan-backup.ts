@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
-import { createFolders } from '../../runtime/folders.js';
+import { createIgnoredFolder } from '../../runtime/folders.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { backupName, checkBackupFile, unconfirmedBackupName, writeBackupFile } from './backup-file.js';
 import type { BackupSubject, PreparedBackup } from './backup-subject.js';
@@ -125,7 +125,7 @@ async function canWriteAgain(file: string | null): Promise<boolean> {
 }
 
 async function createFolder(folder: string): Promise<void> {
-  await createFolders(folder).catch((error: unknown) => rejectFolder(folder, error));
+  await createIgnoredFolder(folder).catch((error: unknown) => rejectFolder(folder, error));
 }
 
 function rejectFolder(folder: string, error: unknown): never {

@@ -213,7 +213,9 @@ describe('following the logs', () => {
 describe('an export', () => {
   const filesBelow = async (path: string): Promise<string[]> => {
     const entries = await readdir(path, { recursive: true, withFileTypes: true });
-    return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+    return entries
+      .filter((entry) => entry.isFile() && entry.name !== '.gitignore')
+      .map((entry) => join(entry.parentPath, entry.name));
   };
 
   it('lists the missing files of a dead member, and contains the rest without secrets', async () => {

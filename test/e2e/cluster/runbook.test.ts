@@ -1,8 +1,9 @@
 /** Runbooks for plain containers. test/soak/runbook-*.test.ts run them on Kubernetes and on hosts. */
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.js';
+import { stageAll } from '../../support/git.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, succeed, useEnsembles } from '../../support/scenario.js';
 import { damageLogsIn, Ledger, Operator, REPEATED_RUNBOOK } from '../../support/scenarios/outage.js';
@@ -50,6 +51,7 @@ describe('a runbook for containers', () => {
       expect(containers.map((name) => Number(readFileSync(join(copies, name, 'data/myid'), 'utf8')))).toEqual([
         1, 2, 3,
       ]);
+      expect(await stageAll(operator.folder)).toEqual([basename(operator.runbook)]);
       await lock.check('ended');
       await ledger.write();
       expect(await operator.run(0, { answers: '' })).toContain('This run has changed nothing');

@@ -57,7 +57,7 @@ export class ExternalServers {
   }
 
   listBackups(): Promise<string[]> {
-    return readdir(this.backups);
+    return readdir(this.backups).then((names) => names.filter((name) => name !== '.gitignore'));
   }
 
   async setFiles(files: Files, hosts: readonly string[] = HOSTS): Promise<void> {

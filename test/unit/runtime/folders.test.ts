@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
-import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createFolders, isFolder } from '../../../src/runtime/folders.js';
+import { createFolders, createIgnoredFolder, isFolder } from '../../../src/runtime/folders.js';
 
 let root: string;
 beforeEach(async () => {
@@ -35,5 +35,16 @@ describe('createFolders', () => {
 
   it('fails if an existing parent rejects new folders', { tags: ['linux'] }, async () => {
     await expect(createFolders('/proc/zkd/a')).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+});
+
+describe('createIgnoredFolder', () => {
+  it('adds nothing to an existing folder whose path leads through a new one', async () => {
+    await createIgnoredFolder(`${root}/new/..`);
+    expect(await readdir(root)).toEqual(['new']);
+  });
+
+  it('does not take an empty path for the current folder', async () => {
+    await expect(createIgnoredFolder('')).rejects.toMatchObject({ code: 'ENOENT' });
   });
 });

@@ -11,7 +11,7 @@ import { clientSettingsFiles, VARIABLES_FILE, zkdVariables, type ClientFiles } f
 import { formatIdentity, type Identity } from '../../model/keys.js';
 import type { UserCertificate } from '../../model/security.js';
 import { checkCreatable } from '../../../runtime/check-writable.js';
-import { createFolders, SHARED_FOLDER_MODE } from '../../../runtime/folders.js';
+import { createIgnoredFolder, SHARED_FOLDER_MODE } from '../../../runtime/folders.js';
 import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
 export const KEY_FILE = 'user.pem';
@@ -97,7 +97,7 @@ export class UserFolder {
   }
 
   async writeSettings(caCertificate: string, connect: string): Promise<void> {
-    await createFolders(this.path, SHARED_FOLDER_MODE).catch((error: unknown) =>
+    await createIgnoredFolder(this.path, SHARED_FOLDER_MODE).catch((error: unknown) =>
       Promise.reject(this.#writeError(error)),
     );
     const files = { [CA_FILE]: caCertificate, ...clientSettingsFiles(filesIn(this.path), connect) };

@@ -107,7 +107,7 @@ function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): 
   const original = `${container}:${posix.join(folder, VERSION_FOLDER, snapshot)}`;
   const copy = `${container}-${snapshot}`;
   return {
-    preparations: [cmd`mkdir -p -m 700 ${copy}`, cmd`docker cp ${original} ${copy}`],
+    preparations: [cmd`mkdir -p -m 700 ${copy}`, cmd`echo '*' >${copy}/.gitignore`, cmd`docker cp ${original} ${copy}`],
     flags: ['--from-dir', copy],
   };
 }

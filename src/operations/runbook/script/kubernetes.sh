@@ -21,7 +21,7 @@ is_running() { [[ $(read_pod "$server" "{.status.containerStatuses[?(@.name=='$C
 
 write_kuberc() {
   [[ $KUBERC_TEXT ]] || return 0
-  (umask 077 && mkdir -p "$WORK" && printf '%s\n' "$KUBERC_TEXT" >"$WORK/kuberc")
+  printf '%s\n' "$KUBERC_TEXT" >"$WORK/kuberc"
 }
 
 check_access() {

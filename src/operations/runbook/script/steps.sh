@@ -75,7 +75,11 @@ begin() {
   [[ $0 == /* ]] && SCRIPT=$0 || SCRIPT=$PWD/$0
   cd "$BASE"
   umask 077
-  mkdir -p "$WORK"
+  if [[ ! -d $WORK ]]; then
+    mkdir -p "$WORK"
+    ## The copies have all znodes, so keep them out of git.
+    echo '*' >"$WORK/.gitignore"
+  fi
   if [[ -L $WORK/lock ]] && ! kill -0 "$(readlink "$WORK/lock")" 2>/dev/null; then rm "$WORK/lock"; fi
   ln -s $$ "$WORK/lock" 2>/dev/null || fail "This script is already running. If it is not, remove $WORK/lock."
   trap finish EXIT

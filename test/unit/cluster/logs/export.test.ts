@@ -37,7 +37,7 @@ const memberFiles = (id: number): string[] =>
 const filesBelow = async (path: string): Promise<string[]> => {
   const entries = await readdir(path, { recursive: true, withFileTypes: true });
   return entries
-    .filter((entry) => entry.isFile())
+    .filter((entry) => entry.isFile() && entry.name !== '.gitignore')
     .map((entry) => join(entry.parentPath, entry.name).slice(path.length + 1));
 };
 
@@ -154,6 +154,13 @@ describe('the folder of an export', () => {
     const { files } = await exported();
     expect((await filesBelow(dir)).sort()).toEqual(files);
     expect(files.filter((file) => file.startsWith('member-2'))).toEqual([]);
+  });
+
+  it('may contain only a .gitignore, which stays unchanged', async () => {
+    await mkdir(dir, { recursive: true });
+    await writeFile(join(dir, '.gitignore'), '*.txt');
+    await exported();
+    expect(await read('.gitignore')).toBe('*.txt');
   });
 
   it.each([

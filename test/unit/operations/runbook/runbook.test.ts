@@ -365,6 +365,12 @@ describe('a runbook', () => {
     expect(output).toContain(`<--choose><${choice}>`);
   });
 
+  it('adds a .gitignore to its folder only if it has created that folder', async () => {
+    const run = await simulateHosts();
+    expect(await run('WORK=$PWD/new; begin; cat "$WORK/.gitignore"')).toBe('*');
+    expect(await run('WORK=$PWD/own; mkdir "$WORK"; begin; ls -A "$WORK"')).not.toContain('.gitignore');
+  });
+
   it('warns about snapshots and logs that are not in the folders that it copies', { tags: ['linux'] }, async () => {
     const run = await simulateHosts();
     await run('mkdir -p {.,zk/data,zk/logs,empty}/version-2; touch {.,zk/data,zk/logs}/version-2/log.1');
@@ -594,7 +600,7 @@ describe('a runbook of a user with a kuberc', () => {
   async function evaluateAs(env: Readonly<Record<string, string>>, code: string): Promise<string> {
     const survey = await surveyOf([STOPPED]);
     const variables = Object.entries(env).map(([name, value]) => `${name}='${value}'`);
-    const setup = `unset KUBERC; export ${variables.join(' ')}; WORK=$HOME/work; read_field() { echo 1; }`;
+    const setup = `unset KUBERC; export ${variables.join(' ')}; WORK=$HOME; read_field() { echo 1; }`;
     return evaluate(survey, await onKubernetes(survey, { env }), `${setup}; check_access; ${code}`);
   }
 

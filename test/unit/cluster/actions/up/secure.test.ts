@@ -208,6 +208,7 @@ describe.each([false, true])('a user (ephemeral ensemble: %s)', withSampledTimeo
     const renewal = await add(contextOf(world), { renew: true, validMs: DAY_MS });
     expect(renewal.plan.join()).toContain('add a new certificate of user alice');
     expect(await readdir(join(out, 'alice'))).toEqual([
+      '.gitignore',
       'ca.pem',
       'java.properties',
       'kafka.properties',

@@ -180,7 +180,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
     const old = await readKey('shop');
     const world = await createSecond(2181);
     expect((await add(contextOf(world), { dryRun: true })).plan[0]).toContain('save the key of an earlier ensemble');
-    expect(await readdir(join(out, 'shop'))).toHaveLength(5);
+    expect(await readdir(join(out, 'shop'))).toHaveLength(6);
     await add(contextOf(world));
     const [saved = ''] = (await readdir(join(out, 'shop'))).filter((name) => name.startsWith('replaced-'));
     expect(await readKey('shop', saved)).toBe(old);
