@@ -19,6 +19,7 @@ import {
 import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
+import { TARGET_FLAGS } from '../cli/flags/target/names.js';
 
 interface DoctorResult {
   readonly conclusion: Conclusion<string>;
@@ -88,8 +89,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin, flags.since);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
-    const queriesServers =
-      flags.log === undefined || ['connect', 'cluster', 'docker', 'kube'].some(this.invocation.isExplicit);
+    const queriesServers = flags.log === undefined || TARGET_FLAGS.some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
     const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));

@@ -11,6 +11,7 @@ import { remoteDocument } from '../render/remotes.js';
 import type { Target } from '../target/target.js';
 import { isExternal } from '../target/selection.js';
 import { ClusterCommand } from './cluster-command.js';
+import { SERVER_FLAGS } from '../flags/target/names.js';
 
 function routeOf({ route, execVia }: Target, { 'docker-host': host, context }: TargetFlags): RunbookRoute {
   if (route?.kind === 'kube')
@@ -36,7 +37,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
 
   /** Whether a flag on the command line is about servers that zkd does not manage. */
   protected get hasExternalFlags(): boolean {
-    return ['runbook', 'connect', 'docker', 'kube', ...ACCESS_FLAGS].some(this.targets.selection.isExplicit);
+    return ['runbook', ...SERVER_FLAGS, ...ACCESS_FLAGS].some(this.targets.selection.isExplicit);
   }
 
   protected async writeRunbook(

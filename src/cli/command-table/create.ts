@@ -1,5 +1,6 @@
 /** Derives the table in `commands.json` from oclif's manifest. `bin/lib/generate.js` writes it. Pure. */
-import { ACCESS_FLAGS, ENGINE_FLAGS, ENSEMBLE_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { ACCESS_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { ENGINE_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
 
 /** The facts about a command that do not concern its target flags. */
 export interface CommandRow {
@@ -31,7 +32,7 @@ export interface ManifestCommand {
   readonly changes?: boolean | readonly string[];
 }
 
-const TARGET_FLAGS = [...ENSEMBLE_FLAGS, 'root', 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, ...ENGINE_FLAGS];
+const CARRIED_FLAGS = [...TARGET_FLAGS, 'root', 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, ...ENGINE_FLAGS];
 
 export function createCommandTable(commands: readonly ManifestCommand[]): { groups: CommandGroup[] } {
   const groups = new Map<string, CommandGroup>();
@@ -46,7 +47,7 @@ export function createCommandTable(commands: readonly ManifestCommand[]): { grou
 }
 
 function targetFlagsOf({ flags }: ManifestCommand): TargetFlagNames {
-  const names = TARGET_FLAGS.filter((name) => flags[name] !== undefined);
+  const names = CARRIED_FLAGS.filter((name) => flags[name] !== undefined);
   return {
     flags: names,
     switches: names.filter((name) => flags[name]?.type === 'boolean'),

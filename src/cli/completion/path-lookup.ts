@@ -15,6 +15,7 @@ import type { FlagDefinitions } from '../input/invocation.js';
 import type { Selection } from '../target/selection.js';
 import type { ParsedLine, SurfaceCommand } from './line.js';
 import { completePath } from './znode-paths.js';
+import { usesDiscovery } from '../flags/target/names.js';
 
 /** Users would not wait longer for a completion. */
 const TIMEOUT_MS = 2000;
@@ -98,7 +99,7 @@ class PathLookup extends SessionCommand<string[]> {
 }
 
 const usesTunnel = ({ access, docker }: Selection): boolean =>
-  (access.via ?? access['via-command'] ?? access.kube ?? docker) !== undefined;
+  (access.via ?? access['via-command']) !== undefined || usesDiscovery({ ...access, docker });
 
 /** Returns the optional flags that the command on the line has. The variables of other flags must have no effect. */
 function ownFlagsOf({ command, isOtherSide }: PathRequest): FlagDefinitions {

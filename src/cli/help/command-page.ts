@@ -5,6 +5,7 @@ import { ADVANCED_GROUP } from '../flags/common/help-group.js';
 import { commandsBelow, type Catalogue, type CommandHelp, type FlagHelp } from './catalogue.js';
 import type { Block, Page } from './page.js';
 import { exitCodeRows, flagRows } from './rows.js';
+import { TARGET_FLAGS } from '../flags/target/names.js';
 
 /** The exit codes of every command. */
 const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
@@ -17,7 +18,7 @@ const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
 ];
 
 /** The shared flags that the short help names, because they select the target. */
-const TARGET_FLAGS = ['cluster', 'connect', 'docker', 'kube', 'to-cluster', 'to-connect'];
+const NAMED_FLAGS = [...TARGET_FLAGS.toSorted(), 'to-cluster', 'to-connect'];
 
 const namesOf = (flags: readonly FlagHelp[]): string => flags.map(({ name }) => `--${name}`).join(', ');
 /** Returns the names for use in a sentence, with "and" before the last one. */
@@ -46,7 +47,7 @@ function allFlags({ ownFlags, sharedFlags }: CommandHelp): Block[] {
 }
 
 function learnMore({ sharedFlags, guide }: CommandHelp, showsAll: boolean): Block {
-  const targetFlags = TARGET_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
+  const targetFlags = NAMED_FLAGS.flatMap((name) => sharedFlags.filter((flag) => flag.name === name));
   const lines = [];
   if (!showsAll) lines.push('Add --help-all to see all flags, variables and exit codes.');
   if (!showsAll && targetFlags.length > 0) lines.push(`"zkd help connection" explains ${listOf(targetFlags)}.`);

@@ -5,14 +5,15 @@
 import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
 import type { Advice, CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
 import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
+import { ACCESS_FLAGS, OTHER_SIDE_FLAGS, type CommandTarget, type TargetFlags } from './target-flags.js';
 import {
-  ACCESS_FLAGS,
+  DISCOVERY_FLAGS,
   ENGINE_FLAGS,
-  ENSEMBLE_FLAGS,
-  OTHER_SIDE_FLAGS,
-  type CommandTarget,
-  type TargetFlags,
-} from './target-flags.js';
+  selectsServers,
+  SERVER_FLAGS,
+  TARGET_FLAGS,
+  usesDiscovery,
+} from '../flags/target/names.js';
 
 /** A suggested zkd command. */
 interface ZkdCommandLine extends CommandFacts {
@@ -106,10 +107,10 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
 }
 
 /** Whether the command gets no more than an engine and the name of an ensemble on it. */
-function selectsByName(command: ZkdCommandLine, { cluster, connect, docker, kube }: TargetFlags): boolean {
-  if ((docker ?? kube) !== undefined && command.flags.includes('kube') && !namesEnsemble(command)) return false;
-  if (readsConnectVariable(command) || ['--connect', '--docker'].some((flag) => command.args.includes(flag)))
-    return false;
+function selectsByName(command: ZkdCommandLine, flags: TargetFlags): boolean {
+  const { cluster, connect } = flags;
+  if (usesDiscovery(flags) && command.flags.includes('kube') && !namesEnsemble(command)) return false;
+  if (readsConnectVariable(command) || SERVER_FLAGS.some((name) => command.args.includes(`--${name}`))) return false;
   const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
   return !getsAddresses;
 }
@@ -132,10 +133,10 @@ function adaptToDiscovery(
   command: ZkdCommandLine,
   flags: TargetFlags,
 ): { readonly command: ZkdCommandLine; readonly flags: TargetFlags } {
-  if ((flags['docker'] ?? flags['kube']) === undefined) return { command, flags };
+  if (!usesDiscovery(flags)) return { command, flags };
   const index = command.args.indexOf('--connect');
   if (index === -1) {
-    const others = Object.entries(flags).filter(([name]) => !['docker', ...KUBE_SETTINGS].includes(name));
+    const others = Object.entries(flags).filter(([name]) => ![...DISCOVERY_FLAGS, ...KUBE_SETTINGS].includes(name));
     return { command, flags: namesEnsemble(command) ? Object.fromEntries(others) : flags };
   }
   const chroot = /\/.*/.exec(command.args[index + 1] ?? '')?.[0];
@@ -155,8 +156,7 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const targetFlags = withImplied(target);
   if (isChanging(command)) return targetFlags;
   const needsAddresses =
-    takesAddressesForName(command) &&
-    (targetFlags['cluster'] ?? targetFlags['docker'] ?? targetFlags['kube']) === undefined;
+    takesAddressesForName(command) && targetFlags['cluster'] === undefined && !usesDiscovery(targetFlags);
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
@@ -165,7 +165,7 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
  * alternative: for example, `--cluster` overrides ZKD_CONNECT.
  */
 export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
-  const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
+  const overridden = [ENGINE_FLAGS, TARGET_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
   const remaining = Object.entries(implied).filter(([name]) => !overridden.includes(name));
   return { ...Object.fromEntries(remaining), ...explicit };
 }
@@ -176,12 +176,12 @@ export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
  */
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
-  if (!ENSEMBLE_FLAGS.some((name) => flags[`to-${name}`])) return [first];
+  if (!TARGET_FLAGS.some((name) => flags[`to-${name}`])) return [first];
   const hasOwnTls = flags['to-tls-ca'] ?? flags['to-client-config'] ?? flags['to-plain'];
-  const sharesTls = (flags['to-connect'] ?? flags['to-docker'] ?? flags['to-kube']) && !hasOwnTls;
+  const sharesTls = SERVER_FLAGS.some((name) => flags[`to-${name}`]) && !hasOwnTls;
   const isTlsFlag = (name: string): boolean => name.startsWith('tls') || name === 'client-config';
   const accessFlags = sharesTls ? ACCESS_FLAGS.filter((name) => !isTlsFlag(name)) : ACCESS_FLAGS;
-  const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...accessFlags];
+  const separateFlags = [...TARGET_FLAGS, 'super-user', ...accessFlags];
   const overrides = Object.fromEntries(separateFlags.map((name) => [name, flags[`to-${name}`]]));
   return [first, { ...first, ...overrides }];
 }
@@ -198,13 +198,10 @@ function formatFirstFlag(command: ZkdCommandLine, names: readonly string[], flag
 }
 
 /** Returns the arguments that name the ensemble of a `cluster` command. */
-function nameFor(
-  { flags, args, namePosition }: ZkdCommandLine,
-  { cluster, connect, docker, kube }: TargetFlags,
-): string[] {
+function nameFor({ flags, args, namePosition }: ZkdCommandLine, target: TargetFlags): string[] {
   if (!flags.includes('cluster') || args.includes('--cluster')) return [];
   // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
-  const name = cluster ?? ((connect ?? docker ?? kube) && 'NAME');
+  const name = target['cluster'] ?? (selectsServers(target) ? 'NAME' : undefined);
   if (!name) return [];
   if (namePosition === undefined) return ['--cluster', name];
   // A name after another argument, as in `cluster restore FILE NAME`, is left to the suggestion.
@@ -219,7 +216,7 @@ function flagGroupsOf({ topic }: ZkdCommandLine, currentTopic: string): (readonl
   const hasSameRoot = topic === currentTopic || (usesRegistry(topic) && usesRegistry(currentTopic));
   const root = hasSameRoot ? ['root'] : [];
   // These commands need the ensemble's network, which only its name identifies, so `--cluster` is preferred.
-  const ensemble = usesRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
+  const ensemble = usesRegistry(topic) ? TARGET_FLAGS.toReversed() : TARGET_FLAGS;
   const singleFlags = [...root, 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS];
   return [ensemble, ...singleFlags.map((name) => [name]), ENGINE_FLAGS];
 }

@@ -5,11 +5,10 @@
 import { ACCESS_SETTINGS, type Remote } from '../../servers/remotes/index.js';
 import type { Invocation } from '../input/invocation.js';
 import type { Side } from '../target/side.js';
+import { ENGINE_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
 
-export const ENGINE_FLAGS = ['docker-host', 'context'];
-export const ENSEMBLE_FLAGS = ['docker', 'kube', 'connect', 'cluster'];
 export const ACCESS_FLAGS: readonly string[] = ACCESS_SETTINGS.filter((name) => name !== 'kube');
-export const OTHER_SIDE_FLAGS = [...ENSEMBLE_FLAGS, 'plain', ...ACCESS_FLAGS].map((name) => `to-${name}`);
+export const OTHER_SIDE_FLAGS = [...TARGET_FLAGS, 'plain', ...ACCESS_FLAGS].map((name) => `to-${name}`);
 
 /** The unparsed values of flags, keyed by the flag's name. */
 export type TargetFlags = Readonly<Record<string, string | undefined>>;
@@ -31,7 +30,7 @@ export function readTarget(invocation: Invocation, ofShell?: CommandTarget): Com
   const { topic, variables } = invocation;
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
-      [...ENGINE_FLAGS, ...ENSEMBLE_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'super-user']
+      [...ENGINE_FLAGS, ...TARGET_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'super-user']
         // Remove the password that an address may contain.
         .map((name) => [name, valueOf(name)?.replace(/(\/\/[^/:@]*):[^/]*@/g, '$1@')] as const)
         .filter(([, value]) => value),

@@ -14,6 +14,7 @@ import { parseKubeRequest } from './kube.js';
 import { checkExecVia, parseRoute, rejectOtherRoutes, rejectWithoutConnect } from './route.js';
 import type { Selection } from './selection.js';
 import { asEnsemble, type FoundServers, type Target } from './target.js';
+import { TARGET_FLAGS } from '../flags/target/names.js';
 
 export interface TargetContext {
   readonly env: NodeJS.ProcessEnv;
@@ -68,7 +69,7 @@ export async function resolveTarget(selection: Selection, context: TargetContext
 }
 
 export function rejectConflictingFlags({ side, argument, isExplicit }: Selection): void {
-  const [flag, otherFlag] = ['docker', 'kube', 'connect', 'cluster'].filter(isExplicit);
+  const [flag, otherFlag] = TARGET_FLAGS.filter(isExplicit);
   if (flag === undefined || flag === 'cluster') return;
   if (argument !== undefined) throw new ZkdError('usage', `--${flag} cannot be used with an ensemble name`);
   if (otherFlag) throw new ZkdError('usage', `--${side}${flag} cannot be used with --${side}${otherFlag}`);

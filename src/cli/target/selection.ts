@@ -8,6 +8,7 @@ import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js
 import { clientConfigSource } from './client-config.js';
 import { mayUseTls, type CredentialSource, type TlsSelection } from './credentials.js';
 import { FIRST_SIDE, variableOf, type Side } from './side.js';
+import { selectsServers, SERVER_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
 
 /** The parsed command line, and what the command can do with a target. */
 export interface SelectionInput {
@@ -63,8 +64,8 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
   }
   // A name, --docker or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection
   // string wins, because it also works without an engine.
-  const isNameExplicit = argument !== undefined || ['cluster', 'docker', 'kube'].some(isExplicit);
-  const connect = isNameExplicit && !isExplicit('connect') ? undefined : flags.connect;
+  const isTargetExplicit = argument !== undefined || TARGET_FLAGS.some(isExplicit);
+  const connect = isTargetExplicit && !isExplicit('connect') ? undefined : flags.connect;
   const { access } = flags;
   const readConfig = clientConfigSource(access['client-config']);
   const variable = logsIn && side === FIRST_SIDE ? 'ZKD_AUTH' : undefined;
@@ -73,14 +74,14 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     ? { side, files: access, readConfig, passphraseVariable: variableOf(side, 'tls-passphrase') }
     : undefined;
   // Addresses on the second side share the TLS files of the first. The keys of a remote go to no other servers.
-  const sharesTls = (connect ?? docker ?? access.kube) !== undefined && !flags.isPlain && !first?.remote;
+  const sharesTls = selectsServers({ ...access, connect, docker }) && !flags.isPlain && !first?.remote;
   const tls = ownTls ?? (sharesTls ? first?.tls : undefined);
   return { ...common, remote: undefined, connect, chroot: chrootOf(connect, access), access, credentials, tls };
 }
 
 /** Returns whether the servers are selected in another way than as a managed ensemble. */
 export function isExternal({ remote, connect, docker, access }: Selection): boolean {
-  return (remote ?? connect ?? docker ?? access.kube) !== undefined;
+  return remote !== undefined || selectsServers({ ...access, connect, docker });
 }
 
 /** Returns the selection as if the command line had `--cluster` in place of `--docker`. */
@@ -117,7 +118,7 @@ function findSelectedRemote(
   { argument, env }: SelectionInput,
 ): Remote | undefined {
   const name = argument ?? cluster;
-  if (name === undefined || ['connect', 'docker', 'kube'].some(isExplicit)) return undefined;
+  if (name === undefined || SERVER_FLAGS.some(isExplicit)) return undefined;
   // An argument and a flag that differ are rejected later.
   if (isExplicit('cluster') && cluster !== name) return undefined;
   // A damaged remotes file must fail here even for the name of an ensemble, because a remote could have that name.

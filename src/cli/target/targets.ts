@@ -10,7 +10,7 @@ import { explainRemoteCredentials, listRemoteNames, suggestSimilarRemote } from 
 import type { Invocation } from '../input/invocation.js';
 import { rejectOnWindows } from '../native-windows.js';
 import type { Output } from '../output/output.js';
-import { ENSEMBLE_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
+import { OTHER_SIDE_FLAGS } from '../output/target-flags.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { readTargetAccess, type AccessContext, type AccessOptions } from './access.js';
 import { findKubeServers } from './kube.js';
@@ -26,6 +26,7 @@ import { readSelection, withClusterFlag, type Selection } from './selection.js';
 import { FIRST_SIDE, SECOND_SIDE } from './side.js';
 import type { Target } from './target.js';
 import { Tunnels } from './tunnels.js';
+import { findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 
 export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engine' | 'findOwners'> {
   readonly context: CommandContext;
@@ -92,7 +93,7 @@ export class Targets {
     const argument =
       acceptsAddresses && invocation.topic === 'cluster' ? (args['name'] as string | undefined) : undefined;
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
-    const hasSecondSide = ENSEMBLE_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
+    const hasSecondSide = TARGET_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
     if (!shell) this.#checkFirstSide();
     for (const selection of shell ? [this.#secondSelection] : [this.#firstSelection, this.#secondSelection])
@@ -212,7 +213,7 @@ export class Targets {
   async selectForContainer(network: string | undefined): Promise<void> {
     const selection = this.#firstSelection;
     const { side, access, remote, cluster, connect, docker, isExplicit } = selection;
-    const [flag] = Object.entries({ docker, kube: access.kube }).find(([, value]) => value !== undefined) ?? [];
+    const flag = findDiscoveryFlag({ ...access, docker });
     if (flag !== undefined || parseRoute(access, side)) {
       const way = flag === undefined ? 'a tunnel' : `--${flag}`;
       const reason = 'its container connects to ZooKeeper by itself';

@@ -32,6 +32,7 @@ import {
   startDetachedAgent,
   type DetachResult,
 } from '../../services/registry/detached/index.js';
+import { ENGINE_FLAGS, TARGET_FLAGS } from '../../cli/flags/target/names.js';
 
 interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
@@ -48,8 +49,9 @@ type AgentResult = PassResult | DetachResult | AgentStopResult | Record<string, 
 
 /** The flags that select an agent, or that affect only the command that starts it. */
 const UNCOMPARED_FLAGS = new Set([
-  ...['cluster', 'connect', 'docker', 'kube', 'kube-context', 'chroot', 'via', 'via-command'],
-  ...['docker-host', 'context', 'root'],
+  ...TARGET_FLAGS,
+  ...ENGINE_FLAGS,
+  ...['kube-context', 'chroot', 'via', 'via-command', 'root'],
   ...['detach', 'retry-start', 'yes', 'json', 'quiet', 'no-color'],
 ]);
 

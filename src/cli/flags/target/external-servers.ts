@@ -6,11 +6,12 @@ import { sessionFlags } from './session.js';
 import { tlsFlags } from './tls.js';
 import { viaFlags } from './via.js';
 import { withoutVariables } from '../common/without-variable.js';
+import { SERVER_FLAGS } from './names.js';
 
 const dependentTlsFlags = Object.fromEntries(
   Object.entries(tlsFlags).map(([name, flag]) => [
     name,
-    { ...flag, dependentVariable: { name: flag.env, requiresOneOf: ['connect', 'docker', 'kube'] } },
+    { ...flag, dependentVariable: { name: flag.env, requiresOneOf: SERVER_FLAGS } },
   ]),
 ) as unknown as typeof tlsFlags;
 
