@@ -1,11 +1,22 @@
-/** Lets a duration for `--wait` also cover an outage at the start of a command. */
-import { hasCode, hasReason, type ZkdError } from '../../errors.js';
+/** Retries the start of a command for `--wait` and `--retry-start`, and reports the outages. */
+import { hasCode, hasReason, isUnavailable, messageOf, type ZkdError } from '../../errors.js';
 import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import type { Invocation } from '../input/invocation.js';
+import { RetryBackoff } from '../../runtime/async/backoff.js';
+import { FailureReporter } from '../../runtime/async/failure-reporter.js';
+import { systemClock } from '../../runtime/async/retry-until.js';
 
 /** The problems of a server that is starting, frozen, overloaded or in an election. */
 const TEMPORARY_PROBLEMS: readonly string[] = ['refused', 'hangs-up', 'silent', 'no-quorum', 'no-session'];
+
+/** The longest delay between two attempts of `--retry-start`. It is short, because a service may be down meanwhile. */
+const MAX_START_DELAY_MS = 5000;
+
+export interface RetryContext {
+  readonly interruption: () => AbortSignal;
+  readonly onOutage: (cause: string) => void;
+}
 
 interface ConnectionWait {
   readonly waitMs: number;
@@ -58,4 +69,48 @@ export async function connectWithin<T>(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Repeats `work` for as long as it fails because something is unavailable or does not exist yet. */
+export async function retryUntilStarted<T>(
+  work: () => Promise<T>,
+  cleanUp: () => Promise<void>,
+  { interruption, onOutage }: RetryContext,
+): Promise<T> {
+  const backoff = new RetryBackoff();
+  const failures = new FailureReporter((error) => onOutage(messageOf(error)));
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!isUnavailable(error) && !hasCode(error, 'not-found')) throw error;
+      failures.report(error);
+    }
+    await cleanUp();
+    await systemClock.sleep(Math.min(backoff.nextDelayMs(), MAX_START_DELAY_MS), interruption());
+  }
+}
+
+/** Wraps `open`, so that after its first success, each failure with a new cause is reported. */
+export function reportingOutages<T>(
+  open: () => Promise<T>,
+  { interruption, onOutage }: RetryContext,
+): () => Promise<T> {
+  let hasConnected = false;
+  let reported: string | undefined;
+  return async () => {
+    try {
+      const opened = await open();
+      hasConnected = true;
+      reported = undefined;
+      return opened;
+    } catch (error) {
+      const cause = messageOf(error);
+      if (hasConnected && cause !== reported && !interruption().aborted) {
+        reported = cause;
+        onOutage(cause);
+      }
+      throw error;
+    }
+  };
 }

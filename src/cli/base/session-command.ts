@@ -11,7 +11,7 @@ import {
   type InspectorOptions,
 } from '../../servers/connection/index.js';
 import type { Engine } from '../../engine/index.js';
-import { hasCode, messageOf, isUnavailable, type ZkdError } from '../../errors.js';
+import { hasCode, messageOf, type ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { LookupContext } from '../../servers/sessions/index.js';
 import {
@@ -35,16 +35,17 @@ import { FIRST_SIDE } from '../target/side.js';
 import { isBeyondEngine, mayBeOnEngine, type Target } from '../target/target.js';
 import { WalkProgress } from '../terminal/walk-progress.js';
 import { ZkdCommand } from './base-command.js';
-import { connectionWaitMsOf, connectWithin } from './first-connection.js';
+import {
+  connectionWaitMsOf,
+  connectWithin,
+  reportingOutages,
+  retryUntilStarted,
+  type RetryContext,
+} from './first-connection.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
-import { RetryBackoff } from '../../runtime/async/backoff.js';
-import { FailureReporter } from '../../runtime/async/failure-reporter.js';
-import { systemClock } from '../../runtime/async/retry-until.js';
 
 export type Flags = SessionFlagValues & EngineFlagValues;
 
-/** The longest delay between two attempts of `--retry-start`. It is short, because a service may be down meanwhile. */
-const MAX_START_DELAY_MS = 5000;
 /** The longest connection attempt of a wait. A failed attempt names its cause, which a long wait should not delay. */
 const MAX_WAIT_ATTEMPT_MS = 10_000;
 
@@ -267,23 +268,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
    * function warns whenever a later attempt fails for a new reason.
    */
   protected sessionOpener(flags: Flags): () => Promise<ZooKeeperSession> {
-    let hasConnected = false;
-    let reported: string | undefined;
-    return async () => {
-      try {
-        const session = await this.session(flags);
-        hasConnected = true;
-        reported = undefined;
-        return session;
-      } catch (error) {
-        const cause = messageOf(error);
-        if (hasConnected && cause !== reported && !this.interruption().aborted) {
-          reported = cause;
-          this.#reportOutage(cause);
-        }
-        throw error;
-      }
-    };
+    return reportingOutages(() => this.session(flags), this.#retryContext);
   }
 
   /**
@@ -293,18 +278,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   protected async retryStart<T>(work: () => Promise<T>): Promise<T> {
     if (this.input['retry-start'] !== true || this.isDryRun) return work();
     this.runsUntilInterrupted = true;
-    const backoff = new RetryBackoff();
-    const failures = new FailureReporter((error) => this.#reportOutage(messageOf(error)));
-    for (;;) {
-      try {
-        return await work();
-      } catch (error) {
-        if (!isUnavailable(error) && !hasCode(error, 'not-found')) throw error;
-        failures.report(error);
-      }
-      await this.sessions.close();
-      await systemClock.sleep(Math.min(backoff.nextDelayMs(), MAX_START_DELAY_MS), this.interruption());
-    }
+    return retryUntilStarted(work, () => this.sessions.close(), this.#retryContext);
+  }
+
+  get #retryContext(): RetryContext {
+    return { interruption: () => this.interruption(), onOutage: (cause) => this.#reportOutage(cause) };
   }
 
   #reportOutage(cause: string): void {
