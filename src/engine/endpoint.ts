@@ -78,7 +78,9 @@ export function resolveEndpoint(options: EndpointOptions, machine: Machine): Eng
   if (env['DOCKER_CONTEXT'])
     return fromContext(env['DOCKER_CONTEXT'], `context "${env['DOCKER_CONTEXT']}" (DOCKER_CONTEXT)`, machine);
   const current = currentContext(machine);
-  return current === undefined ? fromDefaultSocket(machine) : fromContext(current, `context "${current}"`, machine);
+  if (current === undefined) return fromDefaultSocket(machine);
+  const { endpoint, transport } = fromContext(current, `context "${current}"`, machine);
+  return { endpoint: endpoint.kind === 'unix' ? endpoint : { ...endpoint, currentContext: current }, transport };
 }
 
 function fromDefaultSocket(machine: Machine): EngineConnection {

@@ -22,6 +22,8 @@ export interface EngineEndpoint {
    * What selected the engine, for error messages: `--docker-host`, `DOCKER_HOST`, `context "x"`, `default socket`, ...
    */
   readonly source: string;
+  /** The current Docker context, if that has selected the engine and is not a local socket. */
+  readonly currentContext?: string;
 }
 export interface EngineEvent {
   readonly time: string;

@@ -95,12 +95,13 @@ it.each([
 it.each<[Advice, string]>([
   [cmd`zkd znode tree /a`, 'zkd znode tree /a'],
   [cmd`zkd znode acl get /a`, 'zkd znode acl get /a'],
-  [cmd`zkd znode acl set /a ACL`, 'zkd znode acl set /a ACL --connect a:1'],
+  [cmd`zkd znode acl set /a ACL`, 'zkd znode acl set /a ACL --cluster zk'],
   [cmd`zkd config status`, 'zkd config status'],
-  [cmd`zkd config status --prune`, 'zkd config status --prune --connect a:1'],
-  [cmd`zkd cluster status`, 'zkd cluster status --connect a:1'],
-])('%s gets the value of ZKD_CONNECT only if it makes changes or ignores the variable', (suggestion, text) => {
-  expect(renderSuggestion(suggestion, { topic: 'znode', explicit: {}, implied: { connect: 'a:1' } })).toEqual([text]);
+  [cmd`zkd config status --prune`, 'zkd config status --prune --cluster zk'],
+])('%s names the only ensemble only if it makes changes', (suggestion, text) => {
+  expect(
+    renderSuggestion(suggestion, { topic: 'znode', explicit: {}, implied: {}, defaults: { cluster: 'zk' } }),
+  ).toEqual([text]);
 });
 
 it('no password is carried over', async () => {

@@ -80,7 +80,14 @@ export function resultOf({ exitCode, signal, stdout, stderr }: Ended): ZkdResult
   };
 }
 
-const text = (output: unknown): string => (typeof output === 'string' ? output : '');
+const text = (output: unknown): string => (typeof output === 'string' ? withoutTestEngine(output) : '');
+
+/** Removes the engine of the whole test from suggestions, so that they are the same on every engine. */
+function withoutTestEngine(output: string): string {
+  const host = process.env['DOCKER_HOST'];
+  if (!host) return output;
+  return output.replaceAll(` --docker-host ${host}`, '').replaceAll(`docker --host ${host} `, 'docker ');
+}
 
 /** The commands that start programs with inherited streams, which requires a real process. */
 const STARTS_PROGRAMS = ['lock run', 'leader run', 'config exec', 'config render', 'znode watch', 'znode edit'];
@@ -94,5 +101,5 @@ export async function zkd(args: readonly string[], options: ZkdOptions = {}): Pr
   const needsOwnProcess = options.uid !== undefined || options.env?.['PATH'] !== undefined;
   const isProcess = isZkdElsewhere() || needsOwnProcess || STARTS_PROGRAMS.includes(args.slice(0, 2).join(' '));
   if (isProcess) return resultOf(await startZkd(args, options));
-  return runInProcess(args, { ...process.env, ...CLEAN, ...options.env }, options.input);
+  return resultOf(await runInProcess(args, { ...process.env, ...CLEAN, ...options.env }, options.input));
 }

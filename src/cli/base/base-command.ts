@@ -72,8 +72,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     const parsed = await parseInput(input as unknown as Input<F, B, A>, (adapted) => super.parse(adapted, argv));
     Object.assign(parsed.flags, shell?.target.flags);
     this.input = { ...parsed.args, ...parsed.flags };
-    output.suggestions.target = readTarget(invocation, shell?.target.forSuggestions);
-    output.targetName = shell?.target.resolved.name;
+    output.suggestions.target = readTarget(invocation, env, shell?.target.forSuggestions);
     // In a dry run, suggestions keep the form that has `--dry-run`.
     if (this.isDryRun) output.suggestions.isForShell = false;
     this.#sharedVariables = findSharedVariables(invocation.variables, parsed);
@@ -191,7 +190,10 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
   protected async engine(flags: EngineFlagValues, isExplicit = this.invocation.isExplicit): Promise<Engine> {
     const { timeout: managerTimeoutMs } = flags;
     const choice = { ...engineChoice(flags, isExplicit), managerTimeoutMs };
-    return this.#engine.get(() => this.context.openEngine(choice));
+    const engine = await this.#engine.get(() => this.context.openEngine(choice));
+    const { currentContext } = engine.endpoint;
+    if (currentContext !== undefined) this.output.suggestions.useDefault('context', currentContext);
+    return engine;
   }
 
   /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */

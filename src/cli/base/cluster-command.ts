@@ -1,6 +1,7 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
 import { findMemberByContainer, parseContainerName, explicitName } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
+import type { ActionContext } from '../../action-context.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
@@ -16,6 +17,8 @@ interface ClusterInput {
 
 export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
+
+  #hasNamedEngine = false;
 
   /**
    * Returns the ensemble that the NAME argument, `--cluster` or ZKD_CLUSTER names, or else the only existing ensemble.
@@ -74,6 +77,16 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
       command: [file, ...rest],
       env: { ...this.context.env, ZKD_DOCKER_HOST: dockerHost, ZKD_CONTEXT: context },
     };
+  }
+
+  /** Also names an engine that is not the default one, because the summaries of these commands have only a name. */
+  protected override async actionContext(flags: EngineFlagValues): Promise<ActionContext> {
+    const context = await super.actionContext(flags);
+    const { targetName, fullTargetName } = this.output;
+    if (this.isChanging && !this.#hasNamedEngine && fullTargetName !== targetName)
+      this.output.printInfo(`Using ${fullTargetName}`);
+    this.#hasNamedEngine = true;
+    return context;
   }
 
   /** Returns the context for actions that may have to ask the user for confirmation. */

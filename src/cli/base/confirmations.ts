@@ -46,7 +46,7 @@ export class Confirmations {
     if (this.#protection) return this.#protection.confirm;
     if (!output.terminal.interactive) return undefined;
     return (question) => {
-      const target = output.targetName;
+      const target = output.fullTargetName;
       const isNamed = target === undefined || question.includes(target);
       return promptConsent(isNamed ? question : `On ${target}: ${question}`);
     };

@@ -52,7 +52,7 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
       recovery,
       connection: await this.targets.connect(target),
       route: routeOf(target, targetFlags),
-      targetName: target.name,
+      targetName: this.output.fullTargetName ?? target.name,
       targetFlags: Object.entries(targetFlags).flatMap(([name, value]) => (value ? [`--${name}`, value] : [])),
       remote: remoteOf(target),
       program: [process.execPath, join(this.config.root, 'bin', 'run.js')],

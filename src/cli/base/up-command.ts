@@ -153,7 +153,6 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
     const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
     this.targets.useEnsemble(name);
-    this.output.suggestions.imply('cluster', name);
     const zooCfg = await this.#readZooCfg(flags['zoo-cfg']);
     const explicitSettings = mergeExplicitSettings(flags, overrideSettings(file.settings, zooCfg));
     await this.warnIfContainerName(name, flags);

@@ -54,6 +54,8 @@ export class Output {
   readonly suggestions = new SuggestionRenderer();
   /** The name of the target in prompts and summaries, such as `ensemble "zk"`. */
   targetName: string | undefined;
+  /** Whether the same name would mean something else on another engine. */
+  isTargetOnEngine = true;
   /** While this is set, messages are printed above it. */
   foreground: Foreground | undefined;
 
@@ -279,9 +281,15 @@ export class Output {
     if (!remotes.some(({ isProtected }) => isProtected)) this.suggestNext(next);
   }
 
+  /** The name of the target, with its engine unless that is the default one. */
+  get fullTargetName(): string | undefined {
+    const engine = this.isTargetOnEngine ? this.suggestions.describeEngine() : undefined;
+    return this.targetName && engine ? `${this.targetName} ${engine}` : this.targetName;
+  }
+
   /** Adds the name of the target to the summary of a change. */
   withTarget(summary: string): string {
-    return this.targetName === undefined ? summary : `${summary} (on ${this.targetName})`;
+    return this.fullTargetName === undefined ? summary : `${summary} (on ${this.fullTargetName})`;
   }
 
   /** Prints the summary of a change or of its dry run, with the name of the target. */
@@ -302,7 +310,7 @@ export class Output {
   }
 
   reportDryRun(): void {
-    const target = this.targetName === undefined ? '' : ` on ${this.targetName}`;
+    const target = this.fullTargetName === undefined ? '' : ` on ${this.fullTargetName}`;
     const cause = this.#options.invocation.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
     this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
   }

@@ -19,9 +19,21 @@ export class SuggestionRenderer {
     });
   }
 
-  /** Records the value of a flag that zkd has chosen itself, such as the ensemble's name. */
-  imply(flag: string, value: string): void {
+  /** Records the value that applies in place of a flag's variable, or that the variable does not apply. */
+  imply(flag: string, value: string | undefined): void {
     this.target = { ...this.target, implied: { ...this.target.implied, [flag]: value } };
+  }
+
+  /** Records a value that zkd has chosen because nothing selects another, such as the name of the only ensemble. */
+  useDefault(flag: string, value: string): void {
+    this.target = { ...this.target, defaults: { ...this.target.defaults, [flag]: value } };
+  }
+
+  /** Describes the engine for the end of a target's name. Returns undefined for the default engine of this machine. */
+  describeEngine(): string | undefined {
+    const { 'docker-host': host, context } = withImplied(this.target);
+    if (host !== undefined) return `at ${host}`;
+    return context === undefined ? undefined : `in Docker context "${context}"`;
   }
 
   /** Records that `--docker` has selected a managed ensemble, so that suggested commands name that instead. */
@@ -35,10 +47,7 @@ export class SuggestionRenderer {
     this.target = withRemote(this.target, side, remote);
   }
 
-  /**
-   * Makes all later suggestions name the target, even if it came from a variable or was the only ensemble. This is for
-   * commands that are pasted into another shell, which may have other variables.
-   */
+  /** Adds the defaults to all later suggestions. This is for commands that may be run much later. */
   pinTarget(): void {
     this.target = { ...this.target, explicit: withImplied(this.target) };
   }

@@ -117,7 +117,7 @@ function selectsByName(command: ZkdCommandLine, flags: TargetFlags): boolean {
 
 /** Adapts the flags of a remote for a command that has addresses of its own, or that accepts no remote. */
 function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: CommandTarget): TargetFlags {
-  const name = flags['cluster'] ?? target.implied['cluster'];
+  const name = flags['cluster'];
   const remote = target.remotes?.find((candidate) => candidate.name === name);
   if (!remote) return flags;
   if (command.args.includes('--connect')) return { ...remote.access, ...flags };
@@ -149,24 +149,22 @@ const repeatsDryRun = ({ nameWords }: ZkdCommandLine, { dryRunOf }: CommandTarge
   nameWords.join(' ') === dryRunOf;
 
 /**
- * Returns the flags to add to a suggested command. If that command makes changes, values from environment variables are
- * added as flags, too, because a variable may have been set for the current call only.
+ * Returns the flags to add to a suggested command. Variables become flags, because they may have been set for the
+ * current call only. A command that makes changes also gets the defaults, which may be different by the time it runs.
  */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
-  const targetFlags = withImplied(target);
-  if (isChanging(command)) return targetFlags;
-  const needsAddresses =
-    takesAddressesForName(command) && targetFlags['cluster'] === undefined && !usesDiscovery(targetFlags);
-  return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
+  return withImplied(isChanging(command) ? target : { ...target, defaults: {} });
 }
 
 /**
  * Merges the flags from the command line with the implied values. A flag also overrides the implied value of its
  * alternative: for example, `--cluster` overrides ZKD_CONNECT.
  */
-export function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
+export function withImplied({ explicit, implied, defaults }: CommandTarget): TargetFlags {
   const overridden = [ENGINE_FLAGS, TARGET_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
-  const remaining = Object.entries(implied).filter(([name]) => !overridden.includes(name));
+  const remaining = Object.entries({ ...defaults, ...implied }).filter(
+    ([name, value]) => value !== undefined && !overridden.includes(name),
+  );
   return { ...Object.fromEntries(remaining), ...explicit };
 }
 
@@ -211,17 +209,17 @@ function nameFor({ flags, args, namePosition }: ZkdCommandLine, target: TargetFl
 }
 
 /** Returns the target flags in the order in which they are added. Flags in the same group are alternatives. */
-function flagGroupsOf({ topic }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+function flagGroupsOf(command: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+  const { topic } = command;
   // `--root` is the registry's root in some topics, and the configuration's root in another.
   const hasSameRoot = topic === currentTopic || (usesRegistry(topic) && usesRegistry(currentTopic));
   const root = hasSameRoot ? ['root'] : [];
-  // These commands need the ensemble's network, which only its name identifies, so `--cluster` is preferred.
-  const ensemble = usesRegistry(topic) ? TARGET_FLAGS.toReversed() : TARGET_FLAGS;
+  const ensemble = namesEnsemble(command) ? [] : TARGET_FLAGS;
   const singleFlags = [...root, 'super-user', ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS];
   return [ensemble, ...singleFlags.map((name) => [name]), ENGINE_FLAGS];
 }
 
-const usesRegistry = (topic: string): boolean => topic === 'containers' || topic === 'lb';
+export const usesRegistry = (topic: string): boolean => topic === 'containers' || topic === 'lb';
 
 function addEngine(words: CommandLine, { 'docker-host': hosts, context }: TargetFlags): CommandLine {
   const [, ...args] = words;

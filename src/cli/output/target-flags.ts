@@ -17,8 +17,10 @@ export interface CommandTarget {
   /** The first word of the command. */
   readonly topic: string;
   readonly explicit: TargetFlags;
-  /** The values that come from variables, or that zkd has chosen. */
+  /** The values that come from variables, from the NAME argument or from a prompt. */
   readonly implied: TargetFlags;
+  /** The values that zkd would choose again without any flag or variable, such as the only ensemble. */
+  readonly defaults?: TargetFlags;
   /** The remotes that the flags or variables name. */
   readonly remotes?: readonly Remote[];
   /** The name of the command, such as `cluster down`. It is set only if the command failed during a dry run. */
@@ -26,7 +28,7 @@ export interface CommandTarget {
 }
 
 /** Returns the target flags of a command. A line of `znode shell` adds its own to those `ofShell`. */
-export function readTarget(invocation: Invocation, ofShell?: CommandTarget): CommandTarget {
+export function readTarget(invocation: Invocation, env: NodeJS.ProcessEnv, ofShell?: CommandTarget): CommandTarget {
   const { topic, variables } = invocation;
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
@@ -37,20 +39,25 @@ export function readTarget(invocation: Invocation, ofShell?: CommandTarget): Com
     );
   const explicit = collect((name) => invocation.explicitValueOf(name));
   const implied = collect((name) => variables.find(({ flag }) => flag === name)?.value);
-  if (!ofShell) return { topic, explicit, implied };
+  if (!ofShell) {
+    const ofDocker = ENGINE_FLAGS.some((name) => name in implied) ? {} : readDockerVariables(env);
+    return { topic, explicit, implied: { ...collect((name) => ofDocker[name]), ...implied } };
+  }
   return { ...ofShell, explicit: { ...ofShell.explicit, ...explicit }, implied: { ...ofShell.implied, ...implied } };
+}
+
+function readDockerVariables({ DOCKER_HOST, DOCKER_CONTEXT }: NodeJS.ProcessEnv): TargetFlags {
+  return DOCKER_HOST ? { 'docker-host': DOCKER_HOST } : { context: DOCKER_CONTEXT };
 }
 
 /** Returns the target with a remote on one side. The variables for that side no longer count. */
 export function withRemote(target: CommandTarget, side: Side, remote: Remote): CommandTarget {
   const ignored = ['connect', ...ACCESS_FLAGS].map((name) => `${side}${name}`);
   const implied = Object.fromEntries(Object.entries(target.implied).filter(([name]) => !ignored.includes(name)));
-  const clusterFlag = `${side}cluster`;
-  const isFromVariable = target.explicit[clusterFlag] === undefined && implied[clusterFlag] === remote.name;
   return {
     ...target,
     implied,
-    explicit: isFromVariable ? target.explicit : { ...target.explicit, [clusterFlag]: remote.name },
+    explicit: { ...target.explicit, [`${side}cluster`]: remote.name },
     remotes: [...(target.remotes ?? []), remote],
   };
 }

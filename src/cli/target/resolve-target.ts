@@ -61,7 +61,7 @@ export async function resolveTarget(selection: Selection, context: TargetContext
       ensemble !== undefined && connect.chroot === null ? `ensemble "${ensemble}"` : formatConnectString(connect);
     // A check of addresses shows what any client would see, so it does not get the keys of a named ensemble.
     const namedCluster = selection.logsIn ? selection.cluster : undefined;
-    return { ...common, kind: 'addresses', connect, namedCluster, name };
+    return { ...common, kind: 'addresses', connect, namedCluster, confirmedCluster: ensemble, name };
   }
   rejectWithoutConnect(access, side);
   if (tls && !selection.logsIn) throw new ZkdError('usage', 'The TLS flags require --connect');

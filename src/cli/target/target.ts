@@ -43,6 +43,8 @@ export interface AddressTarget extends CommonTarget {
   readonly connect: ConnectTarget;
   /** The ensemble in ZKD_CLUSTER, which `cluster env` sets with the addresses. It may also be an unrelated one. */
   readonly namedCluster: string | undefined;
+  /** The ensemble in ZKD_CLUSTER, if the engine has confirmed that ZKD_CONNECT leads to it. */
+  readonly confirmedCluster?: string;
 }
 
 /** What `--kube` or `--docker` has found. */
@@ -79,4 +81,18 @@ export function asEnsemble({ side, credentials, tls }: Omit<CommonTarget, 'name'
     execVia: undefined,
     isProtected: false,
   };
+}
+
+/** Returns the target's name for prompts and summaries. Behind a tunnel, the same addresses are other servers. */
+export function describeTarget({ kind, name, route }: Target): string {
+  if (kind !== 'addresses') return name;
+  if (route?.kind === 'ssh') return `${name} via ${route.text}`;
+  return route?.kind === 'command' ? `${name} via "${route.text}"` : name;
+}
+
+/** Returns the managed ensemble whose name selects the same znodes in the same way, if one is known. */
+export function equivalentEnsembleOf(target: Target): string | undefined {
+  if (target.kind === 'ensemble') return target.cluster;
+  if (target.kind === 'remote' || target.connect.chroot !== null) return undefined;
+  return (target.execVia ?? target.serverConfig) === undefined ? target.confirmedCluster : undefined;
 }

@@ -24,9 +24,10 @@ import {
 import { parseRoute } from './route.js';
 import { readSelection, withClusterFlag, type Selection } from './selection.js';
 import { FIRST_SIDE, SECOND_SIDE } from './side.js';
-import type { Target } from './target.js';
+import { describeTarget, equivalentEnsembleOf, type Target } from './target.js';
 import { Tunnels } from './tunnels.js';
 import { findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
+import { usesRegistry } from '../output/suggestion.js';
 
 export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engine' | 'findOwners'> {
   readonly context: CommandContext;
@@ -42,11 +43,6 @@ export type ConnectionOptions = AccessOptions & Pick<Access, 'timeoutMs' | 'sess
 
 /** All lines of a shell share this error, because collecting a stack trace is slow. */
 const COMMAND_ENDED = new ZkdError('interrupted', 'The command has ended');
-
-async function promptForEnsemble(names: readonly string[]): Promise<string> {
-  const { promptChoice } = await import('../terminal/prompt.js');
-  return promptChoice('Which ensemble?', names);
-}
 
 export class Targets {
   /** What the functions that examine a target need. */
@@ -83,7 +79,7 @@ export class Targets {
         return findDockerServers(engine, { ...request, timeoutMs, interruption: options.interruption }, chroot);
       },
       warn: (text) => this.#warnOnce(text),
-      prompt: output.terminal.interactive ? promptForEnsemble : undefined,
+      prompt: output.terminal.interactive ? (names) => this.#promptForEnsemble(names) : undefined,
       openTunnel: (route, servers) =>
         this.#tunnels.open(route, servers, context, { signal: options.interruption(), timeoutMs }),
     };
@@ -95,7 +91,8 @@ export class Targets {
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
     const hasSecondSide = TARGET_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;
-    if (!shell) this.#checkFirstSide();
+    if (shell) this.#nameTarget(shell.target.resolved);
+    else this.#checkFirstSide();
     for (const selection of shell ? [this.#secondSelection] : [this.#firstSelection, this.#secondSelection])
       if (selection?.remote) output.suggestions.useRemote(selection.side, selection.remote);
   }
@@ -174,29 +171,52 @@ export class Targets {
   async #resolve(selection: Selection): Promise<Target> {
     const { output } = this.#options;
     const target = await resolveTarget(selection, this.context);
-    if (target.kind === 'ensemble') {
-      this.checkEnsembleName(target.cluster);
-      output.suggestions.imply(`${target.side}cluster`, target.cluster);
-    }
+    if (target.kind === 'ensemble') this.checkEnsembleName(target.cluster);
+    const ensemble = equivalentEnsembleOf(target);
+    if (ensemble !== undefined) this.#suggestEnsemble(ensemble, selection);
+    else if (target.kind === 'addresses') output.suggestions.imply(`${target.side}cluster`, target.confirmedCluster);
     // A suggested change must not follow a later switch of the current context.
     const kubeContext = target.kind === 'addresses' && target.route?.kind === 'kube' && target.route.workload.context;
-    if (kubeContext) output.suggestions.imply(`${target.side}kube-context`, kubeContext);
+    if (kubeContext) output.suggestions.useDefault(`${target.side}kube-context`, kubeContext);
     // A line of the shell cannot name the second side.
     if (target.side === SECOND_SIDE) output.suggestions.isForShell = false;
-    output.targetName = target.name;
+    this.#nameTarget(target);
     return target;
+  }
+
+  #nameTarget(target: Target): void {
+    const { output, invocation } = this.#options;
+    output.targetName = describeTarget(target);
+    output.isTargetOnEngine =
+      equivalentEnsembleOf(target) !== undefined || target.route?.kind === 'docker' || usesRegistry(invocation.topic);
+  }
+
+  /** Makes suggested commands select this ensemble, whatever the variables contain. */
+  #suggestEnsemble(name: string, { side, argument, cluster }: Selection): void {
+    const { suggestions } = this.#options.output;
+    suggestions.imply(`${side}connect`, undefined);
+    if ((argument ?? cluster) === undefined) suggestions.useDefault(`${side}cluster`, name);
+    else suggestions.imply(`${side}cluster`, name);
+  }
+
+  async #promptForEnsemble(names: readonly string[]): Promise<string> {
+    const { promptChoice } = await import('../terminal/prompt.js');
+    const name = await promptChoice('Which ensemble?', names);
+    this.#options.output.suggestions.imply('cluster', name);
+    return name;
   }
 
   /** Returns the target of a command that manages an ensemble. `argument` is its NAME argument. */
   async ensemble(argument: string | undefined, requiresExplicitName: boolean): Promise<string> {
     const name = await chooseEnsemble({ ...this.#firstSelection, argument }, this.context, requiresExplicitName);
-    this.useEnsemble(name);
+    this.useEnsemble(name, { argument });
     return name;
   }
 
   /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
-  useEnsemble(name: string): void {
+  useEnsemble(name: string, { argument }: Pick<Selection, 'argument'> = { argument: name }): void {
     this.checkEnsembleName(name);
+    this.#suggestEnsemble(name, { ...this.#firstSelection, argument });
     this.#options.output.targetName = `ensemble "${name}"`;
   }
 
@@ -221,6 +241,7 @@ export class Targets {
     }
     if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
     this.#firstSelection = { ...selection, connect: undefined, chroot: null };
+    this.#suggestEnsemble(cluster, selection);
     const owners = await this.context.findOwners(connect.servers);
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (!otherOwner) return;

@@ -140,7 +140,9 @@ With piped input, it prints only the results, and stops at the first error.`;
       warn: (text) => this.output.printWarning(text),
     });
     this.output.foreground = terminal.editor;
-    this.output.printInfo(`Connected to ${target.name}. Enter "help" for the commands, and Ctrl-D to exit.`);
+    this.output.printInfo(
+      `Connected to ${this.output.fullTargetName}. Enter "help" for the commands, and Ctrl-D to exit.`,
+    );
     // Ctrl-C cancels a command, not the shell.
     await this.signals.withForegroundProgram(() => terminal.run());
   }
