@@ -329,3 +329,18 @@ it.each(releasesSince('v7'))('a backup of %s names the secret settings that it o
     },
   });
 });
+
+it.each(releasesSince('v9'))('containers run replaces what a "cluster run" of %s has left', async (release) => {
+  const world = { ...createWorld(), znodes: new FakeZooKeeper() };
+  await world.up();
+  const { args, container } = JSON.parse(readSample(`${release}/temporary-service.json`)) as {
+    args: string[];
+    container: SampleContainer;
+  };
+  world.engine.addImage(container.image);
+  // Its network was removed with the ensemble.
+  const id = await recreateContainer(world.engine, JSON.stringify({ ...container, network: 'none' }));
+  expect(await runCommand('containers:run', args, world)).toMatchObject({ exitCode: 0 });
+  expect(await world.engine.findContainer(id)).toBeUndefined();
+  expect(await world.engine.findContainer(container.name)).toMatchObject({ state: 'running' });
+});

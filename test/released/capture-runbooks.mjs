@@ -1,9 +1,9 @@
 // Records the runbooks that a release writes for containers, hosts and Kubernetes, and what a killed one leaves behind.
 // Usage, as root: node test/released/capture-runbooks.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. It needs `bin/setup --with-tests`.
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRelease, formatSamples, out, releaseFolder, replaceMachineValues, work } from './capture/release.mjs';
+import { buildRelease, releaseFolder, replaceMachineValues, saveSamples, work } from './capture/release.mjs';
 import {
   captureContainerRunbooks,
   captureHostRunbooks,
@@ -29,8 +29,7 @@ try {
   await withCleanUp(captureContainerRunbooks);
   await withCleanUp(captureHostRunbooks);
   await withCleanUp(captureKubernetesRunbooks);
-  cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true });
-  await formatSamples();
+  await saveSamples();
 } finally {
   rmSync(work, { recursive: true, force: true });
 }

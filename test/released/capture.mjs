@@ -1,7 +1,7 @@
 // Creates the samples of a released commit: builds it, has it store something of every kind, and records what it
 // stored. Usage, as root: node test/released/capture.mjs vN COMMIT
 // It overwrites nothing, because samples are never changed. Needs the images of `bin/setup`.
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import {
@@ -37,24 +37,31 @@ import {
   children,
   CONTAINERS,
   EXTERNAL,
-  formatSamples,
   MOUNTED,
   NON_ASCII,
   ONE,
-  out,
   PRIVATE,
   RECOVERED,
   REJECTED,
   releaseFolder,
   replaceMachineValues,
   RESTORED,
+  saveSamples,
   SECURE,
   start,
   THREE,
   work,
 } from './capture/release.mjs';
 import { captureSecure, LONG_LIFETIMES } from './capture/secure.mjs';
-import { captureRollout, captureRun, captureService, captureTerm, SERVICE_CONTAINERS } from './capture/services.mjs';
+import {
+  captureDetachedAgent,
+  captureTemporaryService,
+  captureRollout,
+  captureRun,
+  captureService,
+  captureTerm,
+  SERVICE_CONTAINERS,
+} from './capture/services.mjs';
 import { captureSwarm } from './capture/swarm.mjs';
 
 try {
@@ -62,6 +69,7 @@ try {
   await buildRelease(LONG_LIFETIMES);
   await replaceMachineValues();
   await captureRemotes();
+  await captureTemporaryService();
   await capturePrivateValues();
   await captureNonAsciiValues();
   await captureAdmin();
@@ -91,9 +99,9 @@ try {
   await captureRollout();
   await captureRun();
   await captureTerm();
+  await captureDetachedAgent();
   await session.close();
-  cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true });
-  await formatSamples();
+  await saveSamples();
 } finally {
   for (const child of children) child.kill('SIGKILL');
   await Promise.all(children);

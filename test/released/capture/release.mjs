@@ -1,9 +1,9 @@
 // The released zkd that is being captured, and the folder of its samples.
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
@@ -84,6 +84,13 @@ export function openSession(port, auth = []) {
 
 export const formatSamples = () =>
   execa('npx', ['oxfmt', '--config', '.config/oxfmt.json', releaseFolder], { cwd: root });
+
+/** Copies the samples to the release's folder, without the `.gitignore` files that would keep them out of git. */
+export async function saveSamples() {
+  const filter = (path) => basename(path) !== '.gitignore';
+  cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true, filter });
+  await formatSamples();
+}
 
 export async function until(isSo, what) {
   const deadline = Date.now() + 120_000;

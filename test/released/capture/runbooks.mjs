@@ -42,6 +42,7 @@ async function captureScript(name, args, env) {
 
 export function replaceRunbookPaths() {
   replaced.set(`${process.execPath} ${join(checkout, 'bin/run.js')}`, '/path-of-node /folder-of-zkd/bin/run.js');
+  replaced.set(checkout, '/folder-of-zkd');
   replaced.set(files, '/folder-of-the-runbook');
 }
 

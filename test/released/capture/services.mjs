@@ -1,14 +1,18 @@
 // Samples of containers that zkd runs: a drained one, a rollout that was killed, and the term of a led container.
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { only } from './data.mjs';
 import { describeContainer, describeVolume } from './describe.mjs';
-import { docker, ONE, PROXY, replaceId, start, toJson, until, write, zkd } from './release.mjs';
+import { checkout, docker, IMAGE, ONE, PROXY, replaceId, start, toJson, until, write, zkd } from './release.mjs';
 
 const SERVICE = `${ONE}-worker`;
 const WORKERS = [`${SERVICE}-1`, `${SERVICE}-2`, `${SERVICE}-2.next`];
 const APP = `${ONE}-app`;
 const LED = `${ONE}-cron`;
 const ROLLED = `${ONE}-rolled`;
-export const SERVICE_CONTAINERS = [...WORKERS, APP, LED, `${ROLLED}-1`, `${ROLLED}-1.next`];
+const JOB = 'oldjob';
+const LEFT = `${JOB}-app`;
+export const SERVICE_CONTAINERS = [...WORKERS, APP, LED, LEFT, `${ROLLED}-1`, `${ROLLED}-1.next`];
 
 /**
  * Records a service whose first container is drained. The rollout of the second was killed after it had taken the old
@@ -84,4 +88,25 @@ export async function captureTerm() {
   write('term.json', toJson(term));
   leader.kill('SIGTERM');
   await leader;
+}
+
+/** Records the container that the command of a `cluster run` has left behind, and the arguments that created it. */
+export async function captureTemporaryService() {
+  const args = ['--service', 'app', '--port', '80', '--name', LEFT, PROXY, '--', 'sleep', '100000'];
+  const command = [process.execPath, join(checkout, 'bin/run.js'), 'containers', 'run', ...args];
+  await zkd(['cluster', 'run', '--image', IMAGE, '--size', '1', '--heap', '64m', '--', ...command]);
+  await replaceId(LEFT);
+  write('temporary-service.json', toJson({ args, container: await describeContainer(LEFT, []) }));
+}
+
+/** Records the state file of a detached agent, and the arguments that started it. */
+export async function captureDetachedAgent() {
+  const target = ['--cluster', ONE, '--root', '/apps'];
+  const flags = ['--explicit', '--tag', 'green', '--tag', 'blue'];
+  const { logFile } = JSON.parse(await zkd(['containers', 'agent', '--detach', ...target, ...flags, '--json']));
+  const file = logFile.replace(/log$/, 'json');
+  const state = JSON.parse(readFileSync(file, 'utf8'));
+  await zkd(['containers', 'agent', '--stop', ...target]);
+  const owner = { pid: 99_999_999, startedAt: '88888888', namespace: 'id-of-the-namespace' };
+  write('detached-agent.json', toJson({ target, flags, name: basename(file), state: { ...state, ...owner } }));
 }
