@@ -1,7 +1,14 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { findMemberByContainer, parseContainerName, explicitName } from '../../cluster/index.js';
+import {
+  hasMemberAt,
+  setRecordListener,
+  findMemberByContainer,
+  parseContainerName,
+  explicitName,
+} from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import type { ActionContext } from '../../action-context.js';
+import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
@@ -9,6 +16,7 @@ import { clusterFlag } from '../flags/target/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
 import { rejectOnWindows } from '../native-windows.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { ignoredConnectWarning, readIgnoredConnect } from '../target/ignored-connect.js';
 
 /** The parsed input of a command whose argument is the name of the ensemble. */
 interface ClusterInput {
@@ -19,6 +27,25 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   #hasNamedEngine = false;
+  #hasComparedConnect = false;
+
+  protected override async engine(flags: EngineFlagValues): Promise<Engine> {
+    const engine = await super.engine(flags);
+    this.#warnIfConnectDiffers(engine);
+    return engine;
+  }
+
+  /** Compares an ignored ZKD_CONNECT with the ensemble as soon as the command reads that, and so before any change. */
+  #warnIfConnectDiffers(engine: Engine): void {
+    const connect = readIgnoredConnect(this.invocation, this.context.env);
+    if (!connect) return;
+    setRecordListener(engine, (observed) => {
+      if (this.#hasComparedConnect || observed.name !== this.targets.ensembleWithoutArgument) return;
+      this.#hasComparedConnect = true;
+      if (!hasMemberAt(engine, observed, connect.servers))
+        this.output.printUrgentWarning(ignoredConnectWarning(observed.name, connect));
+    });
+  }
 
   /**
    * Returns the ensemble that the NAME argument, `--cluster` or ZKD_CLUSTER names, or else the only existing ensemble.

@@ -28,6 +28,7 @@ import { describeTarget, equivalentEnsembleOf, type Target } from './target.js';
 import { Tunnels } from './tunnels.js';
 import { findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 import { usesRegistry } from '../output/suggestion.js';
+import { readIgnoredConnect, suggestConnectFlag } from './ignored-connect.js';
 
 export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engine' | 'findOwners'> {
   readonly context: CommandContext;
@@ -47,6 +48,8 @@ const COMMAND_ENDED = new ZkdError('interrupted', 'The command has ended');
 export class Targets {
   /** What the functions that examine a target need. */
   readonly context: AccessContext;
+  /** The selected ensemble, unless an argument names it. */
+  ensembleWithoutArgument: string | undefined;
   readonly #options: TargetsOptions;
   readonly #tunnels = new Tunnels();
   /** Aborts at the end of the command, which stops every kubectl that is still running. */
@@ -173,7 +176,7 @@ export class Targets {
     const target = await resolveTarget(selection, this.context);
     if (target.kind === 'ensemble') this.checkEnsembleName(target.cluster);
     const ensemble = equivalentEnsembleOf(target);
-    if (ensemble !== undefined) this.#suggestEnsemble(ensemble, selection);
+    if (ensemble !== undefined) this.#recordEnsemble(ensemble, selection);
     else if (target.kind === 'addresses') output.suggestions.imply(`${target.side}cluster`, target.confirmedCluster);
     // A suggested change must not follow a later switch of the current context.
     const kubeContext = target.kind === 'addresses' && target.route?.kind === 'kube' && target.route.workload.context;
@@ -191,9 +194,10 @@ export class Targets {
       equivalentEnsembleOf(target) !== undefined || target.route?.kind === 'docker' || usesRegistry(invocation.topic);
   }
 
-  /** Makes suggested commands select this ensemble, whatever the variables contain. */
-  #suggestEnsemble(name: string, { side, argument, cluster }: Selection): void {
+  /** Records the selected ensemble, so that suggested commands select it too, whatever the variables contain. */
+  #recordEnsemble(name: string, { side, argument, cluster }: Selection): void {
     const { suggestions } = this.#options.output;
+    this.ensembleWithoutArgument = argument === undefined ? name : undefined;
     suggestions.imply(`${side}connect`, undefined);
     if ((argument ?? cluster) === undefined) suggestions.useDefault(`${side}cluster`, name);
     else suggestions.imply(`${side}cluster`, name);
@@ -216,7 +220,7 @@ export class Targets {
   /** Makes this ensemble the command's target. Throws `usage` if the name belongs to a remote. */
   useEnsemble(name: string, { argument }: Pick<Selection, 'argument'> = { argument: name }): void {
     this.checkEnsembleName(name);
-    this.#suggestEnsemble(name, { ...this.#firstSelection, argument });
+    this.#recordEnsemble(name, { ...this.#firstSelection, argument });
     this.#options.output.targetName = `ensemble "${name}"`;
   }
 
@@ -241,7 +245,7 @@ export class Targets {
     }
     if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
     this.#firstSelection = { ...selection, connect: undefined, chroot: null };
-    this.#suggestEnsemble(cluster, selection);
+    this.#recordEnsemble(cluster, selection);
     const owners = await this.context.findOwners(connect.servers);
     const otherOwner = owners.find(({ name }) => name !== cluster);
     if (!otherOwner) return;
@@ -261,8 +265,10 @@ export class Targets {
     return new Connection({ ...access, accessOptions, timeoutMs, sessionTimeoutMs, mayBeReadOnly }, context);
   }
 
-  /** Returns the error with what is known about the remotes. */
+  /** Returns the error with what is known about the remotes and an ignored ZKD_CONNECT. */
   explain(error: ZkdError): ZkdError {
+    const ignored = 'clusters' in error.details && readIgnoredConnect(this.#options.invocation, this.context.env);
+    if (ignored) return error.suggesting([suggestConnectFlag(ignored), ...error.suggestions]);
     const sides = { first: this.#firstSelection.remote, second: this.#secondSelection?.remote };
     const explained = explainRemoteCredentials(error, { ...sides, hasSecondSide: this.hasSecondSide });
     if (this.#ensembleName === undefined) return explained;

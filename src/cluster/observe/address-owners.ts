@@ -4,8 +4,10 @@ import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
 import { externalAddress, internalAddress } from './addresses.js';
+import type { ObservedRecord } from './observe.js';
 import { publishedEndpointOf, reachabilityOf } from './reachability.js';
 import type { ClientLocation } from '../topology/client-location.js';
+import { desiredMembers } from '../model/members.js';
 
 export interface AddressOwner {
   readonly name: string;
@@ -32,6 +34,17 @@ export async function findAddressOwners(engine: Engine, servers: readonly Server
       owners.set(record.cluster, { name: record.cluster, isEphemeral: record.settings.ephemeral });
   }
   return [...owners.values()];
+}
+
+/** Returns whether a member has one of these addresses, whether it is running or not. */
+export function hasMemberAt(
+  { endpoint }: Engine,
+  { record, ownContainer }: ObservedRecord,
+  servers: readonly ServerAddress[],
+): boolean {
+  if (!record) return false;
+  const addresses = desiredMembers(record).flatMap(({ id }) => addressesOf({ endpoint, ownContainer }, record, id));
+  return servers.some((server) => addresses.map(normalize).includes(normalize(formatServer(server))));
 }
 
 function addressesOf(location: ClientLocation, record: EnsembleRecord, id: number): string[] {

@@ -122,6 +122,15 @@ export interface ObserveOptions {
   readonly isAdopting?: boolean;
 }
 
+export type ObservedRecord = Pick<ObservedEnsemble, 'name' | 'record' | 'ownContainer'>;
+
+const listeners = new WeakMap<Engine, (observed: ObservedRecord) => void>();
+
+/** Passes each record that is read from this engine to `listener`, which therefore needs no request of its own. */
+export function setRecordListener(engine: Engine, listener: (observed: ObservedRecord) => void): void {
+  listeners.set(engine, listener);
+}
+
 /**
  * Reads the ensemble's containers, networks and volumes, and any other networks and volumes whose names would conflict
  * with them.
@@ -143,6 +152,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   const newest =
     labelled && (await findNewestRecord(engine, { record: labelled, containers: memberContainers, volumes }, options));
   const record = newest?.record;
+  listeners.get(engine)?.({ name, record, ownContainer });
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
   const restore = observeRestore(volumes, [...members.values()], name);

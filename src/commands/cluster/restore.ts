@@ -150,7 +150,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     const { cluster, isExplicit } = this.targets.selection;
     const name = explicitName({ argument, flag: cluster, isFlagExplicit: isExplicit('cluster') });
     if ('cluster' in from) this.#checkSource(from.cluster);
-    if (name !== undefined) this.#checkTarget(name, from);
+    if (name !== undefined) this.#useTarget(name, from, argument);
 
     const result = await restore(
       {
@@ -158,7 +158,7 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
         name,
         isNameFromVariable: name !== undefined && argument === undefined && !this.invocation.isExplicit('cluster'),
         flags: repeatableFlags(raw),
-        checkName: (chosen) => this.#checkTarget(chosen, from),
+        checkName: (chosen) => this.#useTarget(chosen, from, argument),
         before: flags.before,
         dryRun: flags['dry-run'],
         yes: flags.yes,
@@ -175,7 +175,6 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
       await this.upContext(flags),
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
-    this.output.targetName = `ensemble "${target}"`;
     this.#showResult(target, result);
     return result;
   }
@@ -192,9 +191,12 @@ export default class ClusterRestore extends RecoveryCommand<RestoreResult> {
     this.targets.checkEnsembleName(name);
   }
 
-  #checkTarget(name: string, from: DataOrigin): void {
+  #useTarget(name: string, from: DataOrigin, argument: string | undefined): void {
     if (findRemote(name, this.context.env)) throw remoteTargetError(name, 'file' in from ? from.file : undefined);
-    this.targets.checkEnsembleName(name);
+    const isNamedSource = 'cluster' in from && from.cluster === name;
+    this.targets.useEnsemble(name, { argument: isNamedSource ? name : argument });
+    // Other commands would not choose the name in the backup by default.
+    this.output.suggestions.imply('cluster', name);
   }
 
   /**
