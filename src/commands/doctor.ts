@@ -20,6 +20,7 @@ import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import { TARGET_FLAGS } from '../cli/flags/target/names.js';
+import { clusterArgumentWith } from '../cli/flags/target/cluster.js';
 
 interface DoctorResult {
   readonly conclusion: Conclusion<string>;
@@ -46,7 +47,7 @@ export default class Doctor extends SessionCommand<DoctorResult> {
   ];
   static override summary = 'Find out what is wrong with any ZooKeeper.';
   static override description = `Checks the quorum, logs, disks, memory, load, clients and security, and reports the state, the cause and the next step. It changes no znode. Through a tunnel or --kube, it also finds the members that you have not named. Exits with 10 if a check fails.
-A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass --connect, --cluster, --docker or --kube.`;
+A check that needs more access is reported as "unknown", with a way to enable it. With --log, zkd reads saved logs instead, and queries servers only if you also pass NAME, --connect, --cluster, --docker or --kube.`;
   static override examples = [
     {
       description: 'Check the only ensemble on this engine, or the one in ZKD_CONNECT',
@@ -59,6 +60,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     { description: 'Find the cause of a failure in a saved log', command: '<%= config.bin %> doctor --log zk-0.log' },
     { description: 'Print metrics for Prometheus', command: '<%= config.bin %> doctor --output prometheus' },
   ];
+  static override args = clusterArgumentWith('[default: ZKD_CONNECT, ZKD_CLUSTER, or the only ensemble]');
   static override flags = {
     deep: boolean({ summary: 'Also read and check all znodes.' }),
     log: string({
@@ -85,11 +87,12 @@ A check that needs more access is reported as "unknown", with a way to enable it
   };
 
   async run(): Promise<DoctorResult> {
-    const { flags } = await this.parse(Doctor);
+    const { args, flags } = await this.parse(Doctor);
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin, flags.since);
     // With --log, ignore an ensemble that only an environment variable selects. It is usually a local one, unrelated to
     // the log.
-    const queriesServers = flags.log === undefined || TARGET_FLAGS.some(this.invocation.isExplicit);
+    const queriesServers =
+      flags.log === undefined || args.name !== undefined || TARGET_FLAGS.some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
     const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
     const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));

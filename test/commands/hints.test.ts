@@ -67,7 +67,7 @@ describe('a rejected flag or argument', () => {
     ['cluster up --mount src=old,dst=/data', '--from-volume VOLUME'],
     ['cluster up tickTime=500', '--set KEY=VALUE'],
     [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
-    ['doctor zoo', '--connect HOST:PORT'],
+    ['doctor zoo:2181', '--connect HOST:PORT'],
     ['znode ls -s /a', 'zkd znode stat PATH'],
     ['znode rm -rf /a', '--yes'],
     ['znode rm -rf /a', '--missing-ok'],

@@ -1,6 +1,6 @@
 /** Derives the table in `commands.json` from oclif's manifest. `bin/lib/generate.js` writes it. Pure. */
 import { ACCESS_FLAGS, OTHER_SIDE_FLAGS } from '../output/target-flags.js';
-import { ENGINE_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
+import { hasEnsembleArgument, ENGINE_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
 
 /** The facts about a command that do not concern its target flags. */
 export interface CommandRow {
@@ -61,8 +61,6 @@ function changesOf({ changes = false, args }: ManifestCommand): CommandRow['chan
   return changes.some((name) => name in args) ? true : changes;
 }
 
-/** In other commands, such as `cluster user rm` and `lb rm`, NAME is not the name of an ensemble. */
 function namePositionOf({ id, args }: ManifestCommand): number | undefined {
-  const isAboutEnsemble = /^cluster:[^:]+$/.test(id);
-  return isAboutEnsemble && 'name' in args ? Object.keys(args).indexOf('name') : undefined;
+  return hasEnsembleArgument(id) && 'name' in args ? Object.keys(args).indexOf('name') : undefined;
 }

@@ -9,6 +9,7 @@ import {
   type SurfaceFlag,
   type ParsedLine,
 } from './line.js';
+import { hasEnsembleArgument } from '../flags/target/names.js';
 
 /** A possible completion, with its description. */
 export interface Candidate {
@@ -34,7 +35,7 @@ type CandidateSource = Exclude<Expectation['type'], 'words'> | readonly Candidat
 
 const EMPTY_LINE: ParsedLine = { args: [], flags: new Map(), pending: undefined, isChild: false };
 /** The commands whose NAME argument is not an existing ensemble. */
-const COMMANDS_WITH_OTHER_NAME = ['cluster:run', 'cluster:user:add', 'cluster:user:rm'];
+const COMMANDS_WITH_OTHER_NAME = ['cluster:run'];
 /** What the arguments with these names are. */
 const ARGUMENT_SOURCES: ReadonlyMap<string, CandidateSource> = new Map([
   ['path', 'znode'],
@@ -155,7 +156,7 @@ function argumentOf(surface: Surface, command: SurfaceCommand, line: ParsedLine)
   const argument = all[line.args.length] ?? all.find(({ multiple }) => multiple);
   if (!argument) return [];
   if (argument.options) return toCandidates(argument.options);
-  const isEnsemble = argument.name === 'name' && command.id.startsWith('cluster:');
+  const isEnsemble = argument.name === 'name' && hasEnsembleArgument(command.id);
   if (isEnsemble && !COMMANDS_WITH_OTHER_NAME.includes(command.id)) return targetsOf(command);
   return ARGUMENT_SOURCES.get(argument.name) ?? [];
 }

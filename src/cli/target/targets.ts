@@ -26,7 +26,7 @@ import { readSelection, withClusterFlag, type Selection } from './selection.js';
 import { FIRST_SIDE, SECOND_SIDE } from './side.js';
 import { describeTarget, equivalentEnsembleOf, type Target } from './target.js';
 import { Tunnels } from './tunnels.js';
-import { findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
+import { hasEnsembleArgument, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 import { usesRegistry } from '../output/suggestion.js';
 import { readIgnoredConnect, suggestConnectFlag } from './ignored-connect.js';
 
@@ -90,7 +90,7 @@ export class Targets {
     const logsIn = shell !== undefined || invocation.accepts('auth-file');
     const input = { flags, isExplicit: invocation.isExplicit, acceptsAddresses, logsIn, env };
     const argument =
-      acceptsAddresses && invocation.topic === 'cluster' ? (args['name'] as string | undefined) : undefined;
+      acceptsAddresses && hasEnsembleArgument(invocation.command) ? (args['name'] as string | undefined) : undefined;
     this.#firstSelection = shell?.target.selection ?? readSelection(FIRST_SIDE, { ...input, argument });
     const hasSecondSide = TARGET_FLAGS.some((name) => flags[`to-${name}`] !== undefined);
     this.#secondSelection = hasSecondSide ? readSelection(SECOND_SIDE, input, this.#firstSelection) : undefined;

@@ -16,3 +16,6 @@ export const findDiscoveryFlag = (flags: FlagValues): string | undefined =>
 export const usesDiscovery = (flags: FlagValues): boolean => findDiscoveryFlag(flags) !== undefined;
 
 export const selectsServers = (flags: FlagValues): boolean => SERVER_FLAGS.some((name) => flags[name] !== undefined);
+
+/** Returns whether a command's NAME argument is an ensemble. It is not in `cluster user rm` or `lb rm`, for example. */
+export const hasEnsembleArgument = (command: string): boolean => /^(?:cluster[: ][a-z-]+|doctor)$/.test(command);

@@ -39,7 +39,7 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
   },
   {
     pattern: /^[\w.-]+:\d+(,|$)/,
-    appliesTo: isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query'),
+    appliesTo: isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query', 'doctor'),
     suggestion: 'Pass the addresses of servers with --connect HOST:PORT',
   },
   {
@@ -47,7 +47,6 @@ export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
     appliesTo: isCommand('doctor', 'cluster trace'),
     suggestion: 'Pass each saved log with its own --log FILE',
   },
-  { pattern: /./, appliesTo: isCommand('doctor'), suggestion: 'Use --connect HOST:PORT or --cluster NAME' },
   {
     pattern: /^zk:\/\//,
     appliesTo: isCommand('znode cp', 'znode diff'),
