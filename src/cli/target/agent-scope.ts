@@ -11,8 +11,12 @@ import {
   type DetachedAgent,
 } from '../../services/registry/detached/index.js';
 import { findEnsembleWithFiles } from './find-ensemble.js';
-import { isExternal } from './selection.js';
+import { isExternal, type Selection } from './selection.js';
 import type { Targets } from './targets.js';
+
+const routeOfRemote = (name: string): string => digest({ remote: name });
+
+const digestKubeFlags = ({ access }: Selection): string => digest([access.kube, access['kube-context']]);
 
 export async function readAgentScope(targets: Targets, root: string): Promise<AgentScope> {
   return { ...(await readScopeWithoutTarget(targets, root)), ...(await readTargetKey(targets)) };
@@ -22,14 +26,14 @@ async function readScopeWithoutTarget({ context, selection }: Targets, root: str
   return { engine: await identifyEngine(await context.engine()), root, chroot: selection.chroot };
 }
 
-async function readTargetKey(targets: Targets): Promise<Pick<AgentScope, 'cluster' | 'route' | 'docker' | 'servers'>> {
+async function readTargetKey(targets: Targets): Promise<Omit<AgentScope, 'engine' | 'root' | 'chroot'>> {
   const { remote, docker } = targets.selection;
   if (docker !== undefined) return { route: digest('docker'), docker, servers: await findContainers(targets) };
-  if (remote) return { route: digest({ remote: remote.name }) };
+  if (remote) return { route: routeOfRemote(remote.name) };
   const target = await targets.first();
   if (target.kind === 'ensemble') return { cluster: target.cluster };
   const { route, connect } = target;
-  if (route?.kind === 'kube') return { route: digest(route.text) };
+  if (route?.kind === 'kube') return { route: digest(route.text), kube: digestKubeFlags(targets.selection) };
   if (route) return { route: digest(route.text), servers: connect.servers };
   return { cluster: await findEnsembleWithFiles(target, targets.context), servers: connect.servers };
 }
@@ -56,7 +60,22 @@ export async function selectAgentsToStop(
     const ensembles = await listClusterNames(await targets.context.engine());
     if (ensembles.length === 0) return candidates;
   }
-  return requireOneEnsemble(select({ ...scope, ...(await readTargetKey(targets)) }));
+  const formerRoute = findFormerRoute(running, targets.selection);
+  const orphans = formerRoute === undefined ? [] : select({ ...scope, route: formerRoute });
+  const only = (error: unknown): boolean => orphans.length > 0 && hasCode(error, 'not-found');
+  const key = await readTargetKey(targets).catch(ignoreError('An agent can be stopped without its pods', { only }));
+  if (!key) return orphans;
+  const agents = requireOneEnsemble(select({ ...scope, ...key }));
+  return agents.length > 0 || isExternal(targets.selection) ? agents : orphans;
+}
+
+/** Returns the route that the same flags had if they selected a remote or a workload that has been removed since. */
+function findFormerRoute(running: readonly DetachedAgent[], selection: Selection): string | undefined {
+  if (!isExternal(selection)) return selection.cluster && routeOfRemote(selection.cluster);
+  const started = running.filter(({ scope }) => scope.kube === digestKubeFlags(selection));
+  const routes = started.map(({ scope }) => scope.route);
+  // The same flags may have been used with different current contexts.
+  return new Set(routes).size === 1 ? routes[0] : undefined;
 }
 
 /** Returns the agents, or throws `usage` if they belong to several ensembles. Stopped ensembles can share a port. */

@@ -254,6 +254,11 @@ export class Targets {
     );
   }
 
+  /** Selects an ensemble as `--cluster` would. Call this before `first`. */
+  selectEnsemble(name: string): void {
+    this.#firstSelection = withClusterFlag(this.#firstSelection, name);
+  }
+
   /** Creates a connection. The servers are looked up each time, because the members or ports may have changed. */
   async connect(target: Target, options: ConnectionOptions = {}): Promise<Connection> {
     const { timeoutMs, sessionTimeoutMs, mayBeReadOnly } = options;

@@ -16,6 +16,7 @@ export const APP_LABEL = {
   name: 'zkd.run.name',
   cluster: 'zkd.run.cluster',
   ensemble: 'zkd.run.ensemble',
+  remote: 'zkd.run.remote',
   root: 'zkd.run.root',
   replaces: 'zkd.replaces',
 } as const;

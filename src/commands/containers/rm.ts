@@ -4,10 +4,13 @@ import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import type { Flags } from '../../cli/base/session-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/common/confirm.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
+import type { Engine } from '../../engine/index.js';
+import type { RegistryIdentity } from '../../services/registry/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import {
+  listCreationTargets,
   describeServiceRemoval,
   namesInstance,
   planServiceRemoval,
@@ -15,6 +18,7 @@ import {
   type ServiceRemoval,
   type ServiceRemovalContext,
 } from '../../services/deployment/index.js';
+import { selectForRemoval } from '../../cli/target/service-target.js';
 
 interface ContainersRmResult extends ServiceRemoval {
   readonly dryRun: boolean;
@@ -67,12 +71,13 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     this.output.printWarning(hint);
   }
 
-  /** Connects to ZooKeeper, unless the user has named an ensemble that no longer exists. */
+  /** Connects to ZooKeeper, unless the user has named an ensemble or a remote that no longer exists. */
   async #removalContext(
     service: string,
     flags: Flags & { readonly root: string },
   ): Promise<Omit<ServiceRemovalContext, 'removesVolumes'>> {
     const engine = await this.engine(flags);
+    await selectForRemoval(service, this.targets);
     const target = await this.targets.first().catch(async (error: unknown) => {
       if (!(error instanceof ZkdError) || !('clusters' in error.details)) throw error;
       const owners = await suggestOwners(service, engine);
@@ -91,11 +96,19 @@ The command waits for a rollout of the service to end. If the ensemble no longer
         session: undefined,
         observer,
         signal: this.interruption(),
-        cluster: target.cluster,
+        ...(await this.#identifyRemoved(target.cluster, service, engine)),
         root,
         timeoutMs,
       };
     }
+  }
+
+  /** Identifies the ensemble or the remote that had this name when the service was created. */
+  async #identifyRemoved(name: string, service: string, engine: Engine): Promise<RegistryIdentity> {
+    const ofRemote = (await listCreationTargets(service, engine)).find(({ remote }) => remote === name);
+    if (!ofRemote) return { cluster: name };
+    this.output.targetName = `former remote "${name}"`;
+    return { connect: ofRemote.connect };
   }
 
   #printResult({ containers, removedVolumes = [], keptVolumes, keptBalancers }: ServiceRemoval): void {

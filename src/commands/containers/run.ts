@@ -224,7 +224,8 @@ Running the command again creates missing containers, and starts or reconnects e
         this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
       const { cluster: servingCluster } = await this.registryIdentity(engine);
       const dependentLabels = await readDependentLabels(engine, parseIdentity(servingCluster, connect).cluster);
-      return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root, dependentLabels } };
+      const owner = { remote: this.targets.selection.remote?.name, root: flags.root, dependentLabels };
+      return { network: explicitNetwork, connect, ensemble: connect, owner };
     }
     const { cluster } = target;
     const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);

@@ -10,3 +10,4 @@ export {
   type ServiceRemoval,
   type ServiceRemovalContext,
 } from './remove.js';
+export { listCreationTargets } from './creation-targets.js';

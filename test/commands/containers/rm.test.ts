@@ -230,7 +230,7 @@ describe('the lease of containers rm', () => {
 
   it('is not required if the named ensemble is gone', async () => {
     await succeed('cluster:down zk --volumes --force');
-    expect(await zkd('containers:rm web --force')).toMatchObject({ exitCode: 2, stderr: containing('--cluster zk') });
+    expect(await zkd('containers:rm web --dry-run')).toMatchObject({ exitCode: 0, stdout: containing('web-1') });
     expect(await zkd('containers:rm web --force --cluster typo')).toMatchObject({ exitCode: 3 });
     expect(await succeed('containers:rm web --force --cluster zk')).toMatchObject({ containers: REPLICAS });
     await succeed('containers:rm web --cluster zk --missing-ok');

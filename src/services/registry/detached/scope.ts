@@ -22,6 +22,8 @@ export interface AgentScope {
   readonly route?: string;
   /** The value of `--docker`, which still identifies the agent when those containers are gone. */
   readonly docker?: string;
+  /** A digest of `--kube` and `--kube-context`, which still identifies the agent when that workload is gone. */
+  readonly kube?: string;
   /** The servers, if a connection string or `--docker` has selected them. */
   readonly servers?: readonly ServerAddress[];
 }

@@ -31,14 +31,17 @@ export interface Owner {
   /** The ensemble's name. The name and the id are undefined if it was selected by a connection string. */
   readonly cluster?: string;
   readonly ensembleId?: string;
+  /** The name of the remote, by which `containers rm` finds the container after the remote has been removed. */
+  readonly remote?: string;
   readonly root?: string;
   /** The labels that mark a container of a temporary ensemble. */
   readonly dependentLabels?: Labels;
 }
 
-export function ownerLabels({ cluster, ensembleId, root, dependentLabels }: Owner): Labels {
+export function ownerLabels({ cluster, ensembleId, remote, root, dependentLabels }: Owner): Labels {
   return {
     ...dependentLabels,
+    ...(remote !== undefined && { [APP_LABEL.remote]: remote }),
     ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }),
     ...(ensembleId !== undefined && { [OWNER_LABEL.ensemble]: ensembleId }),
     ...(root !== undefined && { [OWNER_LABEL.root]: root }),

@@ -1,0 +1,47 @@
+/** What one command has created, its counterpart finds with the same flags and variables. */
+import { describe, expect, it } from 'vitest';
+import { FakeAgentProcesses } from '../../../fakes/fake-agent-processes.js';
+import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { createFakeKubectl, statefulSet } from '../../../fakes/fake-kubectl.js';
+import { ZkdError } from '../../../../src/errors.js';
+import { createTargetWorld, STAGING, ZK } from '../../../support/worlds/target-world.js';
+
+useFakeHostPorts();
+
+const RUN = 'containers run web:1 --service web --port 80';
+const DOWN = 'cluster down zk --volumes --force';
+
+describe('containers rm removes only the containers that were created', () => {
+  it.each([
+    [`ZKD_CLUSTER=zk ZKD_CONNECT=${ZK}`, '', DOWN],
+    [`ZKD_CLUSTER=zk ZKD_CONNECT=${ZK}/app`, '', ''],
+    [`ZKD_CLUSTER=zk ZKD_CONNECT=${STAGING}`, '', ''],
+    ['ZKD_CLUSTER=zk ZKD_CONNECT=other', '', ''],
+    ['ZKD_CLUSTER=staging ZKD_CONNECT=other', '--network zkd-zk', ''],
+    ['ZKD_CLUSTER=prod', '--network zkd-zk', 'remote rm prod'],
+  ])('with %s and "%s", after "%s"', async (variables, flags, removal) => {
+    const { contact, engine } = await createTargetWorld();
+    for (const line of [`${RUN} --name bystander --cluster staging`, `${variables} ${RUN} ${flags}`, removal])
+      if (line) expect(await contact(line)).toMatchObject({ exitCode: 0 });
+    const openError = removal ? new ZkdError('zookeeper-unavailable', 'The servers are gone') : undefined;
+    const remove = `${variables} containers rm web --force`;
+    expect(await contact(remove, { openError })).toMatchObject({ exitCode: 0 });
+    const remaining = await engine.listContainers({ 'zkd.service': true });
+    expect(remaining.map(({ name }) => name)).toEqual([expect.stringContaining('bystander')]);
+    if (removal) expect(await contact(`${remove} --missing-ok`, { openError })).toMatchObject({ exitCode: 0 });
+  });
+});
+
+it.each(['--cluster prod', '--kube prod/zk'])('the agent of %s can be stopped after that is gone', async (target) => {
+  const { run, prepare, folder } = await createTargetWorld();
+  const agents = new FakeAgentProcesses();
+  const before = await createFakeKubectl({ 'statefulsets.apps zk': statefulSet('zk') });
+  for (const flags of ['--cluster zk', target])
+    await run('containers:agent', `--detach ${flags}`, { agents, env: { ...before.env, XDG_STATE_HOME: folder } });
+  expect([...agents.running]).toEqual([101, 102]);
+  await prepare('remote:rm', 'prod');
+  const after = await createFakeKubectl({});
+  const env = { ...after.env, XDG_STATE_HOME: folder };
+  expect(await run('containers:agent', `--stop ${target}`, { agents, env })).toMatchObject({ exitCode: 0 });
+  expect([...agents.running]).toEqual([101]);
+});
