@@ -21,8 +21,9 @@ from recovery.disputes import select_folders
 from recovery.holds import hold_topics
 from recovery.listings import list_replicas, read_listings
 from recovery.release_file import RELEASE_FILE, read_releases, save_releases
+from recovery.target import confirm_target
 from recovery.topics import reconcile_topics, remove_replaced_topics
-from recovery.znodes import Znodes
+from recovery.znodes import Znodes, describe_target
 
 
 def parse_options(arguments: List[str]) -> Tuple[argparse.Namespace, List[str]]:
@@ -45,6 +46,9 @@ def main() -> None:
     listings = read_listings(options.listings)
     listed = [listing.broker for listing in listings]
     earlier_releases = read_releases(RELEASE_FILE) if RELEASE_FILE.exists() else {}
+    target = describe_target(options.chroot, zkd_options)
+    confirm_target(target, zkd_options)
+    print(f"ZooKeeper: {target}", flush=True)
     znodes = Znodes(options.chroot, zkd_options)
     cluster.check_brokers_stopped(znodes, listings)
     changes = cluster.reconcile_cluster_id(znodes, listings, options.set_cluster_id)
@@ -64,12 +68,14 @@ def main() -> None:
     if not options.dry_run:
         save_releases(releases, listings, topics)
         znodes.save()
-    if not znodes.changed_trees:
-        print("The znodes already match the folders.")
-    elif options.dry_run:
-        print("This was a dry run. Nothing was changed.")
+    if options.dry_run and znodes.changed_trees:
+        print(f"This was a dry run. Nothing was changed on {target}.")
+        return
+    if znodes.changed_trees:
+        print(f"The znodes match the folders. Review {RELEASE_FILE} once the brokers are running.")
     else:
-        print(f"The znodes match the folders. Start the brokers, and then review {RELEASE_FILE}.")
+        print("The znodes already match the folders.")
+    print(f"Start the brokers only if their zookeeper.connect leads to {target}.")
 
 
 if __name__ == "__main__":

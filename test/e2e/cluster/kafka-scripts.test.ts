@@ -37,7 +37,7 @@ async function exportTree(): Promise<string[]> {
 }
 
 function runScript(script: string, args: readonly string[]) {
-  const env = { PATH: `${folder}:${process.env['PATH']}` };
+  const env = { PATH: `${folder}:${process.env['PATH']}`, ZKD_CONNECT: connect };
   return execa('python3', [join(KAFKA_SCRIPTS, script), ...args], { cwd: folder, env, reject: false });
 }
 
@@ -184,6 +184,41 @@ describe('reconcile.py', () => {
     await listBrokers(ORDERS, ORDERS);
     await reconcile();
     expect((await exportTree()).find((line) => line.includes(STATE))).toContain('0.0.0.0/0');
+  });
+});
+
+describe('the output of reconcile.py', () => {
+  it('names the ZooKeeper, and has a warning if only a variable selects it', async () => {
+    await listBrokers(ORDERS, ORDERS);
+    expect(await runReconcile(['--dry-run'])).toMatchObject({ exitCode: 0, stderr: '' });
+    const { stdout, stderr } = await runScript('reconcile.py', ['--chroot', chroot, 'kafka1.json', 'kafka2.json']);
+    const lines = stdout.split('\n');
+    for (const text of [stderr, lines[0], lines.at(-1)]) expect(text).toContain(`${connect}, path ${chroot}`);
+    expect(await get(STATE)).toBeDefined();
+  });
+
+  it.each([
+    ['', false],
+    ['y', true],
+  ])('asks at a terminal about that ZooKeeper, and after "%s" changes it: %s', async (answer, isChanged) => {
+    await listBrokers(ORDERS, ORDERS);
+    const command = ['python3', join(KAFKA_SCRIPTS, 'reconcile.py'), '--chroot', chroot, 'kafka1.json', 'kafka2.json'];
+    const env = { PATH: `${folder}:${process.env['PATH']}`, ZKD_CONNECT: connect };
+    const inTerminal = ['-c', 'import pty, sys; pty.spawn(sys.argv[1:])', ...command];
+    const { stdout } = await execa('python3', inTerminal, { cwd: folder, env, input: `${answer}\n` });
+    expect(stdout).toContain(`Do the brokers use ${connect}`);
+    expect((await get(STATE)) !== undefined).toBe(isChanged);
+  });
+
+  it('has one line for the partitions of __consumer_offsets, besides their warnings', async () => {
+    const offsets = (epochs: number[]) => ({
+      '__consumer_offsets-0': { epochs: [0] },
+      '__consumer_offsets-1': { epochs },
+    });
+    await listBrokers({ ...ORDERS, ...offsets([0, 0, 0]) }, { ...ORDERS, ...offsets([0, 2]) });
+    const plan = await reconcile('--dry-run');
+    expect(plan).toContain('__consumer_offsets: new states for 2 partitions, 1 of them');
+    expect(plan.match(/^__consumer_offsets-\d+: \w+/gm)).toEqual(['__consumer_offsets-1: WARNING']);
   });
 });
 

@@ -74,7 +74,12 @@ export class KafkaPage {
   async run(script: string): Promise<string> {
     const { kafka, name, chroot } = this.#site;
     const confirmed = script.replaceAll(/^zkd (znode restore|cluster down) .*/gm, '$& --yes');
-    const env = { PATH: `${join(kafka.folder, 'bin')}:${process.env['PATH']}`, ZKD_CLUSTER: name, CHROOT: chroot };
+    const env = {
+      PATH: `${join(kafka.folder, 'bin')}:${process.env['PATH']}`,
+      ZKD_CLUSTER: name,
+      TARGET: `--cluster=${name}`,
+      CHROOT: chroot,
+    };
     const { all } = await execa('bash', ['-euc', confirmed], { cwd: kafka.folder, env, all: true, stdin: 'ignore' });
     await appendFile(join(kafka.folder, 'operator.log'), `${confirmed}${all}\n`);
     return all;

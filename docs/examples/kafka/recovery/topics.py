@@ -1,6 +1,6 @@
 """Assigns each partition to the brokers that have its folder."""
 
-from typing import Counter, Dict, List
+from typing import Counter, Dict, List, NamedTuple, Optional
 
 from .cli import reject
 from .listings import Partitions, Replica, Topics, collect_topic_ids
@@ -8,6 +8,14 @@ from .znodes import Znodes
 
 # Clients can know of epochs that no folder shows, so the new ones keep a distance.
 EPOCH_MARGIN = 1000
+# These have fifty partitions each by default, which would hide the rest of the plan.
+SUMMARIZED_TOPICS = ("__consumer_offsets", "__transaction_state")
+
+
+class StateChange(NamedTuple):
+    description: str
+    warnings: List[str]
+    is_in_sync: bool
 
 
 def remove_replaced_topics(znodes: Znodes, topics: Topics) -> List[str]:
@@ -44,7 +52,7 @@ def assign_partitions(
 
 def reconcile_state(
     znodes: Znodes, topic: str, partition: int, brokers: List[int], replicas: List[Replica]
-) -> List[str]:
+) -> Optional[StateChange]:
     """Makes the most complete replicas the only in-sync ones. Every other replica will copy from them."""
     progress = {replica.broker: replica.progress for replica in replicas}
     in_sync = [broker for broker in brokers if not replicas or progress[broker] == max(progress.values())]
@@ -56,13 +64,23 @@ def reconcile_state(
     controller_epoch = znodes.get("/controller_epoch") or 0
     state = dict(version=1, leader=leader, leader_epoch=epoch, isr=in_sync, controller_epoch=controller_epoch)
     if not znodes.set(path, state):
-        return []
+        return None
     end = next((replica.end_offset for replica in replicas if replica.broker == leader), 0)
-    lines = [f"{topic}-{partition}: replicas {brokers}, in sync {in_sync}, leader epoch {epoch}, end offset {end}"]
-    for replica in replicas:
-        if replica.end_offset > end:
-            lines.append(f"{replica.name}: WARNING: broker {replica.broker} will discard messages of an earlier leader")
-    return lines
+    description = f"{topic}-{partition}: replicas {brokers}, in sync {in_sync}, leader epoch {epoch}, end offset {end}"
+    warnings = [
+        f"{replica.name}: WARNING: broker {replica.broker} will discard messages of an earlier leader"
+        for replica in replicas
+        if replica.end_offset > end
+    ]
+    return StateChange(description, warnings, in_sync == brokers)
+
+
+def describe_states(topic: str, states: List[StateChange]) -> List[str]:
+    if topic not in SUMMARIZED_TOPICS or len(states) < 2:
+        return [line for state in states for line in [state.description, *state.warnings]]
+    lagging = sum(not state.is_in_sync for state in states)
+    summary = f"{topic}: new states for {len(states)} partitions, {lagging} of them with a replica out of sync"
+    return [summary] + [warning for state in states for warning in state.warnings]
 
 
 def reconcile_topic(znodes: Znodes, topic: str, partitions: Partitions, assignment: Dict[int, List[int]]) -> List[str]:
@@ -75,9 +93,11 @@ def reconcile_topic(znodes: Znodes, topic: str, partitions: Partitions, assignme
     changes = []
     if znodes.set(f"/brokers/topics/{topic}", value):
         changes.append(f"{topic}: id {topic_id or 'none'}, partitions {previous_count} -> {len(assignment)}")
-    for partition, brokers in assignment.items():
-        changes += reconcile_state(znodes, topic, partition, brokers, partitions.get(partition, []))
-    return changes
+    states = [
+        reconcile_state(znodes, topic, partition, brokers, partitions.get(partition, []))
+        for partition, brokers in assignment.items()
+    ]
+    return changes + describe_states(topic, [state for state in states if state])
 
 
 def reconcile_topics(znodes: Znodes, topics: Topics, listed: List[int], allow_empty: bool) -> List[str]:

@@ -1,6 +1,8 @@
 """Reads and writes Kafka's znodes through zkd."""
 
 import json
+import os
+import re
 import subprocess
 import sys
 from collections import defaultdict
@@ -14,6 +16,26 @@ NO_STAT = {"czxid": "0x0", "mzxid": "0x0", "version": 0, "aversion": 0, "mtime":
 
 # One line of an export
 Record = Dict[str, Any]
+
+
+def run_znode_command(arguments: List[str], stdin: str = "") -> "subprocess.CompletedProcess[str]":
+    command = ["zkd", "znode", *arguments]
+    env = {**os.environ, "ZKD_QUIET": "false"}
+    pipe = subprocess.PIPE
+    result = subprocess.run(command, input=stdin, stdout=pipe, stderr=pipe, encoding="utf-8", env=env)
+    if result.returncode != 0:
+        sys.exit(f"{result.stderr}zkd znode {arguments[0]} exited with {result.returncode}.")
+    return result
+
+
+def describe_target(chroot: str, zkd_options: List[str]) -> str:
+    """Returns zkd's name for the ZooKeeper that it would change, which every dry run prints."""
+    options = [option for option in zkd_options if option not in ("--quiet", "-q")]
+    result = run_znode_command(["rm", "/zkd-no-such-znode", "--dry-run", "--missing-ok", *options])
+    match = re.search(r"Dry run on (.+): nothing was changed", result.stderr)
+    if not match:
+        reject("zkd did not name its ZooKeeper. Use the scripts that came with your version of zkd.")
+    return f"{match.group(1)}, path {chroot}" if chroot else match.group(1)
 
 
 class Znodes:
@@ -31,11 +53,7 @@ class Znodes:
                 self.load(tree)
 
     def run_zkd(self, *arguments: str, stdin: str = "") -> str:
-        command = ["zkd", "znode", *arguments, *self.zkd_options]
-        result = subprocess.run(command, input=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8")
-        if result.returncode != 0:
-            sys.exit(f"{result.stderr}zkd znode {arguments[0]} exited with {result.returncode}.")
-        return result.stdout
+        return run_znode_command([*arguments, *self.zkd_options], stdin).stdout
 
     def load(self, tree: str) -> None:
         lines = self.run_zkd("export", f"{self.chroot}/{tree}", "--ephemerals").rstrip("\n").split("\n")

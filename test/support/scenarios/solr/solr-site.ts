@@ -122,7 +122,6 @@ export class SolrSite {
     return readSteps(section).map(({ command }) =>
       command
         .replace(/\S+-before-restore-\S+/, (example) => `PREVIOUS=${previous ?? example}`)
-        .replaceAll(/ zk(?= |$)/g, ` ${this.name}`)
         .replaceAll(' /solr/', ` ${this.chroot}/`)
         .replaceAll(/http:\/\/solr(\d):8983/g, (example, number) => this.cloud.nodes[number - 1]?.url ?? example),
     );
@@ -135,6 +134,6 @@ export class SolrSite {
   /** Returns the commands that have failed, with their output. */
   #tryCommands(commands: readonly string[]): Promise<string[]> {
     const steps = [`cd ${this.cloud.folder}`, ...commands].map((command) => ({ command, shown: [] }));
-    return followSteps(steps, { ZKD_CLUSTER: this.name, no_proxy: '127.0.0.1' });
+    return followSteps(steps, { TARGET: `--cluster=${this.name}`, no_proxy: '127.0.0.1' });
   }
 }
