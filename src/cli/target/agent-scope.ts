@@ -1,6 +1,6 @@
 /** Finds out which detached agent the flags select. That requires neither ZooKeeper nor a responding engine. */
 import { listClusterNames } from '../../cluster/index.js';
-import { hasCode, ZkdError } from '../../errors.js';
+import { hasCode, isUnavailable, ZkdError } from '../../errors.js';
 import { digest } from '../../runtime/digest.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -62,7 +62,7 @@ export async function selectAgentsToStop(
   }
   const formerRoute = findFormerRoute(running, targets.selection);
   const orphans = formerRoute === undefined ? [] : select({ ...scope, route: formerRoute });
-  const only = (error: unknown): boolean => orphans.length > 0 && hasCode(error, 'not-found');
+  const only = (error: unknown): boolean => orphans.length > 0 && (hasCode(error, 'not-found') || isUnavailable(error));
   const key = await readTargetKey(targets).catch(ignoreError('An agent can be stopped without its pods', { only }));
   if (!key) return orphans;
   const agents = requireOneEnsemble(select({ ...scope, ...key }));
