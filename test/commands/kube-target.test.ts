@@ -56,8 +56,8 @@ describe('a suggestion for a ZooKeeper on Kubernetes', () => {
   const target = {
     topic: 'znode',
     explicit: { kube: 'prod/zk', chroot: '/app' },
-    implied: {},
-    defaults: { connect: 'other:1', cluster: 'local', 'kube-context': 'eu-1' },
+    implied: { connect: 'other:1', cluster: 'local' },
+    defaults: { 'kube-context': 'eu-1' },
   };
 
   it.each([

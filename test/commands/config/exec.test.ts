@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stepByStep, type RunOptions } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const OWN = (code: number): string => `zkd: exit code ${code} is zkd's own, not the command's\n`;
 
@@ -69,11 +69,11 @@ describe('config exec', () => {
   });
 
   it.each([
-    ['none', 3, 'There are no keys below "none"\nTry:   zkd config ls'],
+    ['none', 3, `There are no keys below "none"\nTry:   zkd config ls --connect ${CONNECT}`],
     [
       'big',
       2,
-      'The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   To write any value into a file: zkd config render TEMPLATE',
+      `The value of "big/one" cannot be used as a variable: it has 1000000 bytes, but the limit is 131067\nTry:   To write any value into a file: zkd config render TEMPLATE --connect ${CONNECT}`,
     ],
   ])('does not run the command for the prefix %s', async (prefix, code, message) => {
     put('big/one', 'x'.repeat(1_000_000));

@@ -78,7 +78,7 @@ describe('config render', () => {
       'a key is missing',
       '{{get "app/none"}}',
       3,
-      'Line 1 of the template: Key "app/none" does not exist\nTry:   zkd config ls app',
+      `Line 1 of the template: Key "app/none" does not exist\nTry:   zkd config ls app --connect ${CONNECT}`,
     ],
     [
       'the template is invalid',

@@ -167,7 +167,7 @@ describe('a lock that is held', () => {
     const waiting = `Waiting for "${PATH}": held by "10.0.0.1", 1 ahead in the queue ${ON_TARGET}\n`;
     const timeout = `${waiting}\
 Error: "${PATH}" is held by "10.0.0.1", and the wait timed out
-Try:   zkd lock inspect ${PATH}
+Try:   zkd lock inspect ${PATH} --connect ${world.connect}
 ${ownCodeLine(7)}`;
     expect(stderr).toBe(isWaitedFor ? timeout : SKIPPED);
     const lockFields = { path: PATH, node: null, acquiredMs: null, heldMs: 0, token: null };
@@ -215,7 +215,7 @@ ${ownCodeLine(7)}`;
         code: 'timeout',
         message: `"${PATH}" is held by "10.0.0.1"`,
         exitCode: 47,
-        suggestions: [`zkd lock inspect ${PATH}`],
+        suggestions: [`zkd lock inspect ${PATH} --connect ${world.connect}`],
         details: {
           reason: 'held',
           path: PATH,
