@@ -4,7 +4,7 @@ import type { RegistryIdentity } from '../../services/registry/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { sharesServer } from '../../zookeeper/index.js';
 import type { TargetContext } from './resolve-target.js';
-import { connectStringOf, mayBeOnEngine, type Target } from './target.js';
+import { mayBeOnEngine, type Target } from './target.js';
 
 /**
  * Returns the ensemble that serves the target's requests. For addresses, that is the only ensemble with a running
@@ -23,15 +23,28 @@ export async function findServingEnsemble(
   return owners.length === 1 ? owners[0]?.name : undefined;
 }
 
-/** Returns the name and the addresses by which containers and balancers are known to belong to the target. */
+/** Returns the name, servers and addresses by which containers and balancers are known to belong to the target. */
 export async function identifyTarget(
   target: Target,
   context: TargetContext,
   engine: Engine,
 ): Promise<RegistryIdentity> {
-  const cluster = await findServingEnsemble(target, context, async () => engine);
+  if (target.kind === 'ensemble') return { cluster: target.cluster };
+  const { route, connect } = target;
+  const { identifyServers, locateServers } = await import('../../services/registry/index.js');
+  if (route?.kind === 'kube') return { unmanaged: { containers: [], networks: [], isComplete: true } };
+  if (route?.kind === 'docker') {
+    const { servers } = route.found;
+    const containers = servers.map(({ container }) => container);
+    // The name of a service or a container may select only one member.
+    const isComplete = servers.every(({ peers, isPortGuessed }) => !isPortGuessed && peers.length <= servers.length);
+    return { ...identifyServers(containers, isComplete), connect: { ...connect, servers: [] } };
+  }
   // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.
-  return { cluster, connect: target.route ? undefined : connectStringOf(target) };
+  if (route) return {};
+  const cluster = await findServingEnsemble(target, context, async () => engine);
+  const { unmanaged } = await locateServers(engine, { cluster, connect });
+  return { cluster, unmanaged, connect };
 }
 
 /**

@@ -2,7 +2,7 @@
 import { COMPOSE_LABEL, type Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { suggestServiceRemovals } from '../observe/app-containers.js';
+import { APP_LABEL, suggestServiceRemovals } from '../observe/app-containers.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 import { step } from '../../runtime/step-observer.js';
@@ -38,7 +38,8 @@ export async function networkInUseError(
   const ignoreFailure = ignoreError('The list only improves the suggestions', { fallback: [] });
   const all = await engine.listContainers({}).catch(ignoreFailure);
   const attached = all.filter(({ id }) => conflicts.some((other) => other.id === id));
-  const removals = await suggestServiceRemovals(engine, attached, { force: true }).catch(ignoreFailure);
+  const own = attached.filter(({ labels }) => labels[APP_LABEL.cluster] === name);
+  const removals = await suggestServiceRemovals(engine, own, { force: true }).catch(ignoreFailure);
   const composeConflicts = attached.filter(({ labels }) => COMPOSE_LABEL.project in labels);
   const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_LABEL.project] ?? ''));
   const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));

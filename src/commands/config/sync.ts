@@ -125,7 +125,8 @@ Containers are updated one at a time, and each must be healthy again before the 
     const engine = await this.engine(flags);
     const identity = selector.kind === 'service' ? await this.registryIdentity(engine) : undefined;
     const createDrain = identity && (await loadDrain(identity, (text) => this.output.printWarning(text)));
-    const request: DeliverySpec = { ...rules, selector, source, roots, by, identity, createDrain };
+    const onSkip = (warning: string): void => this.targets.context.warn(warning);
+    const request: DeliverySpec = { ...rules, selector, source, roots, by, identity, onSkip, createDrain };
     if (flags.watch && !this.isDryRun) {
       await this.#watch({ ...request, settleMs: flags.settle }, engine, flags);
       return { version: '', containers: [], dryRun: false };

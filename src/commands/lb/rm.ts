@@ -1,6 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
-import { boolean } from '@oclif/core/flags';
-import { getBalancer, describeRegistry, planRemoval } from '../../services/balancer/index.js';
+import { boolean, string } from '@oclif/core/flags';
+import { getBalancer, describeRegistry, planRemoval, type RemovalScope } from '../../services/balancer/index.js';
+import { parseIdentity } from '../../services/registry/index.js';
+import { findRemote } from '../../servers/remotes/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
@@ -18,7 +20,8 @@ export default class LbRm extends ZkdCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
   static override changes = true;
   static override summary = 'Remove a load balancer.';
-  static override description = `Removes the load balancer's container, which closes its connections. A running load balancer requires --force. The service's containers and their records are not affected.`;
+  static override description = `Removes the load balancer's container, which closes its connections. A running load balancer requires --force. The service's containers and their records are not affected.
+If ZKD_CLUSTER is set, the name of a service does not select the load balancer of another ensemble that still exists.`;
   static override examples = [
     { description: 'Remove the load balancer of the service web', command: '<%= config.bin %> lb rm web --force' },
     { description: 'Select it by the name of its container', command: '<%= config.bin %> lb rm zkd-lb-web --force' },
@@ -32,6 +35,10 @@ export default class LbRm extends ZkdCommand<RmResult> {
   };
   static override flags = {
     force: boolean({ summary: 'Remove the load balancer even if it is running.' }),
+    cluster: string({
+      helpValue: 'NAME',
+      summary: "Remove only the service's load balancer for this ensemble or remote.",
+    }),
     ...missingOkFlag('the load balancer'),
     ...dryRunFlag,
     ...engineFlags,
@@ -41,7 +48,8 @@ export default class LbRm extends ZkdCommand<RmResult> {
   async run(): Promise<RmResult> {
     const { args, flags } = await this.parse(LbRm);
     const engine = await this.engine(flags);
-    const balancer = await this.allowMissing({ balancer: args.name }, () => getBalancer(engine, args.name));
+    const scope = this.#readScope(flags.cluster);
+    const balancer = await this.allowMissing({ balancer: args.name }, () => getBalancer(engine, args.name, scope));
     if (!balancer) return { balancer: args.name, service: args.name, changed: false, dryRun: this.isDryRun };
     const { name, creation } = balancer;
     this.output.targetName = describeRegistry(creation.registry);
@@ -50,5 +58,16 @@ export default class LbRm extends ZkdCommand<RmResult> {
       `${this.output.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`,
     );
     return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };
+  }
+
+  #readScope(flag: string | undefined): RemovalScope {
+    const { env } = this.context;
+    const cluster = flag ?? (env['ZKD_CLUSTER'] || undefined);
+    const remote = cluster === undefined ? undefined : findRemote(cluster, env);
+    const isOnlyGuard = flag === undefined;
+    // With both variables, `lb up --network` has used the connection string.
+    const connectVariable = isOnlyGuard ? env['ZKD_CONNECT'] : undefined;
+    const { connect } = parseIdentity(cluster, remote?.connect ?? connectVariable);
+    return { cluster, connect, isOnlyGuard };
   }
 }

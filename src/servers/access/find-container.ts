@@ -33,23 +33,41 @@ export async function findContainerAccess(
  * publish, if it is the only ZooKeeper container with that port.
  */
 async function findServerContainer(engine: Engine, server: Address): Promise<ContainerDetails | undefined> {
-  const { host, name: configuredName = host } = server;
   const [containers, ownContainer] = await Promise.all([engine.listContainers({}), engine.findOwnContainer()]);
+  const running = findRunning(engine, server, containers, ownContainer);
+  if (running) return engine.findContainer(running.id);
+  if (!isEngineHost(engine, server, ownContainer)) return undefined;
+  const stopped = await inspectStopped(engine, containers);
+  const matches = stopped.filter(({ configuredPorts }) => publishes(configuredPorts, server));
+  return matches.length === 1 ? matches[0] : undefined;
+}
+
+/** Returns the running containers behind these addresses, and omits the addresses that have none. */
+export async function findRunningContainers(engine: Engine, servers: readonly Address[]): Promise<ContainerDetails[]> {
+  const [containers, ownContainer] = await Promise.all([engine.listContainers({}), engine.findOwnContainer()]);
+  return inspectAll(
+    engine,
+    servers.flatMap((server) => findRunning(engine, server, containers, ownContainer) ?? []),
+  );
+}
+
+function findRunning(
+  engine: Engine,
+  server: Address,
+  containers: readonly ContainerSummary[],
+  ownContainer: ContainerDetails | undefined,
+): ContainerSummary | undefined {
+  const { host, name: configuredName = host } = server;
   const isOnEngineHost = isEngineHost(engine, server, ownContainer);
   const isOwnNetwork = (networkId: string): boolean =>
     ownContainer?.networks.some(({ id }) => id === networkId) === true;
   const hasAddressOnNetwork = ({ name, networks }: ContainerSummary): boolean =>
     engine.endpoint.remoteHost === null &&
     networks.some(({ id, address }) => address === ipOf(server) || (name === configuredName && isOwnNetwork(id)));
-  const running = containers.find(
+  return containers.find(
     (container) =>
       isUp(container) && ((isOnEngineHost && publishes(container.ports, server)) || hasAddressOnNetwork(container)),
   );
-  if (running) return engine.findContainer(running.id);
-  if (!isOnEngineHost) return undefined;
-  const stopped = await inspectStopped(engine, containers);
-  const matches = stopped.filter(({ configuredPorts }) => publishes(configuredPorts, server));
-  return matches.length === 1 ? matches[0] : undefined;
 }
 
 /** Returns, for each address, the stopped or disconnected ZooKeeper containers that would publish it. */

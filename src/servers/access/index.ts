@@ -6,7 +6,13 @@ export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js'
 export { isAnonymousVolume } from '../../engine/index.js';
 export { ContainerAccess } from './container-access.js';
 export { readContainerSetup } from './container-setup.js';
-export { findContainerAccess, findStoppedContainers, inspectAll, isOnThisMachine } from './find-container.js';
+export {
+  findContainerAccess,
+  findRunningContainers,
+  findStoppedContainers,
+  inspectAll,
+  isOnThisMachine,
+} from './find-container.js';
 export { RUN_AS_OWNER } from './find-server.js';
 export { measureCpu, type CpuFacts, type CpuLimit } from './cpu-facts.js';
 export { HostAccess } from './host-access.js';

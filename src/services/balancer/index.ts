@@ -6,12 +6,11 @@ export { parseCustomLines } from './model/custom-lines.js';
 export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { findBalancers, type Balancer } from './observe.js';
-export { getBalancer, planRemoval } from './remove.js';
+export { planRemoval } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,
   describeRegistry,
-  follows,
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,
@@ -26,3 +25,5 @@ export { planBalancer } from './up-plan.js';
 export type { UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';
 export { readServerState, type ServerState } from './server-state.js';
+export { getBalancer, type RemovalScope } from './choose-removal.js';
+export { selectFollowers } from './followers.js';

@@ -21,7 +21,7 @@ import { ReconcileLoop, RESYNC_MS } from '../../runtime/async/reconcile-loop.js'
 import { PauseDetector } from '../../runtime/process/pause-detector.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';
-import { follows } from './model/settings.js';
+import { selectFollowers } from './followers.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { selectBalanced, serverKey } from './servers/servers.js';
 import { syncBalancer, type SyncOutcome } from './sync.js';
@@ -134,7 +134,7 @@ class Reconciler {
     try {
       const all = await findBalancers(engine);
       this.#reportRecovery(ENGINE_SUBJECT);
-      const selected = all.filter((balancer) => follows(balancer.creation, registry()) && isSelected(balancer));
+      const selected = await selectFollowers(engine, all.filter(isSelected), registry());
       this.#followRoots(new Set(selected.map(({ creation }) => creation.registry.root)));
       const activeNames = new Set([REGISTRY_SUBJECT, ...selected.map(({ name }) => name)]);
       for (const name of this.#lastErrors.keys()) if (!activeNames.has(name)) this.#lastErrors.delete(name);

@@ -3,27 +3,7 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { findBalancers, findSuccessor, newerBalancerError, type Balancer } from './observe.js';
-
-/**
- * Finds a balancer by container name, or else by service. Rejects with `not-found` if there is none, with `usage` if
- * the service has several, and with `refused` if a newer zkd created it.
- */
-export async function getBalancer(engine: Engine, nameOrService: string): Promise<Balancer> {
-  const balancers = await findBalancers(engine);
-  const named = balancers.find(({ name }) => name === nameOrService);
-  const [first, ...others] = named ? [named] : selectBalancers(balancers, [nameOrService]);
-  if (!first) throw await balancerNotFoundError(engine, nameOrService);
-  if (others.length === 0) return first;
-  const names = [first, ...others].map(({ name }) => name);
-  throw new ZkdError(
-    'usage',
-    `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`,
-    {
-      details: { balancers: names },
-    },
-  );
-}
+import { findSuccessor, newerBalancerError, type Balancer } from './observe.js';
 
 /** Returns the error that explains why no balancer of this name was found. */
 export async function balancerNotFoundError(engine: Engine, name: string): Promise<ZkdError> {

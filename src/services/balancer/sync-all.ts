@@ -10,8 +10,9 @@ import {
 } from '../registry/index.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { selectFollowers } from './followers.js';
 import { readStateAfterChecks } from './haproxy/inside.js';
-import { describeRegistry, follows } from './model/settings.js';
+import { describeRegistry } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { selectBalancers, balancerNotFoundError } from './remove.js';
 import { selectBalanced } from './servers/servers.js';
@@ -37,7 +38,7 @@ export async function findRegistryBalancers(
   names: readonly string[] = [],
 ): Promise<Balancer[]> {
   const [all, registryId] = await Promise.all([findBalancers(engine), findRegistryId(session)]);
-  const followers = all.filter(({ creation }) => follows(creation, { ...selected, registryId }));
+  const followers = await selectFollowers(engine, all, { ...selected, registryId });
   if (names.length === 0) return followers;
   const missing = names.find((name) => selectBalancers(followers, [name]).length === 0);
   if (missing === undefined) return selectBalancers(followers, names);

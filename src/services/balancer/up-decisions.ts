@@ -1,42 +1,14 @@
 /** Decides what `lb up` has to do, and describes it. Shared by the plan and its execution. Pure. */
-import { hasLostNetwork, type ContainerSummary } from '../../engine/index.js';
+import { hasLostNetwork } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { DEFAULT_IMAGE } from './model/names.js';
-import {
-  DEFAULTS,
-  describeRegistry,
-  follows,
-  identityOf,
-  type CreationSettings,
-  type LiveSettings,
-} from './model/settings.js';
-import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
+import { DEFAULTS, type CreationSettings, type LiveSettings } from './model/settings.js';
+import type { Balancer } from './observe.js';
 import type { SyncOutcome } from './sync.js';
 import type { UpRequest } from './up-request.js';
 
 export const pickLiveSettings = (explicit: UpRequest['explicit']): Partial<LiveSettings> =>
   Object.fromEntries(Object.entries(explicit).filter(([key]) => key in DEFAULTS));
-
-/** Returns the balancer in this container. Throws `conflict` unless it has the requested service and registry. */
-export function requireMatchingBalancer(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
-  const { name } = container;
-  const conflict = (description: string, suggestions: readonly Suggestion[]): ZkdError =>
-    new ZkdError('conflict', `Container "${name}" is ${description}`, {
-      suggestions,
-      details: { reason: 'name-taken', container: name },
-    });
-  const balancer = asBalancer(container);
-  if (!balancer) throw newerBalancerError(container) ?? conflict('not a zkd balancer', ['--name NAME']);
-  const { creation } = balancer;
-  const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
-  if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
-  if (!follows(creation, identityOf(registry)) || creation.registry.root !== registry.root) {
-    const location = `${describeRegistry(creation.registry)}, ${creation.registry.root}`;
-    throw conflict(`a balancer of service "${service}" in another registry (${location})`, remedies);
-  }
-  return balancer;
-}
 
 export function resolveCreationSettings(
   { service, registry, explicit, network }: UpRequest,

@@ -33,9 +33,9 @@ import {
   keepsRunning,
   pickLiveSettings,
   describeSettingsChange,
-  requireMatchingBalancer,
   type ContainerStep,
 } from './up-decisions.js';
+import { requireMatchingBalancer } from './followers.js';
 import type { UpContext, UpRequest, UpResult } from './up-request.js';
 import { step } from '../../runtime/step-observer.js';
 
@@ -100,7 +100,7 @@ export async function identifyNameHolder(
 ): Promise<NameHolder> {
   if (!container) return {};
   try {
-    return { existing: requireMatchingBalancer(container, request) };
+    return { existing: await requireMatchingBalancer(engine, container, request) };
   } catch (error) {
     const isReplaceable =
       hasReason(error, 'name-taken') && (await isLeftBehind(engine, container, request.dependentLabels));
@@ -173,7 +173,7 @@ async function changeContainer(
       // Another zkd process, which uses another registry, may have created the container first. In that case,
       // `requireMatchingBalancer` throws a more precise error.
       const other = hasReason(error, 'name-taken') && (await context.engine.findContainer(desired.name));
-      if (other) requireMatchingBalancer(other, request);
+      if (other) await requireMatchingBalancer(context.engine, other, request);
       throw error;
     });
   }

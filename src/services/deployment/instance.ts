@@ -63,7 +63,7 @@ export async function findInstance(id: string, context: DeploymentContext): Prom
     throw new ZkdError('denied', `Cannot find the records of "${name}": no permission to read "${path}"`, {
       details: { path },
     });
-  if (registrations.length === 0) rejectOtherOwner(container, context);
+  if (registrations.length === 0) await rejectOtherOwner(container, context);
   const usesDubbo = registrations.some((registration) => found.dubboPaths.includes(registration.path));
   if (services.length > 0) return { container, view, registrations, services, usesDubbo };
   throw new ZkdError('not-found', `Nothing is registered for "${name}"`, {

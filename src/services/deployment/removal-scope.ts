@@ -13,6 +13,7 @@ import {
   ownerOf,
   readDigests,
   RUN_LABEL,
+  withNeighbours,
 } from '../registry/index.js';
 import { explainSkip, inspectContainers, wasCreatedFor, type Scope, type ServiceContainers } from './scope.js';
 
@@ -25,8 +26,9 @@ const rootOf = ({ labels }: ContainerSummary): string => labels[OWNER_LABEL.root
  * as evidence, because an agent also registers containers whose ensemble it cannot determine. Rejects with `refused` if
  * a newer zkd has created one of them.
  */
-export async function findRemovable(service: string, engine: Engine, scope: Scope): Promise<ServiceContainers> {
+export async function findRemovable(service: string, engine: Engine, selected: Scope): Promise<ServiceContainers> {
   const [created, all] = await Promise.all([inspectContainers(service, engine), engine.listContainers({})]);
+  const scope = await withNeighbours(selected, engine, created);
   const own = created.filter((container) => wasCreatedFor(container, scope) && rootOf(container) === scope.root);
   for (const container of own) rejectNewerFormat(container);
   const elsewhere = created.filter((container) => !own.includes(container));
@@ -73,7 +75,7 @@ export async function nothingToRemoveError(service: string, engine: Engine, root
   });
   const message = `Service "${service}" has no container created by "zkd containers run" for this ensemble and root`;
   return new ZkdError('not-found', message, {
-    suggestions: removals.length > 0 ? removals : [suggestion],
+    suggestions: [suggestion, ...removals],
     details: { service },
   });
 }

@@ -8,7 +8,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { step } from '../../runtime/step-observer.js';
 import { formatCount } from '../../runtime/text/plural.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { findBalancers, follows } from '../balancer/index.js';
+import { findBalancers, selectFollowers } from '../balancer/index.js';
 import { moveDeliveryRecords } from '../configuration/index.js';
 import { findRegistryId, runUnderLease, type FailedContainer } from '../registry/index.js';
 import type { DeploymentContext } from './instance.js';
@@ -74,9 +74,9 @@ export async function describeServiceRemoval(
 ): Promise<ServiceRemoval> {
   const { engine, session, root } = context;
   const [balancers, registryId] = await Promise.all([findBalancers(engine), session && findRegistryId(session)]);
-  const keptBalancers = balancers
+  const followers = await selectFollowers(engine, balancers, { ...context, registryId });
+  const keptBalancers = followers
     .filter(({ creation }) => creation.service === service && creation.registry.root === root)
-    .filter(({ creation }) => follows(creation, { ...context, registryId }))
     .map(({ name }) => name);
   return {
     service,

@@ -5,7 +5,7 @@ import { ZkdError } from '../../errors.js';
 import {
   CONNECT_VARIABLE,
   DEFAULT_ROOT,
-  belongsElsewhere,
+  describeOtherOwner,
   listRegistrations,
   OWNER_LABEL,
   ownerOf,
@@ -13,12 +13,13 @@ import {
   RUN_LABEL,
   SERVICE_LABEL,
   viewEngine,
-  type RegistryIdentity,
+  withNeighbours,
+  type SelectedRegistry,
 } from '../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
-export interface Scope extends RegistryIdentity {
+export interface Scope extends SelectedRegistry {
   readonly root: string;
 }
 
@@ -35,7 +36,8 @@ export interface ServiceContainers {
 
 /** Describes the ensemble or root that the container belongs to, if it is known to be outside the scope. */
 function findOtherOwner(container: ContainerDetails, scope: Scope): string | undefined {
-  if (belongsElsewhere(container, scope)) return `ensemble "${ownerOf(container).cluster}"`;
+  const owner = describeOtherOwner(container, scope);
+  if (owner !== undefined) return owner;
   // A label with the default root proves nothing: `containers run` needs the root only for --wait, so users may omit
   // it.
   const ownRoot = container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT;
@@ -44,7 +46,7 @@ function findOtherOwner(container: ContainerDetails, scope: Scope): string | und
 
 export function wasCreatedFor(container: ContainerDetails, scope: Scope): boolean {
   const root = container.labels[OWNER_LABEL.root] ?? scope.root;
-  return root === scope.root && ownershipOf(ownerOf(container), scope) === 'own';
+  return root === scope.root && ownershipOf(ownerOf(container, scope), scope) === 'own';
 }
 
 export async function inspectContainers(service: string, engine: Engine): Promise<ContainerDetails[]> {
@@ -57,15 +59,17 @@ export async function inspectContainers(service: string, engine: Engine): Promis
 /** Lists the containers of the service that may be in the scope. It does not use ZooKeeper. */
 export async function listServiceContainers(service: string, context: ScopeContext): Promise<ContainerDetails[]> {
   const all = await inspectContainers(service, context.engine);
-  return all.filter((container) => findOtherOwner(container, context) === undefined);
+  const scope = await withNeighbours(context, context.engine, all);
+  return all.filter((container) => findOtherOwner(container, scope) === undefined);
 }
 
 /**
  * Finds the containers in the scope that `containers run` has created for the service. Rejects with `not-found` if
  * there are none, and with `refused` if they may belong to different ensembles.
  */
-export async function findServiceContainers(service: string, context: ScopeContext): Promise<ServiceContainers> {
-  const all = await inspectContainers(service, context.engine);
+export async function findServiceContainers(service: string, selected: ScopeContext): Promise<ServiceContainers> {
+  const all = await inspectContainers(service, selected.engine);
+  const context = await withNeighbours(selected, selected.engine, all);
   const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
   const created = candidates.filter((container) => wasCreatedFor(container, context));
   // Earlier releases did not store the root in a label. A container without that label counts as belonging to a
@@ -116,9 +120,9 @@ async function selectRegistered(
   });
 }
 
-/** Throws `not-found` for a container of another ensemble or root. */
-export function rejectOtherOwner(container: ContainerDetails, scope: Scope): void {
-  const owner = findOtherOwner(container, scope);
+/** Rejects with `not-found` for a container of another ZooKeeper or root. */
+export async function rejectOtherOwner(container: ContainerDetails, context: ScopeContext): Promise<void> {
+  const owner = findOtherOwner(container, await withNeighbours(context, context.engine, [container]));
   if (owner === undefined) return;
   throw new ZkdError(
     'not-found',

@@ -10,7 +10,7 @@ export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export { START_AGENT } from './agent/running-agent.js';
+export { findAgent, START_AGENT } from './agent/running-agent.js';
 export {
   explainUnregistered,
   listEvidentlyUnregistered,
@@ -33,14 +33,21 @@ export {
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export {
   CONNECT_VARIABLE,
-  belongsElsewhere,
   OWNER_LABEL,
-  ownerOf,
   ownershipOf,
   parseIdentity,
   RUN_LABEL,
   type RegistryIdentity,
 } from './records/ownership.js';
+export {
+  belongsElsewhere,
+  describeOtherOwner,
+  findExclusion,
+  ownerOf,
+  withNeighbours,
+  type SelectedRegistry,
+} from './records/container-owner.js';
+export { identifyServers, locateServers } from './records/identify-servers.js';
 export { planRegisterOnce, previewAgent, type RegisterOnceResult } from './agent/register-once.js';
 export {
   waitForContainerExit,

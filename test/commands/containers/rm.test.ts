@@ -285,7 +285,7 @@ describe('the advice for removing a service', () => {
   it('names the owner if all containers belong to another ensemble', async () => {
     const { stderr } = await zkd('containers:rm web --cluster other');
     expect(stderr).toContain('zkd containers rm web --cluster zk');
-    expect(stderr).not.toContain('docker ps');
+    expect(stderr).toMatch(/Try: +docker ps/);
   });
 
   it.each(['', ' --secure'])('explains the lease after cluster up%s and down', async (flag) => {

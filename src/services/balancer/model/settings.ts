@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import type { ContainerSummary, Labels } from '../../../engine/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import { ownershipOf, parseIdentity, type RegistryIdentity } from '../../registry/index.js';
+import { parseIdentity, type RegistryIdentity } from '../../registry/index.js';
 import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
 import { isCustomLineList, type CustomLine } from './custom-lines.js';
@@ -41,10 +41,6 @@ export const identityOf = ({ id, cluster, connect }: FollowedRegistry): Registry
   ...parseIdentity(cluster ?? undefined, connect ?? undefined),
   registryId: id,
 });
-
-/** Returns whether a balancer with these settings gets its servers from the selected ZooKeeper. */
-export const follows = ({ registry }: CreationSettings, selected: RegistryIdentity): boolean =>
-  ownershipOf(identityOf(registry), selected) === 'own';
 
 /** Settings that are fixed for the lifetime of the container. */
 export interface CreationSettings {

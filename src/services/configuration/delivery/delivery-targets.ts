@@ -2,14 +2,7 @@
 import { posix } from 'node:path';
 import type { ContainerSummary } from '../../../engine/index.js';
 import { invalidValue, ZkdError } from '../../../errors.js';
-import {
-  belongsElsewhere,
-  labelledService,
-  effectiveHealth,
-  type EngineView,
-  type Registration,
-  type RegistryIdentity,
-} from '../../registry/index.js';
+import { labelledService, effectiveHealth, type EngineView, type Registration } from '../../registry/index.js';
 import { advice, cmd } from '../../../runtime/text/suggestion.js';
 import { compare } from '../../../runtime/compare.js';
 
@@ -139,7 +132,7 @@ export function findInstances(
   registrations: readonly Registration[],
   { containers }: EngineView,
   candidates: readonly Candidate[] = [],
-  identity: RegistryIdentity = {},
+  skipped: ReadonlyMap<string, string> = new Map(),
 ): FoundTargets {
   if (registrations.length + candidates.length === 0) return { targets: [], missing: [notRegisteredError(service)] };
   const targets = new Map<string, Target>();
@@ -154,12 +147,18 @@ export function findInstances(
   for (const { id, container } of registrations) {
     const found = containers.find((local) => local.id === container?.id);
     // A restore or an import can copy the records of another ensemble.
-    if (found && belongsElsewhere(found, identity)) missing.push(otherEnsembleError(service, id));
+    if (found && skipped.has(found.id)) missing.push(otherEnsembleError(service, id));
     else if (found?.state === 'running') targets.set(found.name, targetOf(found, path, service));
     else if (!found || !targets.has(found.name)) missing.push(remoteInstanceError(service, id));
   }
   const sorted = [...targets.values()].sort((a, b) => compare(a.container, b.container));
   return { targets: sorted, missing };
+}
+
+/** Returns a warning for each running container that is left to another ZooKeeper. */
+export function describeSkipped(skipped: ReadonlyMap<string, string>, { containers }: EngineView): string[] {
+  const running = containers.filter(({ id, state }) => state === 'running' && skipped.has(id));
+  return running.map(({ id, name }) => `${name} is skipped, because ${skipped.get(id)}. To include it, use --target`);
 }
 
 const notRegisteredError = (service: string): ZkdError =>

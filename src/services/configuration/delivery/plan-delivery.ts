@@ -4,7 +4,13 @@ import { listRegistrations, viewEngine, type RegistryIdentity } from '../../regi
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-rollout.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
-import { findInstances, findNamedContainers, type FoundTargets, type TargetSelector } from './delivery-targets.js';
+import {
+  describeSkipped,
+  findInstances,
+  findNamedContainers,
+  type FoundTargets,
+  type TargetSelector,
+} from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { readSources } from '../templates/sources.js';
 import { findCandidates, type LocalEngine } from './running-instances.js';
@@ -15,6 +21,8 @@ export interface DeliverySpec extends DeliveryRules {
   readonly source: DeliverySource;
   /** The selected ZooKeeper. A service's containers that belong to another one are skipped. */
   readonly identity?: RegistryIdentity;
+  /** Called with a warning each time that such a container is found. */
+  readonly onSkip?: (warning: string) => void;
 }
 
 export interface DeliveryContext {
@@ -39,7 +47,7 @@ export async function planDelivery(
   { allowsMissing, onMissing, ...context }: DeliveryContext,
 ): Promise<DeliveryRequest> {
   const view = await viewEngine(engine);
-  const { targets, missing } = await findTargets(session, request.roots, selector, { engine, view, identity });
+  const { targets, missing } = await findTargets(session, request, selector, { engine, view, identity });
   const isMissingFatal = !allowsMissing && (selector.kind === 'named' || targets.length === 0);
   if (missing[0] && isMissingFatal) throw missing[0];
   for (const error of missing) onMissing(error);
@@ -51,17 +59,16 @@ export async function planDelivery(
 
 async function findTargets(
   session: ZooKeeperSession,
-  { registry: root }: SourceRoots,
+  { roots, onSkip }: Pick<DeliverySpec, 'roots' | 'onSkip'>,
   selector: TargetSelector,
   local: LocalEngine,
 ): Promise<FoundTargets> {
   const { view } = local;
   if (selector.kind === 'named') return findNamedContainers(selector.targets, view);
-  const { registrations } = await listRegistrations(
-    session,
-    { root, service: selector.service },
-    Promise.resolve(view),
-  );
-  const candidates = await findCandidates(session, root, selector.service, local, ['running', 'restarting', 'exited']);
-  return findInstances(selector, registrations, view, candidates, local.identity);
+  const query = { root: roots.registry, service: selector.service };
+  const { registrations } = await listRegistrations(session, query, Promise.resolve(view));
+  const states = ['running', 'restarting', 'exited'] as const;
+  const { candidates, skipped } = await findCandidates(session, { ...query, registrations, states }, local);
+  for (const warning of describeSkipped(skipped, view)) onSkip?.(warning);
+  return findInstances(selector, registrations, view, candidates, skipped);
 }

@@ -1,6 +1,9 @@
 /** Finds the running instances of a service. Each one needs the service's files, even if it has never received them. */
 import { isUp, type ContainerState, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import {
+  belongsElsewhere,
+  findAgent,
+  findExclusion,
   labelledService,
   agentLeasePath,
   listRegistrations,
@@ -8,10 +11,14 @@ import {
   ownerOf,
   ownershipOf,
   readAgentCluster,
+  withNeighbours,
   type EngineView,
+  type Registration,
   type RegistryIdentity,
+  type SelectedRegistry,
 } from '../../registry/index.js';
 import { compare } from '../../../runtime/compare.js';
+import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import type { TargetRecord } from './delivery-records.js';
 
@@ -30,28 +37,52 @@ export const listInstances = (
 ): ContainerSummary[] =>
   containers.filter(({ labels, state }) => states.includes(state) && labelledService(labels) === service);
 
+export interface Candidates {
+  readonly candidates: readonly ContainerSummary[];
+  /** The cause for each container that is left to another ZooKeeper, by the container's id. */
+  readonly skipped: ReadonlyMap<string, string>;
+}
+
+interface CandidateQuery {
+  readonly root: string;
+  readonly service: string;
+  readonly registrations: readonly Registration[];
+  readonly states?: readonly ContainerState[];
+}
+
 /**
  * Finds the service's containers in these states that the agent will register once they are ready. If no agent of this
  * engine has used the registry, as after a restore, only the containers that are known to belong to it count.
  */
 export async function findCandidates(
   session: ZooKeeperSession,
-  root: string,
-  service: string,
+  { root, service, registrations, states }: CandidateQuery,
   { engine, view, identity }: LocalEngine,
-  states?: readonly ContainerState[],
-): Promise<ContainerSummary[]> {
+): Promise<Candidates> {
   const labelled = listInstances(service, view, states);
+  const registered = view.containers.filter(({ id }) => registrations.some(({ container }) => container?.id === id));
+  const inspected = await inspectAll(engine, [...new Set([...labelled, ...registered])]);
+  const skipped = new Map<string, string>();
+  if (inspected.length === 0) return { candidates: [], skipped };
   const path = agentLeasePath(view.engine.id, root);
-  if (labelled.length === 0) return [];
   const hasHadAgent = (await session.exists(path)) !== null;
-  const selected = identity ?? { cluster: await readAgentCluster(session, path) };
-  const inspected = await Promise.all(labelled.map(({ id }) => engine.findContainer(id)));
-  return labelled.filter((container, index) => {
-    const ownership = ownershipOf(ownerOf(inspected[index] ?? container), selected);
-    if (hasHadAgent) return ownership !== 'other';
-    return ownership === 'own' && container.labels[OWNER_LABEL.root] === root;
-  });
+  const known: SelectedRegistry = identity ?? { cluster: await readAgentCluster(session, path) };
+  const selected = await withNeighbours(known, engine, inspected);
+  const agent = selected.neighbours && (await findAgent(session, view.engine.id, root));
+  const rules = { ...selected, advertise: agent?.rules?.advertise ?? 'network', network: agent?.rules?.network };
+  for (const container of inspected) {
+    // A record outweighs the container's network, but not its owner, because a restore can copy records.
+    const isIncluded = registered.some(({ id }) => id === container.id) && !belongsElsewhere(container, selected);
+    const exclusion = isIncluded ? undefined : findExclusion(container, rules);
+    if (exclusion) skipped.set(container.id, exclusion.cause);
+  }
+  const isCandidate = (summary: ContainerSummary): boolean => {
+    const container = inspected.find(({ id }) => id === summary.id);
+    if (!container || skipped.has(container.id)) return false;
+    if (hasHadAgent) return true;
+    return ownershipOf(ownerOf(container, selected), selected) === 'own' && container.labels[OWNER_LABEL.root] === root;
+  };
+  return { candidates: labelled.filter(isCandidate), skipped };
 }
 
 interface InstanceChanges {
@@ -127,7 +158,7 @@ async function findAllInstances(
   const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(local?.view));
   const byId = new Map<string, RunningInstance>();
   if (local) {
-    const candidates = await findCandidates(session, root, service, local);
+    const { candidates } = await findCandidates(session, { root, service, registrations }, local);
     for (const { id, name } of candidates) byId.set(id, { id, name, host: local.view.engine.name });
   }
   for (const { container, stale } of registrations) {

@@ -14,6 +14,7 @@ import {
 import { retryDuringOutage } from '../../../runtime/async/retry-during-outage.js';
 import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.js';
 import {
+  describeSkipped,
   findInstances,
   findNamedContainers,
   type FoundTargets,
@@ -42,6 +43,7 @@ export class TargetTracker {
   readonly #selector: TargetSelector;
   readonly #registryRoot: string;
   readonly #registryIdentity: DeliverySpec['identity'];
+  readonly #onSkip: DeliverySpec['onSkip'];
   readonly #context: TrackerContext;
   readonly #observer: ContainerObserver;
   /** The id and start time with which each target container was last seen running, by container name. */
@@ -51,10 +53,11 @@ export class TargetTracker {
   #registry: RegistryView | undefined;
   #identity: EngineIdentity | undefined;
 
-  constructor({ selector, roots, identity }: DeliverySpec, context: TrackerContext) {
+  constructor({ selector, roots, identity, onSkip }: DeliverySpec, context: TrackerContext) {
     this.#selector = selector;
     this.#registryRoot = roots.registry;
     this.#registryIdentity = identity;
+    this.#onSkip = onSkip;
     this.#context = context;
     this.#observer = new ContainerObserver(context.engine, {
       onChange: (id) => this.#onContainerChange(id),
@@ -118,8 +121,11 @@ export class TargetTracker {
     await this.gate?.close(session, view);
     const local = { engine: this.#context.engine, view, identity: this.#registryIdentity };
     // An exited container gets the file when it starts. One in a crash loop may never run long enough for that.
-    const found = await findCandidates(session, this.#registryRoot, selector.service, local, ['running', 'restarting']);
+    const states = ['running', 'restarting'] as const;
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
+    const query = { root: this.#registryRoot, service: selector.service, registrations, states };
+    const { candidates: found, skipped } = await findCandidates(session, query, local);
+    for (const warning of describeSkipped(skipped, view)) this.#onSkip?.(warning);
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
     // Some running instances are unknown if this engine has no agent yet. An agent may start later, so check again.
@@ -127,7 +133,7 @@ export class TargetTracker {
     const candidates = found
       .filter(({ id }) => !this.#isStopping(id))
       .map((candidate) => ({ ...candidate, isHeld: this.gate?.holds(candidate.id) === true }));
-    return findInstances(selector, registrations, view, candidates, local.identity);
+    return findInstances(selector, registrations, view, candidates, skipped);
   }
 
   #isStopping(id: string): boolean {

@@ -26,8 +26,8 @@ export class AgentLog {
   readonly #write: (entry: AgentLogEntry) => void;
   /** The problems already reported for each container, so that each is reported only once. */
   readonly #reportedProblems = new Map<string, ReadonlySet<string>>();
-  /** The containers whose notes have been reported. Notes are about settings, which last as long as the container. */
-  readonly #notedContainers = new Set<string>();
+  /** The notes already reported for each container. Unlike problems, they are not repeated after a restart. */
+  readonly #reportedNotes = new Map<string, readonly string[]>();
 
   constructor(write: (entry: AgentLogEntry) => void) {
     this.#write = write;
@@ -62,14 +62,15 @@ export class AgentLog {
   ): void {
     if (name === undefined) {
       this.#reportedProblems.delete(containerId);
-      this.#notedContainers.delete(containerId);
+      this.#reportedNotes.delete(containerId);
       return;
     }
     const reported = this.#reportedProblems.get(containerId);
     const newProblems = problems.filter((problem) => !reported?.has(problem));
-    const newNotes = this.#notedContainers.has(containerId) ? [] : notes;
+    const oldNotes = this.#reportedNotes.get(containerId) ?? [];
+    const newNotes = notes.filter((note) => !oldNotes.includes(note));
     this.#reportedProblems.set(containerId, new Set(problems));
-    if (notes.length > 0) this.#notedContainers.add(containerId);
+    this.#reportedNotes.set(containerId, [...oldNotes, ...newNotes]);
     for (const text of [...newProblems, ...newNotes])
       this.#write({ level: 'warning', event: 'problem', message: `${name}: ${text}`, container: name });
   }

@@ -232,17 +232,23 @@ class Agent {
 
   async #reconcileOnce(reconciler: RecordReconciler, id: string): Promise<void> {
     const container = this.#observer.find(id);
-    const { records, problems, notes } = this.#desiredRecords(container);
+    const { records, problems, notes, skipNote } = this.#desiredRecords(container);
     const conflicts = await reconciler.reconcile(id, records);
     if (conflicts.length > 0) this.#conflicting.add(id);
     else this.#conflicting.delete(id);
-    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts], notes);
+    this.#log.reportProblems(
+      id,
+      container?.name,
+      [...problems, ...conflicts],
+      skipNote === undefined ? notes : [skipNote],
+    );
   }
 
   #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
     if (!container || !this.#observer.isUp(container.id))
       return { records: [], omissions: [], problems: [], notes: [] };
-    return desiredRecords(container, this.#rules, {
+    const rules = { ...this.#rules, neighbours: this.#observer.list() };
+    return desiredRecords(container, rules, {
       identity: this.#identity,
       marks: this.#marks,
       find: (id) => this.#observer.find(id),

@@ -43,15 +43,16 @@ export interface DriftResult {
 export async function readDrift(
   session: ZooKeeperSession,
   engine: Engine,
-  rules: RegistrationRules,
+  selected: RegistrationRules,
 ): Promise<DriftResult> {
   const observer = new ContainerObserver(engine, { onChange: () => undefined, stopGraceMs: 0 });
   const [identity, { instances, denied }] = await Promise.all([
     engine.identify(),
-    readRegistry(session, { root: rules.root }),
+    readRegistry(session, { root: selected.root }),
     observer.refresh(),
   ]);
   const containers = observer.list();
+  const rules = { ...selected, neighbours: containers };
   const view = { engine: identity, containers };
   const agentView = await readAgentView(session, view, rules);
   const desired = containers.map((container) => ({
@@ -81,11 +82,11 @@ export async function readDrift(
   };
 }
 
-/** Reports a container that names a service, but cannot be registered for another reason than its health. */
+/** Reports a container that names a service but cannot be registered, unless its health or owner is the reason. */
 function findBlocked(container: ContainerDetails, registrations: readonly Registration[], view: AgentView): Drift[] {
   if (namedServices(container).length === 0) return [];
   return explainMissing(container, registrations, view)
-    .filter(({ kind }) => kind !== 'state' && kind !== 'unwritten')
+    .filter(({ kind }) => !['state', 'unwritten', 'elsewhere'].includes(kind))
     .map(({ service, id }) => ({ kind: 'unregistered', service, id, container: container.name }));
 }
 

@@ -17,7 +17,7 @@ export interface RegisterOnceResult {
   /** Number of records after the call. */
   readonly registered: number;
   readonly problems: readonly { readonly container: string; readonly problem: string }[];
-  /** Warnings about records that may cause problems for other clients. */
+  /** Warnings about what was skipped, and about records that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
@@ -86,11 +86,12 @@ async function reconcileOnce(
   });
   const problems: { container: string; problem: string }[] = [];
   const notes: string[] = [];
+  const fullRules = { ...rules, neighbours: observer.list() };
   await Promise.all(
     observer.ids.map(async (id) => {
       const container = observer.find(id);
       if (!container) return;
-      const desired = desiredRecords(container, rules, {
+      const desired = desiredRecords(container, fullRules, {
         identity,
         marks,
         find: (otherId) => observer.find(otherId),
@@ -98,6 +99,7 @@ async function reconcileOnce(
       });
       const conflicts = await reconciler.reconcile(id, desired.records);
       notes.push(...desired.notes);
+      if (desired.skipNote !== undefined) notes.push(`${container.name}: ${desired.skipNote}`);
       for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });
     }),
   );

@@ -1,19 +1,19 @@
 /** Finds the containers that a user misses in the registry. */
-import { isUp, type ContainerDetails, type ContainerSummary, type Engine } from '../../../engine/index.js';
-import { forEachConcurrently } from '../../../runtime/async/work-pool.js';
+import { isUp, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import { compare } from '../../../runtime/compare.js';
+import { inspectAll } from '../../../servers/access/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
+import { belongsElsewhere, ownerOf, withNeighbours, type SelectedRegistry } from '../records/container-owner.js';
 import { findStateProblem } from '../records/container-state.js';
 import { MIN_ID_LENGTH, type EngineView, type Registration } from '../records/join-containers.js';
 import { explainNoService, labelledService } from '../records/labels.js';
 import type { RegistryQuery } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { belongsElsewhere, OWNER_LABEL, ownerOf, RUN_LABEL, type RegistryIdentity } from '../records/ownership.js';
+import { OWNER_LABEL, RUN_LABEL } from '../records/ownership.js';
 import { DEFAULT_ROOT } from '../records/registry-paths.js';
 import { explainMissing, readAgentView, type MissingRecord } from './explain-missing.js';
 import type { AgentPresence } from './running-agent.js';
 
-const MAX_CONCURRENT_INSPECTIONS = 8;
 /** The exit codes of a program that has finished, or that SIGTERM has stopped. */
 const ORDERLY_EXIT_CODES = [0, 143];
 
@@ -24,7 +24,7 @@ export interface Unregistered {
   readonly cause: string;
 }
 
-export interface UnregisteredQuery extends RegistryQuery, RegistryIdentity {
+export interface UnregisteredQuery extends RegistryQuery, SelectedRegistry {
   /** The name or id of a container, a service, or the name of an instance. */
   readonly name?: string;
 }
@@ -63,7 +63,7 @@ export async function explainUnregistered(
   );
   const candidates = named ? [named] : view.containers.filter((container) => isCandidate(container, query));
   const [agentView, containers] = await Promise.all([
-    readAgentView(session, view, query),
+    withNeighbours(query, engine, candidates).then((rules) => readAgentView(session, view, rules)),
     inspectAll(engine, candidates),
   ]);
   const isSelected = ({ service, id }: MissingRecord): boolean =>
@@ -86,15 +86,6 @@ function isCandidate(container: ContainerSummary, query: UnregisteredQuery): boo
   if (service === undefined) return isUp(container);
   if (isForUnselectedEnsemble(container, query)) return false;
   return query.service === undefined ? mayBelongTo(container, query) : query.service.startsWith(service);
-}
-
-async function inspectAll(engine: Engine, summaries: readonly ContainerSummary[]): Promise<ContainerDetails[]> {
-  const containers: ContainerDetails[] = [];
-  await forEachConcurrently(summaries, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => {
-    const container = await engine.findContainer(id);
-    if (container) containers.push(container);
-  });
-  return containers;
 }
 
 /** Whether a container of `containers run` has failed. A listing does not tell a kill from a lack of memory. */

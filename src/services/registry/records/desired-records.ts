@@ -3,6 +3,7 @@ import { networkName, parseContainerName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, EngineIdentity, ExposedPort } from '../../../engine/index.js';
 import { messageOf, ZkdError } from '../../../errors.js';
 import { serviceAddress, type AdvertiseMode } from './advertise.js';
+import { findExclusion, type SelectedRegistry } from './container-owner.js';
 import { findStateProblem } from './container-state.js';
 import {
   labelledService,
@@ -14,11 +15,10 @@ import {
 } from './labels.js';
 import { describeLostNetwork } from './lost-network.js';
 import { awaitsConfiguration, isDrained, type Marks } from './marks.js';
-import { belongsElsewhere, ownerOf, type RegistryIdentity } from './ownership.js';
 import type { ZkdRecord } from './records.js';
 import { instancePath } from './registry-paths.js';
 
-export interface RegistrationRules extends LabelRules, RegistryIdentity {
+export interface RegistrationRules extends LabelRules, SelectedRegistry {
   readonly root: string;
   /** The network whose address is registered if a container is on several networks and no label selects one. */
   readonly network?: string;
@@ -47,6 +47,8 @@ export interface DesiredRecords {
   readonly problems: readonly string[];
   /** Warnings about records that may cause problems for other clients. */
   readonly notes: readonly string[];
+  /** Says that a running container is left to another ZooKeeper, and how to include it. */
+  readonly skipNote?: string;
 }
 
 export interface EngineFacts {
@@ -73,7 +75,10 @@ export function desiredRecords(
 ): DesiredRecords {
   const reachable = withNetwork(container, engine);
   const { services, network: ownNetwork, problems, notes } = servicesOf(reachable, rules);
-  const obstacle = findObstacle(container, rules);
+  const exclusion = findExclusion(container, rules);
+  const obstacle: Obstacle | undefined = exclusion
+    ? { kind: 'elsewhere', cause: exclusion.cause }
+    : findObstacle(container);
   const network = ownNetwork ?? rules.network ?? findEnsembleNetwork(reachable, rules, engine);
   const { marks = new Set() } = engine;
   const isWaiting = (service: string): boolean =>
@@ -94,18 +99,20 @@ export function desiredRecords(
   const omitted = decisions.filter((decision) => 'cause' in decision);
   const noPort: Obstacle = { kind: 'address', cause: problems.join('; ') || NO_PORT };
   const addressProblems = omitted.filter(({ kind }) => kind === 'address').map(({ cause }) => cause);
+  const isSkipped = exclusion !== undefined && container.state === 'running' && services.length > 0;
   return {
     records: decisions.filter((decision) => 'record' in decision),
     omissions: [...omitted, ...listWithoutPort(reachable, services, obstacle ?? noPort)],
     problems: obstacle?.kind === 'elsewhere' ? [] : [...problems, ...addressProblems],
     notes: obstacle ? [] : notes,
+    ...(isSkipped && {
+      skipNote: `it is skipped, because ${exclusion.cause}. To register it anyway, ${exclusion.override}`,
+    }),
   };
 }
 
-/** Returns what keeps all services of a container out of the registry. */
-function findObstacle(container: ContainerDetails, rules: RegistrationRules): Obstacle | undefined {
-  if (belongsElsewhere(container, rules))
-    return { kind: 'elsewhere', cause: `it belongs to ensemble "${ownerOf(container).cluster}"` };
+/** Returns what in a container's state keeps all its services out of the registry. */
+function findObstacle(container: ContainerDetails): Obstacle | undefined {
   const loss = describeLostNetwork(container);
   const cause = findStateProblem(container);
   if (cause === undefined) return undefined;

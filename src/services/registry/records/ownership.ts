@@ -1,9 +1,9 @@
 /**
- * Decides to which ZooKeeper a container or a balancer belongs, and defines the labels that record it. All commands
- * and the agent use {@link ownershipOf}. Pure.
+ * Decides whether two descriptions of a ZooKeeper mean the same one, and defines the labels that record the owner of a
+ * container. All commands and the agent use {@link ownershipOf}. Pure.
  */
 import { APP_LABEL, parseContainerName } from '../../../cluster/index.js';
-import type { ContainerDetails, Labels } from '../../../engine/index.js';
+import type { Labels } from '../../../engine/index.js';
 import { hasCode } from '../../../errors.js';
 import { parseConnectString, sharesServer, type ConnectTarget } from '../../../zookeeper/index.js';
 
@@ -48,10 +48,20 @@ export function ownerLabels({ cluster, ensembleId, remote, root, dependentLabels
   };
 }
 
+/** The servers of a ZooKeeper that is known not to be a managed ensemble. */
+export interface UnmanagedServers {
+  /** The names of their containers on this engine. Pods have none. */
+  readonly containers: readonly string[];
+  readonly networks: readonly string[];
+  /** Whether no other container of this engine can be a member. */
+  readonly isComplete: boolean;
+}
+
 /** What is known about the ZooKeeper that a command has selected, or for which a container was created. */
 export interface RegistryIdentity {
   /** The name of the ensemble, if it is known to run on this engine. */
   readonly cluster?: string;
+  readonly unmanaged?: UnmanagedServers;
   /** The connection string, if the ZooKeeper was selected by one. */
   readonly connect?: ConnectTarget;
   /** The id that is stored in the registry. */
@@ -66,12 +76,33 @@ export type Ownership = 'own' | 'other' | 'unknown';
  * copy it to another ensemble. It only recognises a ZooKeeper that is reached by different addresses.
  */
 export function ownershipOf(owner: RegistryIdentity, selected: RegistryIdentity): Ownership {
-  const areBothNamed = owner.cluster !== undefined && selected.cluster !== undefined;
-  if (areBothNamed && owner.cluster !== selected.cluster) return 'other';
-  const hasSameServers = areBothNamed || sharesServer(owner.connect?.servers ?? [], selected.connect?.servers ?? []);
+  const byServers = compareServers(owner, selected);
+  if (byServers === 'other') return 'other';
+  const hasSameServers =
+    byServers === 'own' || sharesServer(owner.connect?.servers ?? [], selected.connect?.servers ?? []);
   if (hasSameServers) return chrootOf(owner) === chrootOf(selected) ? 'own' : 'unknown';
   return owner.registryId !== undefined && owner.registryId === selected.registryId ? 'own' : 'unknown';
 }
+
+export const hasKnownServers = ({ cluster, unmanaged }: RegistryIdentity): boolean =>
+  (cluster ?? unmanaged) !== undefined;
+
+function compareServers(owner: RegistryIdentity, selected: RegistryIdentity): Ownership {
+  if (!hasKnownServers(owner) || !hasKnownServers(selected)) return 'unknown';
+  if (owner.unmanaged && selected.unmanaged) return compareUnmanaged(owner.unmanaged, selected.unmanaged);
+  return owner.cluster === selected.cluster ? 'own' : 'other';
+}
+
+function compareUnmanaged(a: UnmanagedServers, b: UnmanagedServers): Ownership {
+  if (a.containers.some((name) => b.containers.includes(name))) return 'own';
+  if (a.isComplete || b.isComplete) return 'other';
+  // Two connection strings may name different members of one ensemble.
+  return a.networks.some((name) => b.networks.includes(name)) ? 'unknown' : 'other';
+}
+
+/** Names a ZooKeeper whose servers are known, for messages. */
+export const describeIdentity = ({ cluster, unmanaged }: RegistryIdentity): string =>
+  unmanaged ? `the ZooKeeper in ${unmanaged.containers.join(', ')}` : `ensemble "${cluster}"`;
 
 const chrootOf = ({ connect }: RegistryIdentity): string | null => connect?.chroot ?? null;
 
@@ -89,14 +120,3 @@ function parseStoredConnectString(text: string): ConnectTarget | undefined {
     throw error;
   }
 }
-
-type OwnedContainer = Pick<ContainerDetails, 'labels'> & Partial<Pick<ContainerDetails, 'env'>>;
-
-/** Returns the ZooKeeper for which `containers run` has created a container. Earlier releases set only the variable. */
-export function ownerOf({ labels, env }: OwnedContainer): RegistryIdentity {
-  return RUN_LABEL in labels ? parseIdentity(labels[OWNER_LABEL.cluster], env?.[CONNECT_VARIABLE]) : {};
-}
-
-/** Returns whether a container is known to belong to another ensemble than the selected one. */
-export const belongsElsewhere = (container: OwnedContainer, selected: RegistryIdentity): boolean =>
-  ownershipOf(ownerOf(container), selected) === 'other';

@@ -3,7 +3,7 @@ import { suggestServiceRemovals } from '../../../cluster/index.js';
 import type { ContainerSummary, Engine, HealthCheck } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { SERVICE_LABEL } from '../records/labels.js';
-import { belongsElsewhere } from '../records/ownership.js';
+import { belongsElsewhere } from '../records/container-owner.js';
 import { digestKey, hasUser, readSettings, SETTING_NAMES, type SettingName } from './app-settings.js';
 import { containerNames, type RunRequest } from './run-plan.js';
 import { findSurplus, removalAdvice, type Conflict } from './run-steps.js';
@@ -25,7 +25,7 @@ export async function adviseOnConflicts(
   engine: Engine,
 ): Promise<Suggestion[]> {
   const containers = existing.filter(({ name }) => conflicts.some(({ container }) => container === name));
-  const foreign = containers.filter(({ labels }) => belongsElsewhere({ labels }, request.owner ?? {}));
+  const foreign = containers.filter((container) => belongsElsewhere(container, request.owner ?? {}));
   if (foreign.length > 0) return suggestServiceRemovals(engine, foreign, { selectedRoot: request.owner?.root });
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
   if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);

@@ -6,7 +6,8 @@ import { ZkdError } from '../../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { describeLostNetwork } from '../records/lost-network.js';
-import { CONNECT_VARIABLE, belongsElsewhere, RUN_LABEL } from '../records/ownership.js';
+import { belongsElsewhere } from '../records/container-owner.js';
+import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { digest } from '../../../runtime/digest.js';
 import { CONNECTION_KEY, containerNames, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
 
@@ -33,7 +34,7 @@ export function findSurplus(request: RunRequest, existing: readonly ContainerSum
   const names = containerNames(request);
   const base = request.name ?? request.service;
   return existing
-    .filter(({ labels }) => RUN_LABEL in labels && !belongsElsewhere({ labels }, request.owner ?? {}))
+    .filter((container) => RUN_LABEL in container.labels && !belongsElsewhere(container, request.owner ?? {}))
     .map(({ name }) => name)
     .filter((name) => name.startsWith(base) && /^-\d+$/.test(name.slice(base.length)) && !names.includes(name))
     .sort();

@@ -3,11 +3,11 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { ContainerDetails, Labels } from '../../../../src/engine/index.js';
 import { readDrift } from '../../../../src/services/registry/agent/drift.js';
 import { waitForExitCode } from '../../../../src/services/registry/agent/register.js';
+import { ownerOf } from '../../../../src/services/registry/records/container-owner.js';
 import { planDrainMark } from '../../../../src/services/registry/records/drain-records.js';
 import { readMarks } from '../../../../src/services/registry/records/marks.js';
 import {
   OWNER_LABEL,
-  ownerOf,
   ownershipOf,
   parseIdentity,
   RUN_LABEL,
@@ -116,8 +116,9 @@ it('another chroot on the same servers is not the own registry', () => {
   expect(ownershipOf(owner, parseIdentity(undefined, 'zoo:2181/staging'))).toBe('unknown');
 });
 
-it('a connection string names the owner of a container only if containers run has created it', () => {
+it('a connection string names the owner of a container only if containers run has created it', async () => {
+  const replica = await startReplica('web-1');
   const env = { ZOOKEEPER_CONNECT: 'zkd-other-1:2181' };
-  expect(ownerOf({ labels: { [RUN_LABEL]: '{}' }, env })).toMatchObject({ cluster: 'other' });
-  expect(ownerOf({ labels: {}, env })).toEqual({});
+  expect(ownerOf({ ...replica, labels: { [RUN_LABEL]: '{}' }, env })).toMatchObject({ cluster: 'other' });
+  expect(ownerOf({ ...replica, labels: {}, env })).toEqual({});
 });

@@ -1,0 +1,65 @@
+/** Chooses the balancer that `lb rm` removes. It needs no ZooKeeper, which may be gone already. */
+import { listClusterNames } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { locateServers, ownershipOf, type RegistryIdentity } from '../registry/index.js';
+import { describeRegistry, identityOf } from './model/settings.js';
+import { findBalancers, type Balancer } from './observe.js';
+import { balancerNotFoundError, selectBalancers } from './remove.js';
+
+export interface RemovalScope extends RegistryIdentity {
+  /** Whether the scope is from variables. ZKD_CLUSTER only spares balancers of other ZooKeepers that exist. */
+  readonly isOnlyGuard: boolean;
+}
+
+/**
+ * Finds a balancer by container name, or else by service within the scope. Rejects with `not-found` if there is none,
+ * with `usage` if the service has several, and with `refused` if a newer zkd created it.
+ */
+export async function getBalancer(engine: Engine, nameOrService: string, scope: RemovalScope): Promise<Balancer> {
+  const balancers = await findBalancers(engine);
+  const named = balancers.find(({ name }) => name === nameOrService);
+  if (named) return named;
+  const ofService = selectBalancers(balancers, [nameOrService]);
+  if (ofService.length === 0) throw await balancerNotFoundError(engine, nameOrService);
+  const [first, ...others] = await selectInScope(engine, ofService, scope);
+  if (!first) throw sparedError(nameOrService, ofService);
+  if (others.length === 0) return first;
+  const names = [first, ...others].map(({ name }) => name);
+  const message = `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`;
+  throw new ZkdError('usage', message, { details: { balancers: names } });
+}
+
+async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {
+  const own = balancers.filter(({ creation }) => isInScope(identityOf(creation.registry), scope));
+  if (own.length > 0 || !scope.isOnlyGuard) return own;
+  const selectedName = scope.cluster;
+  if (selectedName === undefined) return balancers;
+  const existing = await listClusterNames(engine);
+  const owners = await Promise.all(
+    balancers.map(({ creation }) => locateServers(engine, identityOf(creation.registry))),
+  );
+  const isProtected = ({ cluster, unmanaged }: RegistryIdentity): boolean => {
+    // A name without an ensemble may be that of a removed remote for these servers.
+    if (unmanaged) return existing.includes(selectedName);
+    return cluster !== undefined && existing.includes(cluster);
+  };
+  // Sparing one of several must not make zkd guess that another is meant.
+  return owners.every(isProtected) ? [] : balancers;
+}
+
+const isInScope = (owner: RegistryIdentity, scope: RemovalScope): boolean =>
+  (scope.cluster !== undefined && owner.cluster === scope.cluster) || ownershipOf(owner, scope) === 'own';
+
+function sparedError(service: string, spared: readonly Balancer[]): ZkdError {
+  const owners = spared.map(({ name, creation }) => `"${name}" belongs to ${describeRegistry(creation.registry)}`);
+  return new ZkdError(
+    'not-found',
+    `Service "${service}" has no balancer for the selected ZooKeeper: ${owners.join(', ')}`,
+    {
+      suggestions: [cmd`zkd lb ls`, "To remove the balancer of another ZooKeeper, pass its container's name"],
+      details: { balancer: service, balancers: spared.map(({ name }) => name) },
+    },
+  );
+}

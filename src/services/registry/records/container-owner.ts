@@ -1,0 +1,114 @@
+/** Finds the ZooKeeper that a container belongs to: by its labels, by its connection string, or by its network. */
+import { memberClusterOf, networkName } from '../../../cluster/index.js';
+import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
+import { inspectAll } from '../../../servers/access/index.js';
+import type { AdvertiseMode } from './advertise.js';
+import { identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
+import { namedServices, SERVICE_LABEL } from './labels.js';
+import {
+  CONNECT_VARIABLE,
+  describeIdentity,
+  hasKnownServers,
+  OWNER_LABEL,
+  ownershipOf,
+  parseIdentity,
+  RUN_LABEL,
+  type RegistryIdentity,
+} from './ownership.js';
+
+export interface SelectedRegistry extends RegistryIdentity {
+  /** The containers that may be servers. Without them, only labels and the names of members reveal an owner. */
+  readonly neighbours?: readonly ContainerDetails[];
+}
+
+/** The flags of an agent that decide whether a container's network matters. */
+export interface NetworkRules {
+  readonly advertise: AdvertiseMode;
+  readonly network?: string;
+}
+
+/** Why a container is left to another ZooKeeper. */
+export interface Exclusion {
+  readonly cause: string;
+  /** How to register the container on purpose. */
+  readonly override: string;
+}
+
+type OwnedContainer = ContainerSummary & Partial<Pick<ContainerDetails, 'env'>>;
+
+/** Returns the ZooKeeper for which `containers run` has created a container. Earlier releases set only the variable. */
+export function ownerOf(container: OwnedContainer, { neighbours = [] }: SelectedRegistry = {}): RegistryIdentity {
+  const { labels, env } = container;
+  if (!(RUN_LABEL in labels)) return {};
+  const stored = parseIdentity(labels[OWNER_LABEL.cluster], env?.[CONNECT_VARIABLE]);
+  const { connect } = stored;
+  if (OWNER_LABEL.cluster in labels || !connect) return stored;
+  const resolved = resolveServers(container, connect.servers, neighbours);
+  return resolved ? { ...resolved, connect } : stored;
+}
+
+/** Names the ZooKeeper for which a container was created, if that is known not to be the selected one. */
+export function describeOtherOwner(container: OwnedContainer, selected: SelectedRegistry): string | undefined {
+  const owner = ownerOf(container, selected);
+  return ownershipOf(owner, selected) === 'other' ? describeIdentity(owner) : undefined;
+}
+
+export const belongsElsewhere = (container: OwnedContainer, selected: SelectedRegistry): boolean =>
+  describeOtherOwner(container, selected) !== undefined;
+
+/** Returns why an agent with these rules leaves a container to another ZooKeeper. */
+export function findExclusion(
+  container: ContainerDetails,
+  rules: SelectedRegistry & NetworkRules,
+): Exclusion | undefined {
+  const owner = describeOtherOwner(container, rules);
+  if (owner !== undefined) return { cause: `it belongs to ${owner}`, override: 'use "zkd containers register"' };
+  const cluster = findOtherNetworkOwner(container, rules);
+  if (cluster === undefined) return undefined;
+  return {
+    cause: `it is only on the network of ensemble "${cluster}"`,
+    override: `set the label ${SERVICE_LABEL.network}=${networkName(cluster)}, or start the agent with --network`,
+  };
+}
+
+/** Returns the container's only network, if it may be that of another ensemble and no label selects it. */
+function findDoubtfulNetwork(container: ContainerSummary, { cluster }: RegistryIdentity): string | undefined {
+  const [network = '', ...others] = networksOf(container);
+  if (others.length > 0 || container.labels[SERVICE_LABEL.network]) return undefined;
+  const isOwn = cluster !== undefined && network === networkName(cluster);
+  return !isOwn && network.startsWith(networkName('')) ? network : undefined;
+}
+
+function findOtherNetworkOwner(
+  container: ContainerDetails,
+  rules: SelectedRegistry & NetworkRules,
+): string | undefined {
+  const { advertise, neighbours = [], unmanaged } = rules;
+  const network = findDoubtfulNetwork(container, rules);
+  if (network === undefined || advertise !== 'network' || rules.network !== undefined) return undefined;
+  if (namedServices(container).length === 0 || unmanaged?.networks.includes(network)) return undefined;
+  const servers = neighbours.filter((neighbour) => networksOf(neighbour).includes(network) && isServer(neighbour));
+  const mayHaveOwnServer = servers.some((server) => ownershipOf(identifyServers([server]) ?? {}, rules) !== 'other');
+  if (mayHaveOwnServer) return undefined;
+  const clusters = servers.flatMap(({ labels }) => memberClusterOf(labels) ?? []);
+  return clusters.find((cluster) => networkName(cluster) === network);
+}
+
+/** Adds the neighbours that can reveal the owners of these containers. It makes no request if their labels suffice. */
+export async function withNeighbours<Selected extends SelectedRegistry>(
+  selected: Selected,
+  engine: Engine,
+  containers: readonly ContainerSummary[],
+): Promise<Selected> {
+  const hasOnlyAddresses = ({ labels }: ContainerSummary): boolean =>
+    RUN_LABEL in labels && !(OWNER_LABEL.cluster in labels);
+  const doubtful = containers.filter(
+    (container) => hasOnlyAddresses(container) || findDoubtfulNetwork(container, selected) !== undefined,
+  );
+  if (doubtful.length === 0 || !hasKnownServers(selected)) return selected;
+  const networks = new Set(doubtful.flatMap(networksOf));
+  const isReachable = (container: ContainerSummary): boolean =>
+    container.ports.length > 0 || networksOf(container).some((name) => networks.has(name));
+  const all = await engine.listContainers({});
+  return { ...selected, neighbours: await inspectAll(engine, all.filter(isReachable)) };
+}

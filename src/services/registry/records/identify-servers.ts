@@ -1,0 +1,68 @@
+/** Finds out which ZooKeeper on the engine a connection string leads to. */
+import { memberClusterOf } from '../../../cluster/index.js';
+import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
+import { isLoopback } from '../../../runtime/loopback.js';
+import { findRunningContainers, startsServer } from '../../../servers/access/index.js';
+import type { ServerAddress } from '../../../zookeeper/index.js';
+import { hasKnownServers, type RegistryIdentity } from './ownership.js';
+
+/** The names by which a container reaches the engine's host. */
+const HOST_NAMES = ['host.docker.internal', 'host.containers.internal'];
+
+export const networksOf = ({ networks }: ContainerSummary): string[] => networks.map(({ name }) => name);
+
+/** A proxy is not a server, because it can lead anywhere. */
+export const isServer = (container: ContainerDetails): boolean =>
+  memberClusterOf(container.labels) !== undefined || startsServer(container);
+
+/** Returns the identity of the ZooKeeper with these servers, unless they evidently belong to several. */
+export function identifyServers(
+  servers: readonly ContainerSummary[],
+  isComplete = false,
+): RegistryIdentity | undefined {
+  const clusters = new Set(servers.map(({ labels }) => memberClusterOf(labels)));
+  if (clusters.size !== 1) return undefined;
+  const [cluster] = clusters;
+  if (cluster !== undefined) return { cluster };
+  return {
+    unmanaged: { containers: servers.map(({ name }) => name), networks: servers.flatMap(networksOf), isComplete },
+  };
+}
+
+/** Adds to an identity the running servers that this process reaches at its addresses. */
+export async function locateServers(engine: Engine, identity: RegistryIdentity): Promise<RegistryIdentity> {
+  if (hasKnownServers(identity) || !identity.connect) return identity;
+  const running = await findRunningContainers(engine, identity.connect.servers);
+  return running.every(isServer) ? { ...identity, ...identifyServers(running) } : identity;
+}
+
+/**
+ * Returns the ZooKeeper that a container reaches at these addresses, or undefined if one of them is unknown or
+ * ambiguous. A stopped server keeps its names, so that its clients do not change their owner during an outage. Pure.
+ */
+export function resolveServers(
+  client: ContainerSummary,
+  addresses: readonly ServerAddress[],
+  neighbours: readonly ContainerDetails[],
+): RegistryIdentity | undefined {
+  const servers: ContainerDetails[] = [];
+  for (const address of addresses) {
+    const matches = neighbours.filter((neighbour) => isReachedAt(neighbour, address, client));
+    // The members of a managed ensemble can share an alias.
+    const isClear = matches.length === 1 || identifyServers(matches)?.cluster !== undefined;
+    if (!isClear || !matches.every(isServer)) return undefined;
+    servers.push(...matches);
+  }
+  return identifyServers(servers);
+}
+
+function isReachedAt(container: ContainerDetails, { host, port }: ServerAddress, client: ContainerSummary): boolean {
+  const isEngineHost = HOST_NAMES.includes(host) || client.networks.some(({ gateway }) => gateway === host);
+  if (isEngineHost)
+    return container.ports.some(({ hostAddress, hostPort }) => hostPort === port && !isLoopback(hostAddress));
+  const { name, hostname, networks, networkAliases } = container;
+  const shared = networks.filter((network) => networksOf(client).includes(network.name));
+  return shared.some((network) =>
+    [name, hostname, network.address, ...(networkAliases[network.name] ?? [])].includes(host),
+  );
+}
