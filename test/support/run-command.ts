@@ -24,6 +24,8 @@ export interface RunWorld {
   readonly zooKeeper: FakeMembers;
   /** The server that sessions connect to. Default: a new, empty one. */
   readonly znodes?: FakeZooKeeper;
+  /** Returns the server for a session, in a world with several ZooKeepers. */
+  readonly findZnodes?: (options: SessionOptions) => FakeZooKeeper;
   /** The watchdog of a program that runs under a lock. Default: a new fake. */
   readonly watchdog?: FakeWatchdog;
 }
@@ -210,7 +212,8 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       const error = typeof openError === 'function' ? openError(sessionOptions) : openError;
       if (error) throw error;
       const session = await openFakeSession(
-        (world instanceof Error ? undefined : world.znodes) ?? new FakeZooKeeper(),
+        (world instanceof Error ? undefined : (world.findZnodes?.(sessionOptions) ?? world.znodes)) ??
+          new FakeZooKeeper(),
         sessionOptions,
       );
       opened.push(session);

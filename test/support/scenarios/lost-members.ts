@@ -22,8 +22,12 @@ export async function makeUnloadable({ engine, zooKeeper }: World, ids: readonly
   }
 }
 
-export async function loseData({ engine }: World, ids: readonly number[]): Promise<void> {
-  for (const container of ids.map((id) => `zkd-zk-${id}`)) {
+export async function loseData(
+  { engine }: Pick<World, 'engine'>,
+  ids: readonly number[],
+  cluster = 'zk',
+): Promise<void> {
+  for (const container of ids.map((id) => `zkd-${cluster}-${id}`)) {
     await engine.removeContainer(container, { force: true });
     for (const kind of ['conf', 'data', 'datalog']) await engine.removeVolume(`${container}-${kind}`);
   }

@@ -76,8 +76,8 @@ function isMutation(engine: FakeEngine, method: string, [subject, options]: read
   return !isOnContainer || !engine.container(subject).name.includes('-backup-');
 }
 
-async function fillTree(znodes: FakeZooKeeper): Promise<void> {
-  const members = [1, 2, 3].map((id) => `server.${id}=zkd-zk-${id}:2888:3888:participant`);
+export async function fillTree(znodes: FakeZooKeeper, cluster = 'zk'): Promise<void> {
+  const members = [1, 2, 3].map((id) => `server.${id}=zkd-${cluster}-${id}:2888:3888:participant`);
   znodes.put('/zookeeper/config', { data: members.join('\n') });
   znodes.put('/app/config', { data: 'blue' });
   znodes.put('/config/shop/url', { data: 'old' });
@@ -87,7 +87,7 @@ async function fillTree(znodes: FakeZooKeeper): Promise<void> {
   await enqueue(client, '/leaders/cron', 'latch-', DECLARED_OWNER);
 }
 
-async function createFiles(): Promise<string> {
+export async function createFiles(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-changes-'));
   // `cluster restore --replace` saves the old data in the working directory.
   const previous = process.cwd();

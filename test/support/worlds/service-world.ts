@@ -23,7 +23,7 @@ interface FakeProcess {
 }
 
 function startProcess(
-  world: Required<Omit<RunWorld, 'watchdog'>>,
+  world: Required<Omit<RunWorld, 'watchdog' | 'findZnodes'>>,
   args: readonly string[],
   killAfter = Infinity,
 ): FakeProcess {

@@ -1,0 +1,102 @@
+/** Which containers belong to a ZooKeeper if its engine has several. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Registration } from '../../../../src/services/registry/index.js';
+import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { createBystanderWorld, SHOP, type BystanderWorld } from '../../../support/worlds/bystander-world.js';
+
+useFakeHostPorts();
+
+let world: BystanderWorld;
+beforeEach(async () => {
+  world = await createBystanderWorld();
+});
+
+async function register(target: string, flags = '') {
+  await world.run(`containers:agent --explicit --once ${target} ${flags}`);
+  const { stdout } = await world.succeed(`containers:ls --json ${target}`);
+  return (JSON.parse(stdout) as { containers: Registration[] }).containers
+    .map(({ container }) => container?.name)
+    .sort();
+}
+
+describe('an agent', () => {
+  it('registers only the containers of its ZooKeeper, although another project uses the same host name', async () => {
+    await world.startProject('blog', 2481);
+    expect(await register('--cluster blue')).toEqual(['blue-labelled', 'blue-web']);
+    expect(await register('--docker shop')).toEqual(['shop-web']);
+    expect(await register(`--connect ${SHOP}`)).toEqual(['shop-web']);
+    await world.succeed('containers:diff --explicit --docker shop');
+    await world.engine.stopContainer('blog-zookeeper-1');
+    expect(await register('--docker shop')).toEqual(['shop-web']);
+  });
+
+  it('says what it has skipped, and how to include it', async () => {
+    const { stderr } = await world.succeed('containers:agent --explicit --once --cluster blue');
+    expect(stderr).toMatch(/shop-web: .*the ZooKeeper in shop-zookeeper-1.*zkd containers register/);
+    expect(stderr).toMatch(/zk-labelled: .*ensemble "zk".*zkd\.network=zkd-zk/);
+    await world.succeed('containers:register shop-web --service web --port 80 --persistent --cluster blue');
+    expect(await register('--cluster blue')).toContain('shop-web');
+  });
+
+  it('registers a container whose host name is ambiguous, unknown or that of a proxy', async () => {
+    await world.start({ name: 'proxy', image: 'web:1', network: 'shop_default', networkAliases: ['zookeeper'] });
+    await world.startReplica('proxied', '--connect proxy:2181 --network shop_default');
+    await world.startReplica('far', '--connect example:2181 --network shop_default');
+    expect(await register('--cluster blue')).toEqual(['blue-labelled', 'blue-web', 'far', 'proxied', 'shop-web']);
+  });
+
+  it('registers a container that names another member of its ensemble', async () => {
+    const { spec, files } = world.engine.container('shop-zookeeper-1');
+    const content = 'dataDir=/data\nclientPort=2181\nserver.1=zookeeper:2888:3888\nserver.2=peer:2888:3888';
+    files.put({ path: '/conf/zoo.cfg', content, mode: 0o644, uid: 0, gid: 0 });
+    await world.start({ ...spec, name: 'peer', ports: [], networkAliases: [] });
+    await world.startReplica('second', '--connect peer:2181 --network shop_default');
+    expect(await register('--docker shop-zookeeper-1')).toEqual(['second', 'shop-web']);
+    expect(await register(`--connect ${SHOP}`)).toEqual(['second', 'shop-web']);
+  });
+
+  it('registers everything if zkd cannot tell where its ZooKeeper runs', async () => {
+    expect(await register('--connect shop.example:2181')).toHaveLength(5);
+  });
+});
+
+describe('a labelled container on the network of another ensemble', () => {
+  it('is registered with a label or a flag for that network, or with the address of the host', async () => {
+    const { spec } = world.engine.container('zk-labelled');
+    await world.start({ ...spec, name: 'chosen', labels: { ...spec.labels, 'zkd.network': 'zkd-zk' } });
+    expect(await register('--cluster blue')).toEqual(['blue-labelled', 'blue-web', 'chosen']);
+    expect(await register('--cluster blue', '--network zkd-zk')).toContain('zk-labelled');
+    expect(await register('--docker shop', '--advertise host --host-address 10.0.0.5')).toContain('zk-labelled');
+  });
+
+  it("is registered if the agent's ZooKeeper has a server there", async () => {
+    for (const server of ['zkd-blue-1', 'shop-zookeeper-1']) await world.engine.connectNetwork('zkd-zk', server);
+    expect(await register('--cluster blue')).toContain('zk-labelled');
+    expect(await register('--docker shop')).toContain('zk-labelled');
+  });
+
+  it('gets a file only once it has been registered on purpose', async () => {
+    const sync = () => world.succeed('config:sync shop --service web --path /app.env --cluster blue');
+    const { files } = world.engine.container('zk-labelled');
+    expect((await sync()).stderr.match(/zk-labelled is skipped/g)).toHaveLength(1);
+    expect(files.get('/app.env')).toBeUndefined();
+    await world.succeed('containers:register zk-labelled --service web --port 80 --persistent --cluster blue');
+    await sync();
+    expect(files.get('/app.env')).toBeDefined();
+  });
+});
+
+it('the first remedy is never to remove what belongs to another ZooKeeper', async () => {
+  await world.succeed('containers:rm web --force --cluster blue');
+  await world.engine.connectNetwork('zkd-blue', 'zk-web');
+  const lines = [
+    'containers:rm web',
+    'containers:run --service web --port 80 --name zk-web web:1',
+    'lb:up web --name zk-lb',
+    'cluster:down',
+  ];
+  for (const line of lines) {
+    const { stdout } = await world.run(`${line} --cluster blue --json`);
+    expect((JSON.parse(stdout) as { error: { suggestions: string[] } }).error.suggestions[0], line).not.toMatch(/ rm /);
+  }
+});
