@@ -60,7 +60,7 @@ describe('leader resign', () => {
     expect(world.znodes.text(lock)).toBe(DECLARED);
     expect(await world.run('leader:resign', ['/leaders/none'])).toMatchObject({
       exitCode: 3,
-      stderr: 'Error: "/leaders/none" has no leader\nTry:   zkd leader inspect /leaders/none\n',
+      stderr: `Error: "/leaders/none" has no leader\nTry:   zkd leader inspect /leaders/none --connect ${world.connect}\n`,
     });
   });
 });

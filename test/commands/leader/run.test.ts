@@ -126,7 +126,7 @@ Warning: "${logLine('lost')}; exit 4" exited with code 4
     world.znodes.remove(PATH);
     await leading;
     expect(exitCode).toBe(7);
-    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
+    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH} --connect ${world.connect}\n`);
   });
 
   it('explains why the leadership was lost, and suggests leader inspect', async () => {
@@ -136,7 +136,7 @@ Warning: "${logLine('lost')}; exit 4" exited with code 4
     world.watchdog.end();
     const { stderr } = await running;
     expect(stderr).toContain('the leadership was lost because no quorum responded in time\n');
-    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
+    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH} --connect ${world.connect}\n`);
   });
 
   it.each([

@@ -28,7 +28,7 @@ describe('lock break', () => {
           ) as string,
           exitCode: 12,
           suggestions: [
-            `zkd lock inspect ${PATH}`,
+            `zkd lock inspect ${PATH} --connect ${world.connect}`,
             expect.stringContaining(`zkd lock break ${PATH} --force --connect `),
           ],
           details: { flag: '--force', path: PATH, holders: [{ node, session: holder.id, why }] },
@@ -43,7 +43,10 @@ describe('lock break', () => {
     await world.engine.stopContainer('worker-1', { timeoutMs: 0 });
     world.znodes.disconnect(holder);
     const { exitCode, stdout, stderr } = await world.run('lock:break', [PATH]);
-    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: `next: zkd lock inspect ${PATH}\n` });
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 0,
+      stderr: `next: zkd lock inspect ${PATH} --connect ${world.connect}\n`,
+    });
     expect(stdout.startsWith(`Released ${node}, held by ci pid 1, disconnected, expires within `)).toBe(true);
     expect((await world.json('lock:break', [PATH])).document).toEqual({
       path: PATH,
@@ -52,7 +55,7 @@ describe('lock break', () => {
       dryRun: false,
     });
     expect((await world.run('lock:break', [PATH])).stderr).toBe(
-      `Nobody holds "${PATH}" (on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)\nnext: zkd lock inspect ${PATH}\n`,
+      `Nobody holds "${PATH}" (on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)\nnext: zkd lock inspect ${PATH} --connect ${world.connect}\n`,
     );
   });
 

@@ -60,7 +60,7 @@ describe('lock hold', () => {
     );
     expect({ exitCode, stderr }).toEqual({
       exitCode: 8,
-      stderr: `Error: "${PATH}" was lost: another client removed its znode\nTry:   zkd lock inspect ${PATH}\n`,
+      stderr: `Error: "${PATH}" was lost: another client removed its znode\nTry:   zkd lock inspect ${PATH} --connect ${world.connect}\n`,
     });
   });
 

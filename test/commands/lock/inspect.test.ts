@@ -182,7 +182,11 @@ describe('lock inspect', () => {
           code: 'not-found',
           message: 'Znode "/none" does not exist',
           exitCode: 3,
-          suggestions: [expect.stringContaining('--missing-ok'), 'zkd lock ls', 'zkd leader ls'],
+          suggestions: [
+            expect.stringContaining('--missing-ok'),
+            `zkd lock ls --connect ${world.connect}`,
+            `zkd leader ls --connect ${world.connect}`,
+          ],
           details: { reason: 'no-node', path: '/none' },
         },
       },

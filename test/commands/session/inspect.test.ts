@@ -37,7 +37,7 @@ Watches     /app
       {
         error: {
           message: 'Session 0xbeef does not exist',
-          suggestions: ['zkd session ls'],
+          suggestions: [`zkd session ls --connect ${world.connect}`],
           details: { session: '0xbeef' },
         },
       },

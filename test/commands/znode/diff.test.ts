@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { folder, useSmallTree, world } from '../../support/fixtures/small-tree.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
 useSmallTree();
 
@@ -45,7 +46,7 @@ describe('znode diff', () => {
     const wrong = await world.json('diff', ['/app', file]);
     expect(wrong).toMatchObject({
       exitCode: 3,
-      document: { error: { suggestions: [`zkd znode diff /app file:${file}`] } },
+      document: { error: { suggestions: [`zkd znode diff /app file:${file} --connect ${CONNECT}`] } },
     });
     expect((await world.json('diff', [folder, '/app'])).document).toMatchObject({
       error: { suggestions: [expect.stringMatching(/^zkd znode ls /)] },
