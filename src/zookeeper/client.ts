@@ -139,8 +139,11 @@ export interface Client {
   restore(watches: Watches): void;
   /** Closes the connection but keeps the session. Safe to repeat. */
   drop(): void;
-  /** Ends the session. Resolves when a server has confirmed it, or cannot be reached. */
-  end(): Promise<void>;
+  /**
+   * Ends the session. With `needsConfirmation`, it waits briefly for the server's reply, and returns false if that is
+   * missing. A client that never gets such a reply returns true.
+   */
+  end(options?: { readonly needsConfirmation: boolean }): Promise<boolean>;
 }
 
 /** The address of a server, and the host name that resolved to it. */

@@ -201,8 +201,16 @@ export interface ZooKeeperSession {
    * their `outcome`. A write that is on its way still gets its reply.
    */
   cancelWrites(): void;
-  /** Waits up to 2 s for pending requests, and then ends the session. Safe to repeat; never rejects. */
-  close(): Promise<void>;
+  /**
+   * Waits up to 2 s for pending requests, and then ends the session. See `superviseRelease` for a session with
+   * ephemeral nodes. Safe to repeat; never rejects.
+   */
+  close(options?: CloseOptions): Promise<void>;
+}
+
+export interface CloseOptions {
+  /** Whether to wait for nothing, although the ephemeral nodes may then stay until the session expires. */
+  readonly isUrgent?: boolean;
 }
 
 export interface ServerAddress {
@@ -322,6 +330,11 @@ export interface SessionOptions {
    * changes.
    */
   readonly onOutage?: (cause: string) => void;
+  /**
+   * Called by `close` if the session may have ephemeral nodes. `release` keeps trying to end the session until its
+   * signal aborts, and returns whether a server has confirmed the end. Default: one attempt, without reconnecting.
+   */
+  readonly superviseRelease?: (release: (signal: AbortSignal) => Promise<boolean>) => Promise<void>;
 }
 
 /** The options that can change while a session lasts. */

@@ -99,6 +99,9 @@ export function createFakeClient(tree: FakeTree, id: string): FakeClient {
     listen: () => undefined,
     restore: () => undefined,
     drop: () => undefined,
-    end: async () => tree.endSession(sessionId),
+    async end() {
+      tree.endSession(sessionId);
+      return true;
+    },
   };
 }

@@ -266,7 +266,8 @@ class FakeSession implements port.ZooKeeperSession {
   readonly #connectionInfo: Pick<FakeClient, 'serverPort' | 'establishedAtMs'> & { readonly address: string };
   #inFlight = 0;
   #cancellationCount = 0;
-  #isClosing = false;
+  #closing: Promise<void> | undefined;
+  readonly #superviseRelease: port.SessionOptions['superviseRelease'];
 
   constructor(
     server: FakeZooKeeper,
@@ -278,6 +279,7 @@ class FakeSession implements port.ZooKeeperSession {
       timeoutMs = 10_000,
       auth = [],
       isSuperUser = false,
+      superviseRelease,
     }: port.SessionOptions,
   ) {
     this.id = id;
@@ -291,6 +293,7 @@ class FakeSession implements port.ZooKeeperSession {
     };
     this.#chroot = chroot === '/' ? '' : chroot;
     this.#operationMs = timeoutMs;
+    this.#superviseRelease = superviseRelease;
   }
 
   get chroot(): string | null {
@@ -453,10 +456,26 @@ class FakeSession implements port.ZooKeeperSession {
     });
   }
 
-  async close(): Promise<void> {
-    this.#isClosing = true;
+  close({ isUrgent = false }: port.CloseOptions = {}): Promise<void> {
+    this.#closing ??= this.#close(isUrgent);
+    return this.#closing;
+  }
+
+  async #close(isUrgent: boolean): Promise<void> {
     while (this.#inFlight > 0 && this.state === 'connected') await turn();
+    if (!isUrgent && this.#isUnreleased) await this.#superviseRelease?.((signal) => this.#release(signal));
     this.finish('closed');
+  }
+
+  /** Whether the session has ephemeral nodes, and cannot tell the server to remove them. */
+  get #isUnreleased(): boolean {
+    return this.state === 'disconnected' && this.describe().ephemerals.length > 0;
+  }
+
+  async #release(signal: AbortSignal): Promise<boolean> {
+    signal.addEventListener('abort', () => this.#wake());
+    while (this.#isUnreleased && !signal.aborted) await new Promise<void>((resolve) => this.#wakers.add(resolve));
+    return !this.#isUnreleased;
   }
 
   /** Describes this session as the server sees it. */
@@ -510,16 +529,16 @@ class FakeSession implements port.ZooKeeperSession {
   }
 
   finish(state: 'expired' | 'closed'): void {
-    if (this.isOver) return;
-    this.state = state;
-    this.#server.forget(this.id);
+    const staysOnServer = state === 'closed' && this.#isUnreleased;
+    if (!this.isOver) this.state = state;
+    if (!staysOnServer) this.#server.forget(this.id);
     for (const watch of this.#watches) watch.end(this.#endedError('watchNode', watch.path));
     this.#wake();
   }
 
   async #request<T>(method: FakeMethod, path: string, perform: (full: string, tree: FakeTree) => T): Promise<T> {
     checkPath(path);
-    if (this.#isClosing) throw this.#failure('closed', method, path);
+    if (this.#closing) throw this.#failure('closed', method, path);
     const server = this.#server;
     const full = path === '/' && this.#chroot !== '' ? this.#chroot : `${this.#chroot}${path}`;
     this.#inFlight += 1;

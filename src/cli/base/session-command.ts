@@ -42,6 +42,7 @@ import {
   retryUntilStarted,
   type RetryContext,
 } from './first-connection.js';
+import { waitForRelease } from './release-wait.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export type Flags = SessionFlagValues & EngineFlagValues;
@@ -316,6 +317,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       const connected = await this.sessions.open(connection, {
         signal: signal ?? this.interruption(),
         onOutage: (cause) => this.#reportOutage(cause),
+        superviseRelease: (release) => waitForRelease(release, this.output, this.signals.current),
       });
       observeWalks(connected.session, this.walkObserver);
       if (connected.session.isReadOnly) this.output.printWarning('No server has a quorum: the data may be stale');

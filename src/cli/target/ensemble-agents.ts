@@ -1,5 +1,6 @@
 /** Finds and stops the detached agents of an ensemble that a command removes. */
 import type { Engine } from '../../engine/index.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import {
   identifyEngine,
   isOnEngine,
@@ -7,6 +8,8 @@ import {
   type AgentStore,
   type DetachedAgent,
 } from '../../services/registry/detached/index.js';
+
+const CLEAN_EXIT_TIMEOUT_MS = 200;
 
 export async function findEnsembleAgents(name: string, engine: Engine, store: AgentStore): Promise<DetachedAgent[]> {
   const agents = (await store.listRunning()).filter(({ scope }) => scope.cluster === name);
@@ -17,6 +20,8 @@ export async function findEnsembleAgents(name: string, engine: Engine, store: Ag
 
 /** Stops the agent of a removed ensemble, and returns the message. It would exit by itself, but after the command. */
 export async function stopOrphanedAgent(agent: DetachedAgent, processes: AgentProcesses): Promise<string> {
-  await processes.stop(agent);
+  await waitAtMost(CLEAN_EXIT_TIMEOUT_MS, processes.stop(agent));
+  // A second signal ends the agent's attempts to release its records on servers that no longer exist.
+  if (processes.isRunning(agent)) await processes.stop(agent);
   return `The detached agent (process ${agent.pid}) has exited, because its ensemble was removed`;
 }

@@ -215,10 +215,11 @@ export class NpmClient implements Client, ClientRequests {
     this.#client.close();
   }
 
-  async end(): Promise<void> {
+  async end(): Promise<boolean> {
     await nextTurn();
     this.drop();
     await this.#protocol.close();
+    return true;
   }
 
   /**

@@ -57,6 +57,7 @@ export class ProtocolClient implements Client {
   readonly #connection: EstablishedConnection;
   readonly #socket: ServerSocket;
   #closeXid: number | undefined;
+  #isEndConfirmed = false;
   readonly #chroot: string;
   readonly #heartbeatTimer: NodeJS.Timeout;
   readonly #queue: RequestQueue;
@@ -159,11 +160,13 @@ export class ProtocolClient implements Client {
     this.#socket.destroy();
   }
 
-  async end(): Promise<void> {
-    if (this.#queue.isStopped) return;
+  async end({ needsConfirmation } = { needsConfirmation: false }): Promise<boolean> {
+    if (this.#queue.isStopped) return false;
     this.#queue.flush();
     this.#stop();
     const { awaitsEnd } = this.#connection;
+    // ClickHouse Keeper cannot resume a session, so a missing reply could not lead to another attempt.
+    const needsReply = needsConfirmation && !this.isKeeper;
     const limitMs = awaitsEnd ? AWAITED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(() => {
@@ -178,12 +181,13 @@ export class ProtocolClient implements Client {
       this.#socket.on('close', onClosed);
       this.#closeXid = this.#queue.nextXid();
       const packet = closePacket(this.#closeXid);
-      // With `awaitsEnd`, keep the socket open. A server that reads the end of the stream disconnects at once, before
+      // For a reply, keep the socket open. A server that reads the end of the stream disconnects at once, before
       // it has committed the end of the session.
-      if (awaitsEnd) this.#socket.write(packet);
-      else this.#socket.end(packet, this.requests.hasEphemerals ? undefined : onClosed);
+      if (awaitsEnd || needsReply) this.#socket.write(packet);
+      else this.#socket.end(packet, needsConfirmation ? undefined : onClosed);
     });
     this.#socket.unref?.();
+    return this.#isEndConfirmed || !needsReply;
   }
 
   /** Handles a packet from the server. Throws a RangeError if it is malformed. */
@@ -197,9 +201,11 @@ export class ProtocolClient implements Client {
     // same transaction may follow.
     if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
-    // The program of a tunnel may report that the server has closed the connection only after the end of its input.
-    if (xid === this.#closeXid) this.#socket.end();
-    else if (xid === XID.event) this.#fire(reader);
+    if (xid === this.#closeXid) {
+      this.#isEndConfirmed = code === 0;
+      // The program of a tunnel may report that the server has closed the connection only after the end of its input.
+      this.#socket.end();
+    } else if (xid === XID.event) this.#fire(reader);
     else if (xid === XID.auth) this.#authentication.handleReply(code);
     else {
       this.#queue.handleReply(xid, code, reader);

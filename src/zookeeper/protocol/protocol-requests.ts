@@ -46,17 +46,11 @@ export class ProtocolRequests implements ClientRequests {
   readonly #connection: ProtocolConnection;
   readonly #queue: RequestQueue;
   readonly #chroot: string;
-  #hasEphemerals = false;
 
   constructor(connection: ProtocolConnection) {
     this.#connection = connection;
     this.#queue = connection.queue;
     this.#chroot = connection.chroot;
-  }
-
-  /** Whether the session may have created ephemeral nodes on this connection. */
-  get hasEphemerals(): boolean {
-    return this.#hasEphemerals;
   }
 
   get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
@@ -95,7 +89,6 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
-    this.#hasEphemerals ||= (creation.flags & 1) === 1;
     const send = (): void =>
       this.#send(
         (xid) => createPacket(xid, this.#toServerPath(path), data, creation),

@@ -51,6 +51,7 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
     chroot: chroot === '/' ? null : chroot,
     hasCredentials: auth.length > 0 || options.tls?.cert !== undefined,
     isSuperUser: options.isSuperUser ?? false,
+    superviseRelease: options.superviseRelease,
     limit: new RequestLimit((size) => probeRequestSize(options, size)),
   });
 }

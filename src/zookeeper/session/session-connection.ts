@@ -5,6 +5,8 @@
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { pause } from '../../runtime/async/pause.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Client, ClientRequests, Callback, EndReason, ResumeToken } from '../client.js';
 import { sessionError, type LoginFailure } from '../errors.js';
 import { PendingRequests } from './pending-requests.js';
@@ -39,6 +41,7 @@ export interface Reply<Response> {
 export type Send<Response> = (requests: ClientRequests, done: Callback<Response>) => void;
 
 const SHORT_CONNECTION_MS = 1000;
+const RELEASE_RETRY_DELAY_MS = 100;
 const CONNECTION_LOST = -4;
 /** The codes for a request that was not executed: the session has just moved, or the server is too busy. */
 export const NOT_EXECUTED: readonly number[] = [-118, -127];
@@ -163,6 +166,32 @@ export class SessionConnection {
     await client?.end();
   }
 
+  /**
+   * Ends the session, and returns whether a server has confirmed that. An election discards pending requests and renews
+   * every session, so this reconnects and tries again until the signal aborts. Without a signal, it tries once.
+   */
+  async release(signal: AbortSignal = AbortSignal.abort()): Promise<boolean> {
+    if (this.#endReason !== undefined) return this.#endReason === 'session-expired';
+    const wasConnected = this.#state === 'connected';
+    this.#finish('closed');
+    if (wasConnected && (await this.#client.end({ needsConfirmation: true }))) return true;
+    for (;;) {
+      await pause(RELEASE_RETRY_DELAY_MS, signal);
+      const client = await this.#replace(this.#client, signal);
+      if (typeof client === 'string') return client === 'session-expired';
+      await this.#logIn(client, signal);
+      if (await client.end({ needsConfirmation: true })) return true;
+    }
+  }
+
+  /** Sends the credentials and waits for the replies, because a server may accept no other request before them. */
+  async #logIn({ requests }: Client, signal: AbortSignal): Promise<void> {
+    const replies = this.#credentials.map(
+      ({ scheme, credential }) => new Promise((resolve) => requests.authenticate(scheme, credential, resolve)),
+    );
+    await unlessAborted(Promise.all(replies), signal).catch(ignoreError('The client has to be ended in any case'));
+  }
+
   #adopt(client: Client): void {
     this.#client = client;
     this.#timeoutMs = Math.min(this.#timeoutMs, client.timeoutMs);
@@ -179,7 +208,7 @@ export class SessionConnection {
     this.#setState('disconnected');
     this.#defer(() => {
       lost.drop();
-      void this.#replace(lost).then((next) => {
+      void this.#replace(lost, this.#ended.signal).then((next) => {
         if (typeof next === 'string') this.#finish(next);
         else if (this.#endReason !== undefined) void next.end();
         else this.#resume(next);
@@ -188,8 +217,7 @@ export class SessionConnection {
   }
 
   /** Reconnects. Backs off if servers keep closing new connections, as they do after a request they cannot handle. */
-  async #replace({ resumeToken, requestedAt }: Client): Promise<Client | EndReason> {
-    const { signal } = this.#ended;
+  async #replace({ resumeToken, requestedAt }: Client, signal: AbortSignal): Promise<Client | EndReason> {
     const wasShort = elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS;
     this.#shortConnections = wasShort ? this.#shortConnections + 1 : 0;
     if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), signal);

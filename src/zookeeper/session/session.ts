@@ -6,6 +6,7 @@ import { sessionError, type ZnodeOperation } from '../errors.js';
 import { checkPath } from '../paths.js';
 import type {
   AclEntry,
+  CloseOptions,
   CreateOptions,
   Identity,
   NodeAcl,
@@ -13,6 +14,7 @@ import type {
   NodeChildren,
   NodeData,
   ReadOptions,
+  SessionOptions,
   SessionState,
   Stat,
   TransactionStep,
@@ -30,7 +32,7 @@ import { isSequential, Writes, type WriteOptions } from './writes.js';
 /** How long `close` waits for pending requests. */
 const DRAIN_TIMEOUT_MS = 2000;
 
-export interface SessionSettings extends WriteOptions {
+export interface SessionSettings extends WriteOptions, Pick<SessionOptions, 'superviseRelease'> {
   readonly timeoutMs: number;
 }
 
@@ -48,6 +50,7 @@ export class Session implements ZooKeeperSession {
   readonly #reads: Reads;
   readonly #writes: Writes;
   readonly #limit: RequestLimit;
+  readonly #superviseRelease: SessionOptions['superviseRelease'];
   readonly #window = new ReadWindow();
   /** Number of operations that have not ended. */
   #inFlight = 0;
@@ -58,6 +61,7 @@ export class Session implements ZooKeeperSession {
     this.#connection = connection;
     this.chroot = options.chroot;
     this.#limit = options.limit;
+    this.#superviseRelease = options.superviseRelease;
     this.#requests = new SessionRequests(connection, options.timeoutMs);
     this.#reads = new Reads(connection, this.#requests, options.chroot);
     this.#writes = new Writes(connection, this.#requests, this.#reads, options);
@@ -195,19 +199,32 @@ export class Session implements ZooKeeperSession {
     this.#requests.cancelWrites();
   }
 
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
+  close({ isUrgent = false }: CloseOptions = {}): Promise<void> {
+    this.#closing ??= isUrgent ? this.#connection.close() : this.#close();
     return this.#closing;
   }
 
   async #close(): Promise<void> {
-    if (this.#inFlight > 0) {
-      const idle = new Promise<void>((resolve) => {
-        this.#onIdle = resolve;
-      });
-      await waitAtMost(DRAIN_TIMEOUT_MS, idle);
-    }
-    await this.#connection.close();
+    if (!this.#writes.mayOwnEphemerals) {
+      await this.#drain();
+      await this.#connection.close();
+    } else if (this.#superviseRelease) await this.#superviseRelease((signal) => this.#release(signal));
+    else await this.#release();
+  }
+
+  async #release(signal?: AbortSignal): Promise<boolean> {
+    await this.#drain(signal);
+    return this.#connection.release(signal);
+  }
+
+  /** Waits briefly until all operations have ended, or the signal aborts. */
+  async #drain(signal?: AbortSignal): Promise<void> {
+    if (this.#inFlight === 0) return;
+    const idle = new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+      signal?.addEventListener('abort', () => resolve());
+    });
+    await waitAtMost(DRAIN_TIMEOUT_MS, idle);
   }
 
   /** Runs a read whose reply may be large. Its timeout does not run while the server replies to earlier reads. */

@@ -1,5 +1,5 @@
 /** The write requests of a session. If the reply to one is lost, the session looks up whether it was applied. */
-import { hasReason } from '../../errors.js';
+import { hasReason, isUnavailable } from '../../errors.js';
 import { isOpenAcl } from '../acl.js';
 import type { WithStat } from '../client.js';
 import { codeError, sessionError, type ZnodeOperation } from '../errors.js';
@@ -70,6 +70,10 @@ export class Writes {
   readonly #reads: Reads;
   readonly #options: WriteOptions;
   readonly #sequentials = new SequentialTracker();
+  /** The ephemeral nodes that this session has created, and has not deleted. */
+  readonly #ephemerals = new Set<string>();
+  /** The number of requests for an ephemeral node whose outcome is unknown so far. */
+  #uncertainEphemerals = 0;
 
   constructor(connection: SessionConnection, requests: SessionRequests, reads: Reads, options: WriteOptions) {
     this.#connection = connection;
@@ -78,6 +82,10 @@ export class Writes {
     this.#options = options;
     this.hasCredentials = options.hasCredentials;
     this.isSuperUser = options.isSuperUser;
+  }
+
+  get mayOwnEphemerals(): boolean {
+    return this.#ephemerals.size > 0 || this.#uncertainEphemerals > 0;
   }
 
   async authenticate(operation: ZnodeOperation, deadline: number, scheme: string, credential: string): Promise<void> {
@@ -157,6 +165,7 @@ export class Writes {
     });
     const wasGone = code === NO_NODE && wasRepeated && version === undefined;
     if (code !== 0 && !wasGone) throw codeError(code, operation);
+    this.#ephemerals.delete(operation.path);
   }
 
   async transact(first: TransactionStep, steps: readonly TransactionStep[], deadline: number): Promise<void> {
@@ -175,7 +184,10 @@ export class Writes {
       // on the server rejects the delayed transaction.
       lookUp: () => Promise.resolve('unknown'),
     });
-    if (code === 0) return;
+    if (code === 0) {
+      for (const step of steps) if (step.kind === 'delete') this.#ephemerals.delete(step.path);
+      return;
+    }
     const { kind: verb, path } = response?.failedStep ?? first;
     throw codeError(code, { verb, path }, 'not-applied');
   }
@@ -224,7 +236,21 @@ export class Writes {
       },
     };
     const send = () => this.#requests.requireResponse(request, (createdPath) => createdPath);
-    return await (mode === 'ephemeral-sequential' ? this.#sequentials.track(path, send) : send());
+    const creation = mode === 'ephemeral-sequential' ? this.#sequentials.track(path, send) : send();
+    return await (mode.startsWith('ephemeral') ? this.#trackEphemeral(creation) : creation);
+  }
+
+  async #trackEphemeral(creation: Promise<string>): Promise<string> {
+    this.#uncertainEphemerals += 1;
+    try {
+      const path = await creation;
+      this.#ephemerals.add(path);
+      this.#uncertainEphemerals -= 1;
+      return path;
+    } catch (error) {
+      if (!isUnavailable(error)) this.#uncertainEphemerals -= 1;
+      throw error;
+    }
   }
 
   async #set(

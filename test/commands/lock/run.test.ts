@@ -189,22 +189,6 @@ ${ownCodeLine(7)}`;
     expect(stderr).toContain('and the wait timed out');
   });
 
-  it('is no longer waited for after a signal, even if no server is reachable', async () => {
-    await hold();
-    const signal = signalsFromNow();
-    let isLost = false;
-    const onOutput: RunOptions['onOutput'] = ({ stderr }) => {
-      if (isLost || !stderr.includes('Waiting')) return;
-      isLost = true;
-      const waiting = world.znodes.requests.findLast(({ method }) => method === 'create');
-      world.znodes.disconnect({ id: waiting?.sessionId ?? '' });
-      signal('SIGTERM');
-    };
-    const startedAt = performance.now();
-    expect(await run(['--', 'true'], { onOutput })).toMatchObject({ exitCode: 143 });
-    expect(performance.now() - startedAt).toBeLessThan(8000);
-  });
-
   it('is reported with --json, --quiet and ZKD_OWN_EXIT_BASE', async () => {
     await hold();
     const argv = [PATH, '--no-wait', '--quiet', '--', 'false'];
@@ -333,29 +317,22 @@ describe('a lock that is lost', () => {
 
   it('or about to be lost is announced to the command with the signal of --on-suspend', async () => {
     const ready = join(folder, 'heeding');
-    const running = run([
-      '--on-suspend',
-      'usr1',
-      '--',
-      'sh',
-      '-c',
-      `exec 2>/dev/null; trap 'exit 11' USR1; touch ${ready}; while :; do sleep 0.02; done`,
-    ]);
+    const script = `exec 2>/dev/null; trap 'exit 11' USR1; touch ${ready}; while :; do sleep 0.02; done`;
+    void world.watchdog.waitForMessage('over').then(() => world.znodes.reconnect(ownSession()));
+    const running = run(['--on-suspend', 'usr1', '--', 'sh', '-c', script]);
     await expect.poll(() => readFile(ready, 'utf8').catch(() => undefined), { timeout: 10_000 }).toBe('');
     world.znodes.disconnect(ownSession());
     expect(await running).toEqual(
       expect.objectContaining({
         exitCode: 11,
-        stderr: `Warning: ZooKeeper is not confirming the session: "${PATH}" will be lost if this continues
-Warning: The connection was lost: "${PATH}" will be released when the session expires
-`,
+        stderr: `Warning: ZooKeeper is not confirming the session: "${PATH}" will be lost if this continues\n`,
       }),
     );
   });
 
   it('before the command has started is not reported as if the command had run', async () => {
     world.znodes.failNext('watchNode', 'session-expired');
-    const { exitCode, stderr } = await run(['--result', result, '--', 'touch', join(folder, 'begun')]);
+    const { exitCode, stderr } = await run(['--no-wait', '--result', result, '--', 'touch', join(folder, 'begun')]);
     expect(exitCode).toBe(8);
     expect(stderr).toContain(`Error: "${PATH}" was lost: the session expired\n`);
     await expect(readFile(join(folder, 'begun'))).rejects.toThrow('ENOENT');

@@ -59,6 +59,31 @@ describe('a session whose connection breaks', () => {
     return await answer;
   };
 
+  it('learns that it has ended if the reply to its close was lost', async () => {
+    const results: boolean[] = [];
+    const { proxy, session } = await wired({
+      superviseRelease: async (release) => void results.push(await release(new AbortController().signal)),
+    });
+    await session.create('/released-', none, { mode: 'ephemeral-sequential' });
+    await losing(proxy, () => session.close());
+    expect(results).toEqual([true]);
+  });
+
+  it.each([
+    ['stops releasing its ephemeral node when the signal aborts', false, [false]],
+    ['has nothing to release after it has deleted its ephemeral node', true, []],
+  ])('%s', async (_, isDeleted, expected) => {
+    const results: boolean[] = [];
+    const { proxy, session } = await wired({
+      superviseRelease: async (release) => void results.push(await release(AbortSignal.timeout(300))),
+    });
+    const node = await session.create('/released-', none, { mode: 'ephemeral-sequential' });
+    if (isDeleted) await session.delete(node);
+    proxy.become('cut');
+    await session.close();
+    expect(results).toEqual(expected);
+  });
+
   it('finds out that a create with a lost reply was applied, and does not repeat it', async () => {
     const { proxy, session } = await wired();
     const root = await fresh(session);

@@ -137,6 +137,20 @@ describe('a server that authenticates with SASL', () => {
     expect((await failureOf(other.get('/alice'))).details['reason']).toBe('no-auth');
   });
 
+  it('lets a session log in again to release its ephemeral node', async () => {
+    const proxy = await openServerProxy([server.plain]);
+    ensembles.defer(() => proxy.close());
+    const session = await open({
+      servers: [proxy.address],
+      auth: alice,
+      superviseRelease: async (release) => expect(await release(new AbortController().signal)).toBe(true),
+    });
+    await session.create('/released', Buffer.alloc(0), { mode: 'ephemeral' });
+    proxy.drop();
+    await session.close();
+    expect(await (await open({ servers: [server.plain] })).exists('/released')).toBeNull();
+  });
+
   it('rejects a wrong password, which appears in no message', async () => {
     const auth = [{ scheme: 'sasl', credential: 'alice:guess-of-mine' }];
     const error = await failureOf(openSession({ servers: [server.plain], auth, ...LONG_TIMEOUT }));

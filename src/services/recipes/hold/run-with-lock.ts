@@ -61,9 +61,7 @@ export async function runWithLock(
   if (outcome.startError !== null) holder.reportError(`Cannot run ${workName}: ${outcome.startError}`);
   // If the work never started, other contenders need not wait for the minimum hold.
   const isMinimumHoldOver = atLeastMs !== undefined && (outcome.startError !== null || performance.now() > heldUntil);
-  if (session.state === 'disconnected')
-    holder.warn(`The connection was lost: "${path}" will be released when the session expires`);
-  else if (isMinimumHoldOver && outcome.loss === null)
+  if (isMinimumHoldOver && outcome.loss === null && session.state !== 'disconnected')
     await endMinimumHold(session, path).catch(ignoreError('The next lock holder removes the minimum hold'));
   // Release the lock before the slow search through all processes, so that the next contender need not wait for it.
   // After a lost lock, the session is closed only when the remaining processes have been stopped.

@@ -241,8 +241,14 @@ describe('a command whose ZooKeeper does not respond', () => {
     expectLostLease(result, 6);
     expect(result.stdout).toContain('no response within 30 s');
     expect(changes).toEqual([]);
+    expireSessions();
     await succeed(line);
     expect(await listRunning()).toEqual(['web-1']);
+  });
+
+  it('releases its lease if ZooKeeper responds soon after it has given up', async () => {
+    expectLostLease(await start(`${STOP_FIRST} --timeout 20s --json`, 'stopContainer', stallFor(35_000)), 6);
+    expect(world.znodes.tree.paths.filter((path) => /^\/zkd\/rollouts\/.*\/turn-/.test(path))).toEqual([]);
   });
 
   it('stops waiting after SIGINT, and reports what it has left', async () => {
