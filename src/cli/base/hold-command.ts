@@ -6,10 +6,10 @@ import { hasReason, ZkdError } from '../../errors.js';
 import {
   lockReportFields,
   lockLostError,
-  takeLock,
   type ContenderKind,
   type HolderContext,
   type LockGrant,
+  type LockRequest,
   type RunOutcome,
 } from '../../services/recipes/index.js';
 import { findProcessTableError } from '../../runtime/process/process-table.js';
@@ -94,8 +94,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     this.output.printWarning(`${cause}, so it can stop only the command's process group`);
   }
 
-  protected acquireLock(flags: Flags, path: string, contender: ContenderKind): Promise<LockGrant> {
-    return takeLock(this.holder(flags), { path, contender, waitMs: waitMsOf(flags), graceMs: flags.grace });
+  protected lockRequest(flags: Flags, path: string, contender: ContenderKind): LockRequest {
+    return { path, contender, waitMs: waitMsOf(flags), graceMs: flags.grace };
   }
 
   /** Adopts the child command's exit code. Rejects with `lost` if the child was stopped because the lock was lost. */

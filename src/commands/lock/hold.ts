@@ -4,12 +4,27 @@ import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { fencingToken, keepLock, lockLostError } from '../../services/recipes/index.js';
+import type { LossReason } from '../../reasons.js';
+import {
+  fencingToken,
+  keepLock,
+  lockLostError,
+  toLoss,
+  useLock,
+  type LockGrant,
+} from '../../services/recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';
 import type { Streamed } from '../../cli/output/output.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
+
+interface HoldOutcome {
+  readonly loss: LossReason | null;
+  readonly hasStarted: boolean;
+  /** Why the lock could not be confirmed. */
+  readonly error?: Error;
+}
 
 export default class LockHold extends HoldCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = [
@@ -59,26 +74,34 @@ If the lock may be lost, zkd exits with 8, and your script has to stop its own w
     const { pid } = flags;
     if (pid !== undefined && !isAlive(pid)) throw new ZkdError('usage', `Process ${pid} does not exist`);
     const processExits = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
-    const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...processExits]);
+    const request = this.lockRequest(flags, args.path, contenderOf(flags));
+    const holding = useLock(this.holder(flags), request, (grant) => this.#holdUntilLost(grant, signal));
+    const result = await Promise.race([holding, ...processExits]);
     signal.throwIfAborted();
-    // The process given with `--pid` has exited, so the lock is no longer needed.
-    if (grant === null) return {};
-    const { session, acquired, rules, readTicks } = grant;
-    const holding = await keepLock(session, acquired.node, rules, {
+    if (!result?.outcome.loss) return {};
+    const { loss, error } = result.outcome;
+    if (error && loss !== 'removed') throw error;
+    throw lockLostError('lock', result.grant.acquired, loss);
+  }
+
+  /** Confirms the lock, prints its znode, and keeps it until it is lost or the signal aborts. */
+  async #holdUntilLost({ session, acquired, rules, readTicks }: LockGrant, signal: AbortSignal): Promise<HoldOutcome> {
+    const { path, node, acquiredMs } = acquired;
+    const lock = await keepLock(session, node, rules, {
       readTicks,
       onSuspend: () =>
-        this.output.printWarning(
-          `ZooKeeper is not confirming the session: "${args.path}" will be lost if this continues`,
-        ),
-    });
+        this.output.printWarning(`ZooKeeper is not confirming the session: "${path}" will be lost if this continues`),
+    }).catch((error: unknown) => error as Error);
+    if (lock instanceof Error) return { loss: toLoss(lock), hasStarted: false, error: lock };
+    if (!lock.isHeld()) return { loss: await lock.lost, hasStarted: false };
+    let loss: LossReason | null = null;
     await this.stream(async () => {
-      const { path, node, acquiredMs } = acquired;
-      const document = { path, node, session: session.id, token: fencingToken(holding.czxid), acquiredMs };
+      signal.throwIfAborted();
+      const document = { path, node, session: session.id, token: fencingToken(lock.czxid), acquiredMs };
       await this.output.writePart(document, () => node);
-      const loss = await unlessAborted(Promise.race([holding.lost, ...processExits]), signal);
-      if (loss !== null) throw lockLostError('lock', acquired, loss);
-    }).finally(() => holding.stop());
-    return {};
+      loss = await unlessAborted(lock.lost, signal);
+    }).finally(() => lock.stop());
+    return { loss, hasStarted: true };
   }
 
   /** Also aborts at the end of the command. The wait for the lock or for `--pid` would otherwise keep zkd running. */

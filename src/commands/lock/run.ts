@@ -4,7 +4,7 @@ import { lockPathArgument } from '../../cli/flags/znode/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { createCommandWork, runWithLock } from '../../services/recipes/index.js';
+import { createCommandWork, runWithLock, useLock } from '../../services/recipes/index.js';
 import { durationFlag } from '../../cli/flags/common/duration.js';
 import { protectionYesFlag } from '../../cli/flags/common/confirm.js';
 
@@ -67,17 +67,18 @@ Use the same PATH on every host. If the lock may be lost, for example in a netwo
     }
     await this.childReport.open(flags.result);
     this.checkCanStopWork('"zkd lock run"', { runsCommand: true });
-    const grant = await this.acquireLock(flags, args.path, contenderOf(flags));
+    const holder = this.holder(flags);
+    const request = this.lockRequest(flags, args.path, contenderOf(flags));
     const command = [file, ...rest] as const;
-    const work = createCommandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });
-    const workName = JSON.stringify(file);
-    const outcome = await runWithLock(this.holder(flags), grant, {
-      work,
-      command,
-      workName,
-      atLeastMs: flags['at-least'],
-      suspendSignal: flags['on-suspend'],
-    });
+    const { grant, outcome } = await useLock(holder, request, (granted) =>
+      runWithLock(holder, granted, {
+        work: createCommandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true }),
+        command,
+        workName: JSON.stringify(file),
+        atLeastMs: flags['at-least'],
+        suspendSignal: flags['on-suspend'],
+      }),
+    );
     return this.finishRun('lock', grant, outcome);
   }
 }

@@ -13,12 +13,13 @@ export {
   shortenName,
   withJob,
 } from './inspect/contender.js';
-export { fencingToken, type RunOutcome } from './hold/run-holding.js';
+export { fencingToken, toLoss, type RunOutcome } from './hold/run-holding.js';
 
 /** Loads the code that finds and inspects locks and elections. */
 export const loadInspection = () => import('./inspect/inspection.js');
 export { lockReportFields, type HolderContext, type LockGrant } from './hold/holder-context.js';
-export { takeLock } from './hold/take-lock.js';
+export type { LockRequest } from './hold/take-lock.js';
+export { useLock } from './hold/use-lock.js';
 export { lockLostError } from './hold/lost-error.js';
 export { runAsLeader } from './hold/lead.js';
 export type { GraphResult } from './inspect/reports.js';

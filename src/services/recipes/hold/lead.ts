@@ -15,7 +15,8 @@ import type { HolderContext, LockGrant } from './holder-context.js';
 import { LOSS_CAUSES } from './lost-error.js';
 import type { RunOutcome } from './run-holding.js';
 import { runWithLock } from './run-with-lock.js';
-import { takeLock, type LockRequest } from './take-lock.js';
+import type { LockRequest } from './take-lock.js';
+import { useLock } from './use-lock.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 
 /**
@@ -26,6 +27,8 @@ const MIN_TERM_MS = 1000;
 const MAX_PAUSE_MS = 10_000;
 
 type Command = readonly [string, ...string[]];
+
+type CreateWork = (tree: ProcessTree) => Promise<GuardedWork>;
 
 interface LeaderContainer {
   readonly name: string;
@@ -70,34 +73,45 @@ export async function runAsLeader(holder: HolderContext, request: LeadRequest): 
 
 /** Waits until this candidate is elected, and leads until the work ends. */
 async function runTerm(holder: HolderContext, request: LeadRequest, isFirst: boolean): Promise<TermResult> {
-  // Processes started by --on-elected belong to this tree, so that they are killed if the leadership is lost.
-  const tree = new ProcessTree();
-  const { path, target, hasOwnGroup, suspendSignal } = request;
-  const workOf = (words: Command): GuardedWork =>
-    createCommandWork({ command: words, env: holder.env, hasOwnGroup, tree });
-  const createWork =
+  const { path, target, hasOwnGroup } = request;
+  const createWork: CreateWork =
     'engine' in target
-      ? await prepareContainerWork(holder, request, target, { tree, isFirst })
-      : async () => workOf(target);
-  const command = 'engine' in target ? undefined : target;
-  const grant = await takeLock(holder, { ...request, contender: { kind: 'latch' } });
+      ? await prepareContainerWork(holder, request, target, isFirst)
+      : async (tree) => createCommandWork({ command: target, env: holder.env, hasOwnGroup, tree });
   const workName = JSON.stringify('engine' in target ? target.name : target[0]);
-  holder.info(`Elected as leader of "${path}": starting ${workName}`);
-  const run = async (): Promise<RunOutcome> =>
-    (await runOnElected(holder, grant, request, workOf)) ??
-    runWithLock(holder, grant, { work: await createWork(), command, workName, suspendSignal, isRevocable: true });
-  const outcome = await run().catch(async (error: unknown) => {
-    await endTerm(holder, request, messageOf(error));
-    throw error;
+  const { grant, outcome } = await useLock(holder, { ...request, contender: { kind: 'latch' } }, async (elected) => {
+    holder.info(`Elected as leader of "${path}": starting ${workName}`);
+    try {
+      return await runLeaderWork(holder, elected, request, { createWork, workName });
+    } catch (error) {
+      await endTerm(holder, request, messageOf(error));
+      throw error;
+    }
   });
-  // --on-elected may have started processes even if the leadership was lost before the work started.
-  if (outcome.loss !== null) tree.kill();
   const endReason = outcome.wasRevoked
     ? 'this candidate was asked to resign'
     : `${workName} exited with code ${outcome.exitCode}`;
   const reason = outcome.loss === null ? endReason : `the leadership was lost because ${LOSS_CAUSES[outcome.loss]}`;
   await endTerm(holder, request, reason);
   return { grant, end: outcome };
+}
+
+/** Runs --on-elected, and then the command or the container. */
+async function runLeaderWork(
+  holder: HolderContext,
+  grant: LockGrant,
+  request: LeadRequest,
+  { createWork, workName }: { readonly createWork: CreateWork; readonly workName: string },
+): Promise<RunOutcome> {
+  const { target, suspendSignal, onElected } = request;
+  // Processes started by --on-elected belong to this tree, so that they are killed if the leadership is lost.
+  const tree = new ProcessTree();
+  const options = { command: 'engine' in target ? undefined : target, workName, suspendSignal, isRevocable: true };
+  const hookOutcome = await runOnElected(holder, grant, request, tree);
+  const outcome = hookOutcome ?? (await runWithLock(holder, grant, { ...options, work: await createWork(tree) }));
+  // --on-elected may have started processes even if the leadership was lost before the work started.
+  if (outcome.loss !== null) tree.kill();
+  return hookOutcome ?? { ...outcome, hasStarted: outcome.hasStarted || onElected !== undefined };
 }
 
 async function endTerm(holder: HolderContext, request: LeadRequest, reason: string): Promise<void> {
@@ -119,11 +133,11 @@ async function runOnElected(
   holder: HolderContext,
   grant: LockGrant,
   request: LeadRequest,
-  workOf: (command: Command) => GuardedWork,
+  tree: ProcessTree,
 ): Promise<RunOutcome | undefined> {
-  const { onElected: script } = request;
+  const { onElected: script, hasOwnGroup } = request;
   if (script === undefined) return undefined;
-  const hook = workOf(['/bin/sh', '-c', script]);
+  const hook = createCommandWork({ command: ['/bin/sh', '-c', script], env: holder.env, hasOwnGroup, tree });
   let exit: Promise<HookExit> | undefined;
   const start: GuardedWork['start'] = async (variables) => {
     const started = await hook.start(variables);
@@ -161,8 +175,8 @@ async function prepareContainerWork(
   holder: HolderContext,
   { path, sessionMs }: LeadRequest,
   { name, engine, engineOptions }: LeaderContainer,
-  { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
-): Promise<() => Promise<GuardedWork>> {
+  isFirst: boolean,
+): Promise<CreateWork> {
   const { checkLeaderContainer, awaitNotRunning, createContainerWork } = await import('./container-work.js');
   // Wait for an unavailable engine only if it responded in an earlier term.
   const policy: OutagePolicy = {
@@ -193,7 +207,7 @@ async function prepareContainerWork(
     await retryDuringOutage(policy, () => awaitNotRunning(election, name, waitOptions));
     await holder.sessions.close();
   }
-  return async () => {
+  return async (tree) => {
     const current = await checkLeaderContainer(engine, name).catch(
       ignoreError('The start fails too, which ends the term', {
         only: (error) => hasCode(error, 'engine-unavailable'),

@@ -96,6 +96,7 @@ export async function startMinimumHold(
   const node = joinPath(path, MINIMUM_HOLD_NODE);
   await new QueueClient(session, signal, null).retry(async () => {
     const stat = await unlessMissing(session.set(node, data));
+    signal.throwIfAborted();
     if (!stat) await session.create(node, data);
   });
 }

@@ -39,6 +39,8 @@ export interface GuardedRunRequest extends Pick<HeldLockEvents, 'readTicks'> {
 type Loss = LossReason | 'unguarded';
 
 interface WorkResult extends ChildExit {
+  /** Whether zkd has started any work under this grant, or has tried to. */
+  readonly hasStarted: boolean;
   /** Whether the holder was asked to release the lock. */
   readonly wasRevoked: boolean;
   /**
@@ -148,7 +150,8 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
     notifySuspend = () => request.onSuspend(started);
     stopWatchingUsers = watchForOtherUserProcesses(() => started.otherUserProcesses(), request.onOtherUserProcesses);
     const result = await Promise.race([supervise(request, lock, started), killFailure]);
-    return { ...result, token, forwardedSignal: forwarder.last, heldMs: Math.round(performance.now() - heldSince) };
+    const heldMs = Math.round(performance.now() - heldSince);
+    return { ...result, hasStarted: true, token, forwardedSignal: forwarder.last, heldMs };
   } finally {
     stopWatchingUsers();
     lock.stop();
@@ -156,7 +159,7 @@ async function startAndSupervise(request: GuardedRunRequest, forwarder: SignalFo
 }
 
 /** Converts an error of the first session check into the reason why the lock was lost. Rethrows unrelated errors. */
-function toLoss(error: unknown): LossReason {
+export function toLoss(error: unknown): LossReason {
   if (hasReason(error, 'removed')) return 'removed';
   if (!hasCode(error, 'zookeeper-unavailable')) throw error;
   return hasReason(error, 'session-expired') ? 'expired' : 'unproven';
@@ -182,6 +185,7 @@ function holderVariables(
 }
 
 const NOT_STARTED = {
+  hasStarted: false,
   exitCode: 0,
   token: null,
   startError: null,
@@ -196,7 +200,7 @@ async function supervise(
   request: GuardedRunRequest,
   lock: HeldLock,
   started: StartedWork,
-): Promise<Omit<WorkResult, 'heldMs' | 'forwardedSignal'> & { readonly loss: Loss | null }> {
+): Promise<Omit<WorkResult, 'hasStarted' | 'heldMs' | 'forwardedSignal'> & { readonly loss: Loss | null }> {
   let wasRevoked = false;
   if (request.isRevocable) {
     void lock.revoked.then(() => {

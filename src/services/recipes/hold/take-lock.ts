@@ -31,13 +31,11 @@ export interface LockRequest {
 
 /**
  * Waits for the lock and returns it. If the session expires meanwhile, a new session rejoins the queue at the end. A
- * signal cancels the wait at once. If the servers are unavailable at that time, the contender's node stays until its
- * session expires.
+ * signal cancels the wait at once. `waitUntil` is the `performance.now()` time at which the wait times out, or null.
  */
-export function takeLock(holder: HolderContext, request: LockRequest): Promise<LockGrant> {
-  const { path, contender, waitMs } = request;
+export function takeLock(holder: HolderContext, request: LockRequest, waitUntil: number | null): Promise<LockGrant> {
+  const { path, contender } = request;
   const signal = holder.interruption();
-  const waitUntil = waitMs === null ? null : performance.now() + waitMs;
   const remainingMs = (): number | null => waitUntil && Math.max(0, waitUntil - performance.now());
   holder.report.failureFields = { path, node: null, acquiredMs: null, heldMs: 0, token: null };
   const isOutage = (error: unknown): boolean =>
