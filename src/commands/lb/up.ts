@@ -127,6 +127,7 @@ Run the command again to change a setting; those that you omit keep their values
       registry: {
         cluster,
         connect: target.kind === 'ensemble' ? null : formatConnectString(target.connect),
+        remote: this.targets.selection.remote?.name,
         root: flags.root,
       },
       settings: {

@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { locateServers, ownershipOf, type RegistryIdentity } from '../registry/index.js';
-import { describeRegistry, identityOf } from './model/settings.js';
+import { describeRegistry, identityOf, type FollowedRegistry } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { balancerNotFoundError, selectBalancers } from './remove.js';
 
@@ -32,7 +32,7 @@ export async function getBalancer(engine: Engine, nameOrService: string, scope: 
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {
-  const own = balancers.filter(({ creation }) => isInScope(identityOf(creation.registry), scope));
+  const own = balancers.filter(({ creation }) => isInScope(creation.registry, scope));
   if (own.length > 0 || !scope.isOnlyGuard) return own;
   const selectedName = scope.cluster;
   if (selectedName === undefined) return balancers;
@@ -41,7 +41,7 @@ async function selectInScope(engine: Engine, balancers: Balancer[], scope: Remov
     balancers.map(({ creation }) => locateServers(engine, identityOf(creation.registry))),
   );
   const isProtected = ({ cluster, unmanaged }: RegistryIdentity): boolean => {
-    // A name without an ensemble may be that of a removed remote for these servers.
+    // A name without an ensemble may be that of a removed remote, which earlier releases did not record.
     if (unmanaged) return existing.includes(selectedName);
     return cluster !== undefined && existing.includes(cluster);
   };
@@ -49,8 +49,11 @@ async function selectInScope(engine: Engine, balancers: Balancer[], scope: Remov
   return owners.every(isProtected) ? [] : balancers;
 }
 
-const isInScope = (owner: RegistryIdentity, scope: RemovalScope): boolean =>
-  (scope.cluster !== undefined && owner.cluster === scope.cluster) || ownershipOf(owner, scope) === 'own';
+function isInScope(registry: FollowedRegistry, scope: RemovalScope): boolean {
+  const owner = identityOf(registry);
+  const hasName = scope.cluster !== undefined && [owner.cluster, registry.remote].includes(scope.cluster);
+  return hasName || ownershipOf(owner, scope) === 'own';
+}
 
 function sparedError(service: string, spared: readonly Balancer[]): ZkdError {
   const owners = spared.map(({ name, creation }) => `"${name}" belongs to ${describeRegistry(creation.registry)}`);

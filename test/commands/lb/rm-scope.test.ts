@@ -41,6 +41,14 @@ describe('lb rm SERVICE', () => {
     expect(await listBalancers()).toEqual(['blue-lb', 'zk-lb']);
   });
 
+  it('finds the balancer of a remote that has been removed', async () => {
+    await world.succeed(`remote:add prod --connect ${SHOP}`);
+    await world.succeed('lb:up web --name prod-lb --network shop_default --cluster prod');
+    await world.succeed('remote:rm prod');
+    await world.succeed('lb:rm web --force --cluster prod');
+    expect(await listBalancers()).toEqual(['blue-lb', 'shop-lb', 'zk-lb']);
+  });
+
   it('does not guess among several', async () => {
     expect(await world.run('lb:rm web --force')).toMatchObject({ exitCode: 2 });
     expect(await world.run('lb:rm web --force', { env: { ZKD_CLUSTER: 'unknown' } })).toMatchObject({ exitCode: 2 });

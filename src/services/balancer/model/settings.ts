@@ -28,6 +28,8 @@ export interface FollowedRegistry {
   readonly cluster: string | null;
   /** The connection string, without credentials; null if the ensemble was selected by its name. */
   readonly connect: string | null;
+  /** The name of the remote, by which `lb rm` finds the balancer after the remote has been removed. */
+  readonly remote?: string;
   /** The znode whose children are the services. */
   readonly root: string;
 }
