@@ -1,11 +1,12 @@
 /** Reads the end of a container's log, which explains why the container has failed. */
 import { logIgnoredError } from '../runtime/ignore-error.js';
+import { Redactor } from '../runtime/text/redact.js';
 import type { Engine } from './engine.js';
 
 /** An error message can show this many lines. */
 const DEFAULT_LINES = 8;
 
-/** Returns the lines that could be read. It never rejects, because an error message is useful without the log. */
+/** Returns the lines that could be read, redacted. It never rejects, because an error is useful without them. */
 export async function readLogTail(engine: Engine, id: string, tail: number = DEFAULT_LINES): Promise<string[]> {
   const lines: string[] = [];
   try {
@@ -13,5 +14,6 @@ export async function readLogTail(engine: Engine, id: string, tail: number = DEF
   } catch (error) {
     logIgnoredError('The container may be gone, or its log driver may not allow reading', error);
   }
-  return lines;
+  const redactor = new Redactor([]);
+  return lines.map((line) => redactor.text(line));
 }

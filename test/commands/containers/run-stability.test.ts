@@ -85,3 +85,15 @@ describe('containers run --wait without a health check', () => {
     expect(await run('--health-cmd', 'true', '--health', 'ignore')).toMatchObject({ exitCode: 7 });
   });
 });
+
+it('containers run --wait shows the log and the check of an unhealthy container, without secrets', async () => {
+  const { engine } = world;
+  engine.onStart = (container) => {
+    engine.log(container.id, 'cannot reach postgres://app:hidden@db');
+    engine.setHealth(container.id, 'unhealthy');
+    Object.assign(container, { lastHealthCheck: { hasPassed: false, output: 'wrong password=hidden\n' } });
+  };
+  const { stderr } = await run('--health-cmd', 'false', '--timeout', '1s');
+  expect(stderr).toContain('| cannot reach postgres://app:<redacted>@db\n');
+  expect(stderr).toContain('| health check: wrong password=<redacted>\n');
+});

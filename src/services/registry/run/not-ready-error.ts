@@ -8,13 +8,14 @@ import {
 } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
+import { Redactor } from '../../../runtime/text/redact.js';
 import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { explainMissing, readAgentView, type MissingRecord } from '../agent/explain-missing.js';
 import { START_AGENT } from '../agent/running-agent.js';
 import { findStateProblem } from '../records/container-state.js';
 import type { Registration } from '../records/join-containers.js';
-import { explainNoService } from '../records/labels.js';
+import { effectiveHealth, explainNoService } from '../records/labels.js';
 import { viewEngine } from '../records/list-registrations.js';
 import { describeLostNetwork } from '../records/lost-network.js';
 
@@ -55,11 +56,13 @@ export async function notReadyError(
       const missing =
         container && explainMissing(container, registrations, agentView).find((entry) => entry.service === service);
       const restart = container && (await describeRecentRestart(engine, container, signal));
+      const checkOutput = container && describeFailedCheck(container);
+      const log = hasEnded || restart !== undefined || checkOutput ? await readLogTail(engine, id) : [];
       return {
         container: container?.name ?? id.slice(0, 12),
         cause: restart ?? causeOf(container, record, missing),
         isUnwritten: missing?.kind === 'unwritten',
-        log: hasEnded || restart !== undefined ? await readLogTail(engine, id) : [],
+        log: [...log, ...(checkOutput ?? [])],
       };
     }),
   );
@@ -72,6 +75,14 @@ export async function notReadyError(
     suggestions: [...(needsAgent ? [START_AGENT] : remedies), cmd`zkd containers ls ${service}`],
     details: { service, lacking: unregistered },
   });
+}
+
+/** Returns the last line of a health check that keeps the container out of service, or undefined if none does. */
+function describeFailedCheck(container: ContainerDetails): string[] | undefined {
+  const { lastHealthCheck } = container;
+  if (effectiveHealth(container) === null || !lastHealthCheck || lastHealthCheck.hasPassed) return undefined;
+  const line = lastHealthCheck.output?.trim().split('\n').at(-1);
+  return line ? [`health check: ${new Redactor([]).text(line)}`] : [];
 }
 
 /** Describes the last crash of a container that is running again by now. */
