@@ -206,6 +206,8 @@ export interface ZooKeeperSession {
    * ephemeral nodes. Safe to repeat; never rejects.
    */
   close(options?: CloseOptions): Promise<void>;
+  /** Whether `close` has waited in vain for the confirmation that the ephemeral nodes are gone. */
+  readonly hasFailedToRelease: boolean;
 }
 
 export interface CloseOptions {

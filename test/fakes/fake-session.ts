@@ -266,6 +266,7 @@ class FakeSession implements port.ZooKeeperSession {
   readonly #connectionInfo: Pick<FakeClient, 'serverPort' | 'establishedAtMs'> & { readonly address: string };
   #inFlight = 0;
   #cancellationCount = 0;
+  hasFailedToRelease = false;
   #closing: Promise<void> | undefined;
   readonly #superviseRelease: port.SessionOptions['superviseRelease'];
 
@@ -464,6 +465,7 @@ class FakeSession implements port.ZooKeeperSession {
   async #close(isUrgent: boolean): Promise<void> {
     while (this.#inFlight > 0 && this.state === 'connected') await turn();
     if (!isUrgent && this.#isUnreleased) await this.#superviseRelease?.((signal) => this.#release(signal));
+    this.hasFailedToRelease = !isUrgent && this.#isUnreleased;
     this.finish('closed');
   }
 

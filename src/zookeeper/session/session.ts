@@ -55,6 +55,7 @@ export class Session implements ZooKeeperSession {
   /** Number of operations that have not ended. */
   #inFlight = 0;
   #onIdle = (): void => undefined;
+  hasFailedToRelease = false;
   #closing: Promise<void> | undefined;
 
   constructor(connection: SessionConnection, options: SessionSettings) {
@@ -214,7 +215,9 @@ export class Session implements ZooKeeperSession {
 
   async #release(signal?: AbortSignal): Promise<boolean> {
     await this.#drain(signal);
-    return this.#connection.release(signal);
+    const isReleased = await this.#connection.release(signal);
+    this.hasFailedToRelease = !isReleased;
+    return isReleased;
   }
 
   /** Waits briefly until all operations have ended, or the signal aborts. */

@@ -105,6 +105,11 @@ export class AgentLog {
     this.#write({ level: problem === undefined ? 'info' : 'warning', event: 'engine', message });
   }
 
+  reportUnconfirmedStop(recordCount: number): void {
+    const message = `Stopped without a response from ZooKeeper; records that may stay until the session expires: ${recordCount}`;
+    this.#write({ level: 'warning', event: 'stopped', message });
+  }
+
   /** Reports the agent's exit. `keptForMs` is undefined if the records were removed. */
   reportStop(recordCount: number, keptForMs: number | undefined): void {
     const outcome = keptForMs === undefined ? 'removed' : `kept for at most ${Math.round(keptForMs / 1000)} s`;

@@ -317,7 +317,8 @@ class Agent {
     } else {
       await session.close();
     }
-    this.#log.reportStop(count, keepsRecords ? session.timeoutMs : undefined);
+    if (session.hasFailedToRelease) this.#log.reportUnconfirmedStop(count);
+    else this.#log.reportStop(count, keepsRecords ? session.timeoutMs : undefined);
   }
 
   #onRecordChange(change: RecordChange): void {

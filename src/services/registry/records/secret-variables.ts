@@ -7,11 +7,14 @@ type Variables = ContainerDetails['env'];
 
 /** Matches the variables that become metadata, unlike those that describe the instance. */
 const METADATA_VARIABLE = /^SERVICE_(?!(\d+_)?(NAME|ID|TAGS|IGNORE)$)/;
-const KEY_VARIABLE = /(API|ACCESS|PRIVATE)_?KEY$/i;
+/** The names and values that are usual for applications, but not for the settings of ZooKeeper. */
+const SECRET_NAME = /((API|ACCESS|PRIVATE)_?KEY|_PASS|_PWD)$/i;
+const SECRET_VALUE = /(api|access|private)[_-]?key=|\bBearer \S/i;
 
 function isSecretMetadata([name, value]: readonly [string, string]): boolean {
   if (!METADATA_VARIABLE.test(name) || value === '') return false;
-  return KEY_VARIABLE.test(name) || isSecretSetting(name, value) || hasCredentials(value);
+  if (SECRET_NAME.test(name) || SECRET_VALUE.test(value)) return true;
+  return isSecretSetting(name, value) || hasCredentials(value);
 }
 
 export const withoutSecretMetadata = (env: Variables): Variables =>

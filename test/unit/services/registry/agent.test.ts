@@ -397,6 +397,15 @@ describe('a single pass', () => {
   });
 });
 
+it('an agent that stops during an outage does not report its records as removed', async () => {
+  await run('web-1');
+  const agent = start();
+  await expectRecords('web/web-1 IP:80');
+  for (const session of agent.sessions) server.disconnect(session);
+  await agent.stop();
+  expect(agent.messages('stopped')).toEqual([expect.stringContaining('may stay')]);
+});
+
 describe('an agent with secret variables', () => {
   const recordOf = (id: string): string => server.text(`/docker/web/${id.slice(0, 12)}-80`) ?? '';
   const metadataOf = (id: string) => parseRecord('/docker/web/id', Buffer.from(recordOf(id))).metadata;
@@ -404,6 +413,9 @@ describe('an agent with secret variables', () => {
   it.each([
     ['SERVICE_PASSWORD', 'hidden'],
     ['SERVICE_80_TOKEN', 'hidden'],
+    ['SERVICE_DB_PASS', 'hidden'],
+    ['SERVICE_URL', 'https://shop/?api_key=hidden'],
+    ['SERVICE_HEADER', 'Authorization: Bearer hidden'],
     ['SERVICE_SECRET_ID', 'hidden'],
     ['SERVICE_API_KEY', 'hidden'],
     ['SERVICE_S3_ACCESS_KEY', 'hidden'],
