@@ -25,6 +25,7 @@ type HarmlessMember =
   | 'isKeeper'
   | 'chroot'
   | 'hasCredentials'
+  | 'hasFailedToRelease'
   | 'isSuperUser'
   | 'authenticate'
   | 'listIdentities'

@@ -38,6 +38,7 @@ export type FakeMethod = Exclude<
   | 'cancelWrites'
   | 'acceptsRequestSize'
   | 'hasCredentials'
+  | 'hasFailedToRelease'
   | 'isSuperUser'
   | 'authenticate'
   | 'listIdentities'
