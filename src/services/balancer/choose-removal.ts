@@ -3,8 +3,9 @@ import { listClusterNames } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { findStoppedContainers } from '../../servers/access/index.js';
 import { locateServers, ownershipOf, type RegistryIdentity } from '../registry/index.js';
-import { describeRegistry, identityOf, type FollowedRegistry } from './model/settings.js';
+import { describeRegistry, identityOf } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { balancerNotFoundError, selectBalancers } from './remove.js';
 
@@ -24,7 +25,7 @@ export async function getBalancer(engine: Engine, nameOrService: string, scope: 
   const ofService = selectBalancers(balancers, [nameOrService]);
   if (ofService.length === 0) throw await balancerNotFoundError(engine, nameOrService);
   const [first, ...others] = await selectInScope(engine, ofService, scope);
-  if (!first) throw sparedError(nameOrService, ofService);
+  if (!first) throw sparedError(nameOrService, ofService, scope);
   if (others.length === 0) return first;
   const names = [first, ...others].map(({ name }) => name);
   const message = `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`;
@@ -32,34 +33,37 @@ export async function getBalancer(engine: Engine, nameOrService: string, scope: 
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {
-  const own = balancers.filter(({ creation }) => isInScope(creation.registry, scope));
-  if (own.length > 0 || !scope.isOnlyGuard) return own;
-  const selectedName = scope.cluster;
-  if (selectedName === undefined) return balancers;
-  const existing = await listClusterNames(engine);
+  const { cluster: name, connect } = scope;
+  if (name === undefined && !connect) return balancers;
+  const byAddress = await locateServers(engine, { connect });
   const owners = await Promise.all(
     balancers.map(({ creation }) => locateServers(engine, identityOf(creation.registry))),
   );
-  const isProtected = ({ cluster, unmanaged }: RegistryIdentity): boolean => {
-    // A name without an ensemble may be that of a removed remote, which earlier releases did not record.
-    if (unmanaged) return existing.includes(selectedName);
-    return cluster !== undefined && existing.includes(cluster);
-  };
+  const own = balancers.filter(({ creation }, index) => {
+    const owner = owners[index] ?? {};
+    const hasName = name !== undefined && [owner.cluster, creation.registry.remote].includes(name);
+    return hasName || ownershipOf(owner, byAddress) === 'own';
+  });
+  if (own.length > 0 || !scope.isOnlyGuard) return own;
+  if (name === undefined) return balancers;
+  const areProtected = await Promise.all(owners.map((owner) => existsOnEngine(engine, owner)));
   // Sparing one of several must not make zkd guess that another is meant.
-  return owners.every(isProtected) ? [] : balancers;
+  return areProtected.every(Boolean) ? [] : balancers;
 }
 
-function isInScope(registry: FollowedRegistry, scope: RemovalScope): boolean {
-  const owner = identityOf(registry);
-  const hasName = scope.cluster !== undefined && [owner.cluster, registry.remote].includes(scope.cluster);
-  return hasName || ownershipOf(owner, scope) === 'own';
+async function existsOnEngine(engine: Engine, { cluster, unmanaged, connect }: RegistryIdentity): Promise<boolean> {
+  if (cluster !== undefined) return (await listClusterNames(engine)).includes(cluster);
+  if (unmanaged) return true;
+  const stopped = await findStoppedContainers(engine, await engine.listContainers({}), connect?.servers ?? []);
+  return stopped.flat().length > 0;
 }
 
-function sparedError(service: string, spared: readonly Balancer[]): ZkdError {
+function sparedError(service: string, spared: readonly Balancer[], { cluster, isOnlyGuard }: RemovalScope): ZkdError {
+  const source = isOnlyGuard ? 'ZKD_CLUSTER' : '--cluster';
   const owners = spared.map(({ name, creation }) => `"${name}" belongs to ${describeRegistry(creation.registry)}`);
   return new ZkdError(
     'not-found',
-    `Service "${service}" has no balancer for the selected ZooKeeper: ${owners.join(', ')}`,
+    `Service "${service}" has no balancer for "${cluster}" (${source}): ${owners.join(', ')}`,
     {
       suggestions: [cmd`zkd lb ls`, "To remove the balancer of another ZooKeeper, pass its container's name"],
       details: { balancer: service, balancers: spared.map(({ name }) => name) },

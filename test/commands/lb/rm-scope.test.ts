@@ -49,8 +49,24 @@ describe('lb rm SERVICE', () => {
     expect(await listBalancers()).toEqual(['blue-lb', 'shop-lb', 'zk-lb']);
   });
 
+  it('treats an ensemble and a remote with its address as the same ZooKeeper', async () => {
+    await world.succeed('remote:add alias --connect localhost:2281');
+    await world.succeed('lb:rm web --force', { env: { ZKD_CLUSTER: 'alias' } });
+    await world.succeed('lb:up web --network zkd-blue --cluster alias');
+    await world.succeed('lb:rm web --force', IN_BLUE);
+    expect(await listBalancers()).toEqual(['shop-lb', 'zk-lb']);
+  });
+
+  it('spares the balancer of a compose project, also if its server is stopped', async () => {
+    for (const name of ['blue-lb', 'zk-lb']) await world.succeed(`lb:rm ${name} --force`);
+    expect(await world.run('lb:rm web --force', { env: { ZKD_CLUSTER: 'gone' } })).toMatchObject({ exitCode: 3 });
+    await world.engine.stopContainer('shop-zookeeper-1');
+    expect(await world.run('lb:rm web --force', IN_BLUE)).toMatchObject({ exitCode: 3 });
+  });
+
   it('does not guess among several', async () => {
     expect(await world.run('lb:rm web --force')).toMatchObject({ exitCode: 2 });
+    await world.engine.removeContainer('shop-zookeeper-1', { force: true });
     expect(await world.run('lb:rm web --force', { env: { ZKD_CLUSTER: 'unknown' } })).toMatchObject({ exitCode: 2 });
     expect(await listBalancers()).toHaveLength(3);
   });

@@ -37,7 +37,7 @@ export async function createBystanderWorld() {
   const { engine, zooKeeper } = base;
   new FakeHaproxy(engine);
   for (const image of ['haproxy:2.6', 'web:1', 'web:2']) engine.addImage(image);
-  engine.addImage('vendor', { files: { '/conf/zoo.cfg': 'dataDir=/data\nclientPort=2181' } });
+  engine.addImage('vendor/zookeeper', { files: { '/conf/zoo.cfg': 'dataDir=/data\nclientPort=2181' } });
   const folder = await createFiles();
   const agents = new FakeAgentProcesses();
   const agentIds = new Map<Tenant, number>();
@@ -65,7 +65,7 @@ export async function createBystanderWorld() {
     await engine.createNetwork({ name: network });
     await start({
       name: `${project}-zookeeper-1`,
-      image: 'vendor',
+      image: 'vendor/zookeeper',
       command: ['zkServer.sh', 'start-foreground'],
       env: { ZOOCFGDIR: '/conf' },
       labels: { 'com.docker.compose.project': project, 'com.docker.compose.service': 'zookeeper' },
