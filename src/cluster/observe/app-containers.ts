@@ -17,6 +17,7 @@ export const APP_LABEL = {
   cluster: 'zkd.run.cluster',
   ensemble: 'zkd.run.ensemble',
   remote: 'zkd.run.remote',
+  servers: 'zkd.run.servers',
   root: 'zkd.run.root',
   replaces: 'zkd.replaces',
 } as const;

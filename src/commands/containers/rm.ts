@@ -8,7 +8,7 @@ import type { Engine } from '../../engine/index.js';
 import type { RegistryIdentity } from '../../services/registry/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import {
   listCreationTargets,
   describeServiceRemoval,
@@ -79,7 +79,10 @@ The command waits for a rollout of the service to end. If the ensemble no longer
     const engine = await this.engine(flags);
     await selectForRemoval(service, this.targets);
     const target = await this.targets.first().catch(async (error: unknown) => {
-      if (!(error instanceof ZkdError) || !('clusters' in error.details)) throw error;
+      if (!(error instanceof ZkdError)) throw error;
+      // The usual suggestions would turn this removal to the ZooKeeper of another project.
+      if (error.code === 'not-found' && 'docker' in error.details) throw error.suggesting([suggestDocker(service)]);
+      if (!('clusters' in error.details)) throw error;
       const owners = await suggestOwners(service, engine);
       throw owners.length > 0 ? error.suggesting(owners) : error;
     });
@@ -121,11 +124,14 @@ The command waits for a rollout of the service to end. If the ensemble no longer
   }
 }
 
+const suggestDocker = (service: string): Suggestion =>
+  advice`To remove the containers with Docker instead, find them with: ${cmd`docker ps --all --filter ${`label=zkd.service=${service}`}`}`;
+
 /** Adds to a failed connection why the removal needs ZooKeeper, and how to do without it. */
 function leaseUnavailableError(error: ZkdError, service: string, cluster: string | undefined): ZkdError {
   const alternative =
     cluster === undefined
-      ? advice`To remove the containers with Docker instead, find them with: ${cmd`docker ps --all --filter ${`label=zkd.service=${service}`}`}`
+      ? suggestDocker(service)
       : advice`If you no longer need the ensemble or its data: ${cmd`zkd cluster down ${cluster} --volumes --force`} && ${cmd`zkd containers rm ${service} --cluster ${cluster} --force`}`;
   const reason = `Nothing was removed, because zkd needs ZooKeeper for the lease of service "${service}"`;
   return new ZkdError(error.code, `${reason}\n${error.message}`, {

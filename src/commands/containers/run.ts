@@ -28,6 +28,7 @@ import {
   fullNetworkName,
   parseIdentity,
   planContainers,
+  resolveOnNetwork,
   servicePath,
   springPayloadWarning,
   type RunPreview,
@@ -222,9 +223,10 @@ Running the command again creates missing containers, and starts or reconnects e
       }
       if (target.connect.servers.some(({ host }) => isLoopback(host)))
         this.output.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
-      const { cluster: servingCluster } = await this.registryIdentity(engine);
-      const dependentLabels = await readDependentLabels(engine, parseIdentity(servingCluster, connect).cluster);
-      const owner = { remote: this.targets.selection.remote?.name, root: flags.root, dependentLabels };
+      const identity = await this.registryIdentity(engine);
+      const servers = (await resolveOnNetwork(engine, explicitNetwork, target.connect.servers)) ?? identity;
+      const dependentLabels = await readDependentLabels(engine, parseIdentity(identity.cluster, connect).cluster);
+      const owner = { remote: this.targets.selection.remote?.name, servers, root: flags.root, dependentLabels };
       return { network: explicitNetwork, connect, ensemble: connect, owner };
     }
     const { cluster } = target;

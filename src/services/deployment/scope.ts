@@ -6,10 +6,12 @@ import {
   CONNECT_VARIABLE,
   DEFAULT_ROOT,
   describeOtherOwner,
+  findExclusion,
   listRegistrations,
   OWNER_LABEL,
   ownerOf,
   ownershipOf,
+  readNetworkRules,
   RUN_LABEL,
   SERVICE_LABEL,
   viewEngine,
@@ -122,14 +124,15 @@ async function selectRegistered(
 
 /** Rejects with `not-found` for a container of another ZooKeeper or root. */
 export async function rejectOtherOwner(container: ContainerDetails, context: ScopeContext): Promise<void> {
-  const owner = findOtherOwner(container, await withNeighbours(context, context.engine, [container]));
-  if (owner === undefined) return;
-  throw new ZkdError(
-    'not-found',
-    `Container "${container.name}" is not in the selected registry: it belongs to ${owner}`,
-    {
-      suggestions: [cmd`zkd containers ls`],
-      details: { container: container.name },
-    },
-  );
+  const { engine, session, root } = context;
+  const scope = await withNeighbours(context, engine, [container]);
+  const networkRules = scope.neighbours && (await readNetworkRules(session, (await engine.identify()).id, root));
+  const owner = findOtherOwner(container, scope);
+  const exclusion = findExclusion(container, { ...scope, ...networkRules });
+  const cause = owner === undefined ? exclusion?.cause : `it belongs to ${owner}`;
+  if (cause === undefined) return;
+  throw new ZkdError('not-found', `Container "${container.name}" is not in the selected registry: ${cause}`, {
+    suggestions: [cmd`zkd containers ls`],
+    details: { container: container.name },
+  });
 }

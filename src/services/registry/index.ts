@@ -10,7 +10,7 @@ export { awaitStable, stabilityPeriodMs } from './run/await-stable.js';
 export { HealthWait, type HealthTimeout } from './run/health-wait.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
-export { findAgent, START_AGENT } from './agent/running-agent.js';
+export { readNetworkRules, START_AGENT } from './agent/running-agent.js';
 export {
   explainUnregistered,
   listEvidentlyUnregistered,
@@ -47,7 +47,7 @@ export {
   withNeighbours,
   type SelectedRegistry,
 } from './records/container-owner.js';
-export { identifyServers, locateServers } from './records/identify-servers.js';
+export { identifyServers, locateServers, resolveOnNetwork } from './records/identify-servers.js';
 export { planRegisterOnce, previewAgent, type RegisterOnceResult } from './agent/register-once.js';
 export {
   waitForContainerExit,

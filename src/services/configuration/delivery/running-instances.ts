@@ -2,7 +2,6 @@
 import { isUp, type ContainerState, type ContainerSummary, type Engine } from '../../../engine/index.js';
 import {
   belongsElsewhere,
-  findAgent,
   findExclusion,
   labelledService,
   agentLeasePath,
@@ -11,6 +10,7 @@ import {
   ownerOf,
   ownershipOf,
   readAgentCluster,
+  readNetworkRules,
   withNeighbours,
   type EngineView,
   type Registration,
@@ -68,8 +68,8 @@ export async function findCandidates(
   const hasHadAgent = (await session.exists(path)) !== null;
   const known: SelectedRegistry = identity ?? { cluster: await readAgentCluster(session, path) };
   const selected = await withNeighbours(known, engine, inspected);
-  const agent = selected.neighbours && (await findAgent(session, view.engine.id, root));
-  const rules = { ...selected, advertise: agent?.rules?.advertise ?? 'network', network: agent?.rules?.network };
+  const networkRules = selected.neighbours && (await readNetworkRules(session, view.engine.id, root));
+  const rules = { ...selected, ...networkRules };
   for (const container of inspected) {
     // A record outweighs the container's network, but not its owner, because a restore can copy records.
     const isIncluded = registered.some(({ id }) => id === container.id) && !belongsElsewhere(container, selected);

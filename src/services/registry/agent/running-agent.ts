@@ -3,6 +3,7 @@ import { hasCode } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
 import { ADVERTISE_MODES } from '../records/advertise.js';
+import type { NetworkRules } from '../records/container-owner.js';
 import type { RegistrationRules } from '../records/desired-records.js';
 import { agentLeasePath, readLeaseHolder } from './leader-lease.js';
 
@@ -35,6 +36,16 @@ export async function findAgent(session: ZooKeeperSession, engineId: string, roo
     if (hasCode(error, 'denied')) return { state: 'unknown' };
     throw error;
   }
+}
+
+/** Returns how the running agent chooses addresses, if that is known. */
+export async function readNetworkRules(
+  session: ZooKeeperSession,
+  engineId: string,
+  root: string,
+): Promise<NetworkRules> {
+  const { rules } = await findAgent(session, engineId, root);
+  return { advertise: rules?.advertise, network: rules?.network };
 }
 
 const asText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);

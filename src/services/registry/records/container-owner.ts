@@ -3,7 +3,7 @@ import { memberClusterOf, networkName } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
 import { inspectAll } from '../../../servers/access/index.js';
 import type { AdvertiseMode } from './advertise.js';
-import { identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
+import { hasHostName, identifyServers, isServer, networksOf, resolveServers } from './identify-servers.js';
 import { namedServices, SERVICE_LABEL } from './labels.js';
 import {
   CONNECT_VARIABLE,
@@ -12,6 +12,7 @@ import {
   OWNER_LABEL,
   ownershipOf,
   parseIdentity,
+  readServersLabel,
   RUN_LABEL,
   type RegistryIdentity,
 } from './ownership.js';
@@ -23,7 +24,7 @@ export interface SelectedRegistry extends RegistryIdentity {
 
 /** The flags of an agent that decide whether a container's network matters. */
 export interface NetworkRules {
-  readonly advertise: AdvertiseMode;
+  readonly advertise?: AdvertiseMode;
   readonly network?: string;
 }
 
@@ -37,14 +38,21 @@ export interface Exclusion {
 type OwnedContainer = ContainerSummary & Partial<Pick<ContainerDetails, 'env'>>;
 
 /** Returns the ZooKeeper for which `containers run` has created a container. Earlier releases set only the variable. */
-export function ownerOf(container: OwnedContainer, { neighbours = [] }: SelectedRegistry = {}): RegistryIdentity {
+export function ownerOf(container: OwnedContainer, selected: SelectedRegistry = {}): RegistryIdentity {
+  const { neighbours } = selected;
   const { labels, env } = container;
   if (!(RUN_LABEL in labels)) return {};
   const stored = parseIdentity(labels[OWNER_LABEL.cluster], env?.[CONNECT_VARIABLE]);
   const { connect } = stored;
-  if (OWNER_LABEL.cluster in labels || !connect) return stored;
+  if (OWNER_LABEL.cluster in labels || !connect || !neighbours) return stored;
   const resolved = resolveServers(container, connect.servers, neighbours);
-  return resolved ? { ...resolved, connect } : stored;
+  if (resolved) return { ...resolved, connect };
+  // The original servers count while they are down or gone, unless something else has taken their place.
+  const isNameInUse = connect.servers.some(({ host }) =>
+    neighbours.some((other) => hasHostName(other, host, container)),
+  );
+  if (isNameInUse || ownershipOf(stored, selected) === 'own') return stored;
+  return { ...(readServersLabel(labels) ?? stored), connect };
 }
 
 /** Names the ZooKeeper for which a container was created, if that is known not to be the selected one. */
@@ -62,12 +70,13 @@ export function findExclusion(
   rules: SelectedRegistry & NetworkRules,
 ): Exclusion | undefined {
   const owner = describeOtherOwner(container, rules);
-  if (owner !== undefined) return { cause: `it belongs to ${owner}`, override: 'use "zkd containers register"' };
+  if (owner !== undefined)
+    return { cause: `it belongs to ${owner}`, override: 'use "zkd containers register" with --service and --port' };
   const cluster = findOtherNetworkOwner(container, rules);
   if (cluster === undefined) return undefined;
   return {
     cause: `it is only on the network of ensemble "${cluster}"`,
-    override: `set the label ${SERVICE_LABEL.network}=${networkName(cluster)}, or start the agent with --network`,
+    override: `set the label ${SERVICE_LABEL.network}=${networkName(cluster)}`,
   };
 }
 
@@ -83,7 +92,7 @@ function findOtherNetworkOwner(
   container: ContainerDetails,
   rules: SelectedRegistry & NetworkRules,
 ): string | undefined {
-  const { advertise, neighbours = [], unmanaged } = rules;
+  const { advertise = 'network', neighbours = [], unmanaged } = rules;
   const network = findDoubtfulNetwork(container, rules);
   if (network === undefined || advertise !== 'network' || rules.network !== undefined) return undefined;
   if (namedServices(container).length === 0 || unmanaged?.networks.includes(network)) return undefined;

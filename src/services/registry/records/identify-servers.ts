@@ -2,14 +2,16 @@
 import { memberClusterOf } from '../../../cluster/index.js';
 import type { ContainerDetails, ContainerSummary, Engine } from '../../../engine/index.js';
 import { isLoopback } from '../../../runtime/loopback.js';
-import { findRunningContainers, startsServer } from '../../../servers/access/index.js';
+import { findRunningContainers, inspectAll, startsServer } from '../../../servers/access/index.js';
 import type { ServerAddress } from '../../../zookeeper/index.js';
 import { hasKnownServers, type RegistryIdentity } from './ownership.js';
 
 /** The names by which a container reaches the engine's host. */
 const HOST_NAMES = ['host.docker.internal', 'host.containers.internal'];
 
-export const networksOf = ({ networks }: ContainerSummary): string[] => networks.map(({ name }) => name);
+type Attached = Pick<ContainerSummary, 'networks'>;
+
+export const networksOf = ({ networks }: Attached): string[] => networks.map(({ name }) => name);
 
 /** A proxy is not a server, because it can lead anywhere. */
 export const isServer = (container: ContainerDetails): boolean =>
@@ -36,12 +38,26 @@ export async function locateServers(engine: Engine, identity: RegistryIdentity):
   return running.every(isServer) ? { ...identity, ...identifyServers(running) } : identity;
 }
 
+/** Returns the ZooKeeper that a new container on this network will reach at these addresses. */
+export async function resolveOnNetwork(
+  engine: Engine,
+  network: string,
+  addresses: readonly ServerAddress[],
+): Promise<RegistryIdentity | undefined> {
+  const all = await engine.listContainers({});
+  const neighbours = await inspectAll(
+    engine,
+    all.filter((container) => networksOf(container).includes(network)),
+  );
+  return resolveServers({ networks: [{ name: network, id: '', address: '' }] }, addresses, neighbours);
+}
+
 /**
  * Returns the ZooKeeper that a container reaches at these addresses, or undefined if one of them is unknown or
  * ambiguous. A stopped server keeps its names, so that its clients do not change their owner during an outage. Pure.
  */
 export function resolveServers(
-  client: ContainerSummary,
+  client: Attached,
   addresses: readonly ServerAddress[],
   neighbours: readonly ContainerDetails[],
 ): RegistryIdentity | undefined {
@@ -56,13 +72,21 @@ export function resolveServers(
   return identifyServers(servers);
 }
 
-function isReachedAt(container: ContainerDetails, { host, port }: ServerAddress, client: ContainerSummary): boolean {
+function isReachedAt(container: ContainerDetails, { host, port }: ServerAddress, client: Attached): boolean {
   const isEngineHost = HOST_NAMES.includes(host) || client.networks.some(({ gateway }) => gateway === host);
   if (isEngineHost)
     return container.ports.some(({ hostAddress, hostPort }) => hostPort === port && !isLoopback(hostAddress));
-  const { name, hostname, networks, networkAliases } = container;
-  const shared = networks.filter((network) => networksOf(client).includes(network.name));
-  return shared.some((network) =>
-    [name, hostname, network.address, ...(networkAliases[network.name] ?? [])].includes(host),
+  const hasAddress = container.networks.some(
+    ({ name, address }) => address === host && networksOf(client).includes(name),
   );
+  return hasAddress || hasHostName(container, host, client);
+}
+
+/** Returns whether the engine's name server resolves a host name to this container for the client. */
+export function hasHostName(container: ContainerDetails, host: string, client: Attached): boolean {
+  const shared = networksOf(container).filter((network) => networksOf(client).includes(network));
+  return shared.some((network) => {
+    const names = [container.name, container.hostname, ...(container.networkAliases[network] ?? [])];
+    return names.some((name) => host === name || host === `${name}.${network}`);
+  });
 }

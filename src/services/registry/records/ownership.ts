@@ -5,6 +5,7 @@
 import { APP_LABEL, parseContainerName } from '../../../cluster/index.js';
 import type { Labels } from '../../../engine/index.js';
 import { hasCode } from '../../../errors.js';
+import { parseStoredObject } from '../../../runtime/stored-format.js';
 import { parseConnectString, sharesServer, type ConnectTarget } from '../../../zookeeper/index.js';
 
 /**
@@ -33,19 +34,33 @@ export interface Owner {
   readonly ensembleId?: string;
   /** The name of the remote, by which `containers rm` finds the container after the remote has been removed. */
   readonly remote?: string;
+  /** The servers on this engine to which the connection string leads. */
+  readonly servers?: RegistryIdentity;
   readonly root?: string;
   /** The labels that mark a container of a temporary ensemble. */
   readonly dependentLabels?: Labels;
 }
 
-export function ownerLabels({ cluster, ensembleId, remote, root, dependentLabels }: Owner): Labels {
+export function ownerLabels({ cluster, ensembleId, remote, servers, root, dependentLabels }: Owner): Labels {
   return {
     ...dependentLabels,
     ...(remote !== undefined && { [APP_LABEL.remote]: remote }),
     ...(cluster !== undefined && { [OWNER_LABEL.cluster]: cluster }),
     ...(ensembleId !== undefined && { [OWNER_LABEL.ensemble]: ensembleId }),
+    ...(servers && hasKnownServers(servers) && { [APP_LABEL.servers]: formatServersLabel(servers) }),
     ...(root !== undefined && { [OWNER_LABEL.root]: root }),
   };
+}
+
+const formatServersLabel = ({ cluster, unmanaged }: RegistryIdentity): string =>
+  JSON.stringify({ cluster, containers: unmanaged?.containers, networks: unmanaged?.networks });
+
+/** Returns the servers to which the connection string of a container led when it was created. */
+export function readServersLabel(labels: Labels): RegistryIdentity | undefined {
+  const { cluster, containers, networks } = parseStoredObject(labels[APP_LABEL.servers] ?? '') ?? {};
+  if (typeof cluster === 'string') return { cluster };
+  if (!Array.isArray(containers) || !Array.isArray(networks)) return undefined;
+  return { unmanaged: { containers: containers.map(String), networks: networks.map(String), isComplete: false } };
 }
 
 /** The servers of a ZooKeeper that is known not to be a managed ensemble. */

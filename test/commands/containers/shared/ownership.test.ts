@@ -100,3 +100,24 @@ it('the first remedy is never to remove what belongs to another ZooKeeper', asyn
     expect((JSON.parse(stdout) as { error: { suggestions: string[] } }).error.suggestions[0], line).not.toMatch(/ rm /);
   }
 });
+
+it('a container keeps its owner after that server has lost its address and its name', async () => {
+  const address = world.engine.container('shop-zookeeper-1').networks.get('shop_default')?.address;
+  await world.startReplica('by-ip', `--connect ${address}:2181 --network shop_default`);
+  await world.startReplica('by-port', `--connect ${SHOP} --network shop_default`);
+  await world.startReplica('by-domain', '--connect zookeeper.shop_default:2181 --network shop_default');
+  await world.startReplica('of-zk', '--connect 127.0.0.1:2181 --network zkd-zk');
+  expect(await register('--docker shop')).toEqual(['by-domain', 'by-ip', 'by-port', 'shop-web']);
+  await world.engine.removeContainer('shop-zookeeper-1', { force: true });
+  expect(await register('--cluster blue')).toEqual(['blue-labelled', 'blue-web']);
+});
+
+it('a drain rejects a labelled container of another ensemble', async () => {
+  expect(await world.run('containers:drain zk-labelled --cluster blue')).toMatchObject({ exitCode: 3 });
+});
+
+it('containers rm does not suggest another project in place of a missing one', async () => {
+  const { exitCode, stderr } = await world.run('containers:rm web --force --docker gone');
+  expect(exitCode).toBe(3);
+  expect(stderr).not.toContain('--docker shop');
+});
