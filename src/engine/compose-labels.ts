@@ -5,6 +5,9 @@ export const COMPOSE_LABEL = {
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
   volume: 'com.docker.compose.volume',
+  files: 'com.docker.compose.project.config_files',
+  workingFolder: 'com.docker.compose.project.working_dir',
+  envFiles: 'com.docker.compose.project.environment_file',
 } as const;
 
 /** Returns whether `compose run` created the container, which then has a service's labels but runs another command. */

@@ -1,5 +1,6 @@
 /** Reaches a server that runs in a container, through the engine. */
 import {
+  composeServiceOf,
   describeState,
   isAnonymousVolume,
   type AttachedExec,
@@ -121,6 +122,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
     logCommand: cmd`docker logs --tail 50 ${name}`,
     container: {
       image: container.image,
+      compose: composeServiceOf(container.labels),
       user: container.user,
       volumes,
       bindMounts: container.bindMounts,

@@ -3,7 +3,7 @@
  * from this file.
  */
 export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
-export { isAnonymousVolume } from '../../engine/index.js';
+export { composeCommand, isAnonymousVolume, type ComposeService } from '../../engine/index.js';
 export { ContainerAccess } from './container-access.js';
 export { readContainerSetup } from './container-setup.js';
 export {

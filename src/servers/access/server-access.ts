@@ -1,5 +1,5 @@
 /** The interface to what lies beyond the client port of a server, wherever that server runs. */
-import type { LogLine } from '../../engine/index.js';
+import type { ComposeService, LogLine } from '../../engine/index.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import type { LogPosition } from '../../runtime/text/log-position.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -84,6 +84,8 @@ export interface ServerRuntime {
 /** What an engine knows about the runs of a server's container. Times are in Unix milliseconds. */
 export interface ContainerRun {
   readonly image: string;
+  /** Its service, if docker compose has created it. */
+  readonly compose?: ComposeService;
   /** The user as which the container starts. It is empty for root. */
   readonly user?: string;
   /** The names of the mounted volumes, by their mount points. */
