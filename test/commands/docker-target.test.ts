@@ -1,5 +1,8 @@
 /** Which containers `--docker` selects. test/e2e/compose.test.ts connects to real ones. */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { formatServer } from '../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { useQuickTime } from '../support/run/quick-time.js';
@@ -19,9 +22,9 @@ beforeEach(async () => {
 });
 
 /** Creates a stopped container. A name such as `shop/zk` makes it a service of a compose project. */
-async function add(path: string, config = CONFIG, spec = {}, isOneOff = false): Promise<void> {
+async function add(path: string, config = CONFIG, spec = {}, labels = {}): Promise<void> {
   const [project = '', service] = path.split('/');
-  const compose = { project, service, oneoff: isOneOff ? 'True' : 'False' };
+  const compose = { project, service, oneoff: 'False', ...labels };
   const pairs = Object.entries(service ? compose : {}).map(
     ([key, value]) => [`com.docker.compose.${key}`, value ?? ''] as const,
   );
@@ -54,7 +57,7 @@ describe('--docker', () => {
   it('selects the servers of a project, without its clients and one-off containers', async () => {
     await add('shop/a', listing('0.0.0.0', 'b'));
     await add('shop/b', listing('a', '0.0.0.0'));
-    await add('shop/a-run', listing('a', 'b'), {}, true);
+    await add('shop/a-run', listing('a', 'b'), {}, { oneoff: 'True' });
     await add('shop/init', CONFIG, { command: ['zkCli.sh', '-server', 'a'] });
     await add('shop/seed', CONFIG, { command: ['bash', '/run.sh'] });
     const env = { COMPONENT: 'kafka', KAFKA_ZOOKEEPER_CONNECT: 'a', ZOOKEEPER_SASL_ENABLED: 'false', ZK_HOST: 'a' };
@@ -103,6 +106,33 @@ describe('--docker', () => {
       for (const name of ['plain', 'zkd-zk-1']) await listChoices(`znode ls / --docker ${name} ${flag}`, 2);
     },
   );
+});
+
+describe('the names that compose uses', () => {
+  const from = (folder: string) => ({ 'project.working_dir': folder });
+
+  it('selects the project of this folder with a dot, even if compose has reached it through a link', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd-project-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    await symlink(process.cwd(), join(folder, 'link'));
+    await add('other/a', CONFIG, {}, from(folder));
+    await add('gone/a', CONFIG, {}, from(join(folder, 'gone')));
+    await add('shop');
+    await listChoices('znode ls / --docker .', 3);
+    await add('shop/a', CONFIG, {}, from(join(folder, 'link')));
+    await add('tools/a', CONFIG, { command: ['zkCli.sh'] }, from(process.cwd()));
+    for (const name of ['.', './', './a']) expect(await select(name)).toEqual(['shop-a:2181']);
+  });
+
+  it('does not choose among the projects of one folder', async () => {
+    for (const job of ['job1', 'job2']) await add(`${job}/a`, CONFIG, {}, from(process.cwd()));
+    expect(await listChoices('znode create /x --docker .', 2)).toEqual(['job1', 'job2']);
+  });
+
+  it('adds the project to the name of a service', async () => {
+    for (const path of ['shop/a', 'blog/a', 'blog/b']) await add(path);
+    expect(await listChoices('znode ls / --docker a', 3)).toEqual(['blog/a', 'shop/a']);
+  });
 });
 
 describe('a ZooKeeper that zkd does not manage', () => {

@@ -1,11 +1,10 @@
 /** Finds the servers of a compose project, of one of its services, or of a container. It changes nothing. */
 import { COMPOSE_LABEL, uptimeMsOf, type ContainerDetails, type Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
-import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasServerImage, inspectAll, limitOf, mentionsZooKeeper, startsServer } from '../access/index.js';
+import { ambiguousNameError, notFoundError, severalEnsemblesError, severalProjectsError } from './errors.js';
 import { groupServers } from './group-servers.js';
-import { listServerGroups } from './list-groups.js';
+import { matchFolder, namesThisFolder } from './match-folder.js';
 import { matchName, type NameMatch } from './match-name.js';
 import { readServer, type ContainerServer, type ReadOptions } from './read-server.js';
 
@@ -16,7 +15,7 @@ export interface DockerRequest extends ReadOptions {
   readonly interruption: () => AbortSignal;
 }
 
-export interface ContainerServers extends Pick<NameMatch, 'kind' | 'description'> {
+export interface ContainerServers extends Pick<NameMatch, 'kind' | 'name' | 'description'> {
   readonly servers: readonly ContainerServer[];
 }
 
@@ -26,10 +25,14 @@ const POLL_INTERVAL_MS = 500;
 
 /** Rejects with `not-found` if the name selects no server, and with `usage` if it selects several ensembles. */
 export async function discoverServers(engine: Engine, request: DockerRequest): Promise<ContainerServers> {
-  const matches = matchName(request.name, await engine.listContainers({}));
+  const all = await engine.listContainers({});
+  const isFolder = namesThisFolder(request.name);
+  const matches = isFolder ? matchFolder(request.name, all) : matchName(request.name, all);
   const readings = await Promise.all(matches.map((match) => readMatch(engine, match, request)));
-  const [found, other] = readings.filter(({ servers }) => servers.length > 0);
-  if (!found) throw await notFoundError(engine, matches, request);
+  const withServers = readings.filter(({ servers }) => servers.length > 0);
+  const [found, other] = withServers;
+  if (!found) throw await notFoundError(engine, matches[0], all, request);
+  if (other && isFolder) throw severalProjectsError(withServers, request);
   const isFound = ({ container }: ContainerServer): boolean =>
     found.servers.some((server) => server.container.id === container.id);
   const namesake = other?.servers.find((server) => !isFound(server));
@@ -40,7 +43,7 @@ export async function discoverServers(engine: Engine, request: DockerRequest): P
 }
 
 async function readMatch(engine: Engine, match: NameMatch, request: DockerRequest): Promise<ContainerServers> {
-  const { kind, description } = match;
+  const { kind, name, description } = match;
   const mayBeServer = (container: ContainerDetails): boolean =>
     kind !== 'project' || startsServer(container) || looksLikeServer(container);
   const startedAt = performance.now();
@@ -53,7 +56,7 @@ async function readMatch(engine: Engine, match: NameMatch, request: DockerReques
     const isYoung = (container: ContainerDetails): boolean =>
       container.state === 'running' && uptimeMsOf(container) < limitMs;
     const mayChange = containers.some(isYoung) && performance.now() - startedAt < limitMs;
-    if (groupServers(servers).length === 1 || !mayChange) return { kind, description, servers };
+    if (groupServers(servers).length === 1 || !mayChange) return { kind, name, description, servers };
     await pause(POLL_INTERVAL_MS, request.interruption());
     request.interruption().throwIfAborted();
   }
@@ -75,48 +78,4 @@ function selectServers(candidates: readonly ContainerServer[]): ContainerServer[
   return candidates.filter(
     ({ container, isConfirmed, hostNames }) => (isConfirmed && !isSidecar(container)) || hostNames.some(isListed),
   );
-}
-
-async function notFoundError(engine: Engine, [match]: readonly NameMatch[], request: DockerRequest): Promise<ZkdError> {
-  const message = match
-    ? `No ZooKeeper server was found in ${match.description}`
-    : `This engine has no compose project, service or container "${request.name}"`;
-  const groups = await listServerGroups(engine);
-  const choices = groups.map(({ name, containers }) => suggestChoice(containers.join(', '), name, request));
-  return new ZkdError('not-found', message, {
-    suggestions: choices.length > 0 ? choices : [cmd`docker ps --all`],
-    details: { docker: request.name },
-  });
-}
-
-const suggestChoice = (subject: string, value: string, { flag }: DockerRequest): Suggestion =>
-  advice`For ${subject}: ${cmd`${flag} ${value}`}`;
-
-function ambiguousNameError({ id }: ContainerDetails, request: DockerRequest): ZkdError {
-  const { name } = request;
-  return new ZkdError('usage', `"${name}" is the name of both a compose project and another container`, {
-    suggestions: [
-      suggestChoice('the project', `${name}/`, request),
-      suggestChoice('the container', id.slice(0, 12), request),
-    ],
-    details: { docker: name },
-  });
-}
-
-function severalEnsemblesError(
-  { description }: ContainerServers,
-  groups: readonly (readonly ContainerServer[])[],
-  request: DockerRequest,
-): ZkdError {
-  const ensembles = groups.map((group) => group.map(({ container }) => container.name));
-  // A container that has the name of its project can be selected only by its id.
-  const valueOf = ({ container: { id, name } }: ContainerServer): string =>
-    name === request.name ? id.slice(0, 12) : name;
-  const suggestions = groups.flatMap(([first], index) =>
-    first ? suggestChoice(ensembles[index]?.join(', ') ?? '', valueOf(first), request) : [],
-  );
-  return new ZkdError('usage', `The servers of ${description} do not list each other as members: choose one`, {
-    suggestions,
-    details: { docker: request.name, ensembles },
-  });
 }

@@ -3,6 +3,8 @@ import { COMPOSE_LABEL, isOneOff, type ContainerSummary } from '../../engine/ind
 
 export interface NameMatch {
   readonly kind: 'project' | 'service' | 'container';
+  /** The value for `--docker` that selects these containers from any folder. */
+  readonly name: string;
   /** For example `compose project "shop"`. */
   readonly description: string;
   readonly containers: readonly ContainerSummary[];
@@ -24,6 +26,7 @@ export function matchName(name: string, all: readonly ContainerSummary[]): NameM
   const sorted = all.toSorted((a, b) => a.name.length - b.name.length || (a.name < b.name ? -1 : 1));
   const match = (kind: NameMatch['kind'], isSelected: (container: ContainerSummary) => boolean): NameMatch => ({
     kind,
+    name,
     description: `${kind === 'container' ? '' : 'compose '}${kind} "${name.replace(/\/$/, '')}"`,
     containers: sorted.filter(isSelected),
   });

@@ -2,7 +2,7 @@
 import { string } from '@oclif/core/flags';
 import { invalidValue } from '../../../errors.js';
 
-const NAME = /^[a-z\d][\w.-]*(?:\/[\w.-]*)?$/i;
+const NAME = /^(?:\.|[a-z\d][\w.-]*)(?:\/[\w.-]*)?(?::[1-9]\d{0,4})?$/i;
 
 const flag = (name: string, summary: string) =>
   string({
