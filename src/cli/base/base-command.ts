@@ -5,17 +5,18 @@
 import { boolean } from '@oclif/core/flags';
 import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import type { ActionContext } from '../../action-context.js';
-import type { Engine } from '../../engine/index.js';
+import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import type { Consent } from '../../runtime/consent.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { Remote } from '../../servers/remotes/index.js';
 import type { Failure } from '../failure.js';
 import { explainFlags } from '../flags/common/explained.js';
 import { isAbsence, USE_MISSING_OK, type Absence } from '../flags/common/missing-ok.js';
-import { engineChoice, type EngineFlagValues } from '../flags/target/engine.js';
+import { engineChoice, engineOfRemote, type EngineFlagValues } from '../flags/target/engine.js';
 import { explainFailure } from '../hints/explain-failure.js';
 import { checkVariables } from '../input/check-variables.js';
 import type { FlagDefinitions, UsedVariable } from '../input/invocation.js';
@@ -24,6 +25,7 @@ import { findSharedVariables } from '../input/shared-variables.js';
 import { readTarget } from '../output/target-flags.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { findOwners } from '../target/ensemble-variables.js';
+import { FIRST_SIDE } from '../target/side.js';
 import { Targets } from '../target/targets.js';
 import { Confirmations } from './confirmations.js';
 import { ReportingCommand } from './reporting-command.js';
@@ -53,6 +55,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
   #targets: Targets | undefined;
   #confirmations!: Confirmations;
   readonly #engine = new Lazy<Engine>();
+  readonly #secondEngine = new Lazy<Engine>();
 
   abstract override run(): Promise<Result>;
 
@@ -97,7 +100,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
       flags,
       args,
       isChanging: () => this.isChanging,
-      engine: () => this.engine(flags),
+      engine: (side) => (side === FIRST_SIDE ? this.engine(flags) : this.#engineOfSecondSide(flags)),
       findOwners: (servers) => findOwners(servers, engineChoice(flags, invocation.isExplicit), context),
       interruption: () => this.interruption(),
     });
@@ -183,14 +186,30 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     }
   }
 
+  /** The remote of the first side. If it has stored an engine, the command works on that one. */
+  protected get remote(): Remote | undefined {
+    return this.#targets?.selection.remote;
+  }
+
   /**
-   * Returns the engine that the flags select, which is opened only once. Flags for which `isExplicit` is true
-   * override environment variables.
+   * Returns the engine that the remote or the flags select, which is opened only once. Flags for which `isExplicit` is
+   * true override environment variables.
    */
   protected async engine(flags: EngineFlagValues, isExplicit = this.invocation.isExplicit): Promise<Engine> {
-    const { timeout: managerTimeoutMs } = flags;
-    const choice = { ...engineChoice(flags, isExplicit), managerTimeoutMs };
-    const engine = await this.#engine.get(() => this.context.openEngine(choice));
+    const choice = engineOfRemote(this.remote) ?? engineChoice(flags, isExplicit);
+    return this.#engine.get(() => this.#openEngine(choice, flags));
+  }
+
+  /** Both sides share the engine, unless one of them is a remote that has its own. */
+  async #engineOfSecondSide(flags: EngineFlagValues): Promise<Engine> {
+    const ofRemote = engineOfRemote(this.targets.changedSelection.remote);
+    if (!ofRemote && !this.remote?.docker) return this.engine(flags);
+    const choice = ofRemote ?? engineChoice(flags, this.invocation.isExplicit);
+    return this.#secondEngine.get(() => this.#openEngine(choice, flags));
+  }
+
+  async #openEngine(choice: EndpointOptions, { timeout }: EngineFlagValues): Promise<Engine> {
+    const engine = await this.context.openEngine({ ...choice, managerTimeoutMs: timeout });
     const { currentContext } = engine.endpoint;
     if (currentContext !== undefined) this.output.suggestions.useDefault('context', currentContext);
     return engine;
@@ -233,8 +252,7 @@ export abstract class ZkdCommand<Result extends object> extends ReportingCommand
     this.output.closeProgress();
     if (this.isDryRun && !this.hasFailed) this.output.reportDryRun();
     this.signals.release();
-    const engine = await this.#engine.peek();
-    await engine?.close();
+    for (const engine of await Promise.all([this.#engine.peek(), this.#secondEngine.peek()])) await engine?.close();
     this.output.abandonUnread();
   }
 }

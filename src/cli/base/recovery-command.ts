@@ -6,7 +6,7 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { EngineFlagValues } from '../flags/target/engine.js';
 import { withImplied } from '../output/suggestion.js';
-import { ACCESS_FLAGS, type TargetFlags } from '../output/target-flags.js';
+import { ACCESS_FLAGS, withEngine, type TargetFlags } from '../output/target-flags.js';
 import { remoteDocument } from '../render/remotes.js';
 import type { Target } from '../target/target.js';
 import { isExternal } from '../target/selection.js';
@@ -22,7 +22,7 @@ function routeOf({ route, execVia }: Target, { 'docker-host': host, context }: T
 }
 
 /** A change of the credentials does not select other servers. */
-const SELECTING_FIELD = /^(?:connect|protected|via|execVia|serverConfig|kube|chroot)/;
+const SELECTING_FIELD = /^(?:connect|protected|via|execVia|serverConfig|docker|kube|chroot)/;
 
 function remoteOf(target: Target): RunbookRemote | undefined {
   if (target.kind !== 'remote') return undefined;
@@ -46,7 +46,8 @@ export abstract class RecoveryCommand<Result extends object> extends ClusterComm
   ): Promise<RunbookResult> {
     const file = this.#checkFlags(flags.runbook);
     const target = await this.targets.first();
-    const targetFlags = withImplied(this.output.suggestions.target);
+    const selected = withImplied(this.output.suggestions.target);
+    const targetFlags = this.remote?.docker ? withEngine(selected, this.remote.docker.engine) : selected;
     const request = {
       file,
       recovery,

@@ -1,9 +1,10 @@
 /** Adds what zkd knows about remotes to the suggestions of an error. */
-import type { ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import { listRemotes, type Remote } from '../../servers/remotes/index.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { findSimilarWords } from '../../runtime/text/similar-words.js';
-import { isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
+import { cmd, isAboutCredentials, type Suggestion } from '../../runtime/text/suggestion.js';
+import { describeEngine } from '../flags/target/engine.js';
 import type { Side } from '../target/side.js';
 
 /** The remotes of a command. A side that is an ensemble or a connection string has none. */
@@ -30,6 +31,18 @@ export function suggestSimilarRemote(error: ZkdError, name: string, env: NodeJS.
   const [similar] = findSimilarWords(name, listRemoteNames(env));
   if (similar === undefined) return error;
   return error.suggesting([`Did you mean the remote "${similar}"?`, ...error.suggestions]);
+}
+
+/** Replaces the advice to select another engine or other containers, which cannot be combined with a remote. */
+export function explainMissingContainers(error: ZkdError, { name, docker }: Remote): ZkdError {
+  const { code, cause, details } = error;
+  if (!docker || (code !== 'engine-unavailable' && !('docker' in details))) return error;
+  const origin = `Remote "${name}" selects ${docker.name} ${describeEngine(docker.engine)}`;
+  return new ZkdError(code, `${error.message}\n${origin}`, {
+    cause,
+    suggestions: [cmd`docker ps --all`, 'To change the remote, add it again with "zkd remote add --replace"'],
+    details: { ...details, remote: name },
+  });
 }
 
 /**

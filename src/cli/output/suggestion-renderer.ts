@@ -1,6 +1,7 @@
 /** Renders the suggestions of one command, with the flags that make them work on the command's target. */
 import type { Remote } from '../../servers/remotes/index.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
+import { describeEngine } from '../flags/target/engine.js';
 import type { Side } from '../target/side.js';
 import { withRemote, type CommandTarget } from './target-flags.js';
 import { suggestInShell } from '../shell/suggestions.js';
@@ -31,9 +32,12 @@ export class SuggestionRenderer {
 
   /** Describes the engine for the end of a target's name. Returns undefined for the default engine of this machine. */
   describeEngine(): string | undefined {
-    const { 'docker-host': host, context } = withImplied(this.target);
-    if (host !== undefined) return `at ${host}`;
-    return context === undefined ? undefined : `in Docker context "${context}"`;
+    return describeEngine(withImplied(this.target));
+  }
+
+  /** Replaces the value that a flag has on the command line. */
+  replace(flag: string, value: string): void {
+    this.target = { ...this.target, explicit: { ...this.target.explicit, [flag]: value } };
   }
 
   /** Records that `--docker` has selected a managed ensemble, so that suggested commands name that instead. */

@@ -2,13 +2,14 @@
  * Renders suggestions, and adds the flags that make a suggested command work on the same ensemble and engine as the
  * current one. Other modules leave these flags out, because every suggestion passes through here. Pure.
  */
-import { KUBE_SETTINGS } from '../../servers/remotes/index.js';
+import { KUBE_SETTINGS, type Remote } from '../../servers/remotes/index.js';
 import type { Advice, CommandLine, Suggestion } from '../../runtime/text/suggestion.js';
 import { findCommandFacts, type CommandFacts } from '../command-table/find.js';
-import { ACCESS_FLAGS, OTHER_SIDE_FLAGS, type CommandTarget, type TargetFlags } from './target-flags.js';
+import { ACCESS_FLAGS, OTHER_SIDE_FLAGS, withEngine, type CommandTarget, type TargetFlags } from './target-flags.js';
 import {
   DISCOVERY_FLAGS,
   ENGINE_FLAGS,
+  findDiscoveryFlag,
   selectsServers,
   SERVER_FLAGS,
   TARGET_FLAGS,
@@ -89,7 +90,7 @@ function changesOneSide(words: CommandLine): boolean {
 }
 
 function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
-  if (words[0] === 'docker') return addEngine(words, withImplied(target));
+  if (words[0] === 'docker') return addEngine(words, engineOfSide(target, side));
   const suggested = splitCommand(words);
   if (!suggested) return words;
   const targetFlags = flagsFor(suggested, target);
@@ -109,20 +110,41 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
 /** Whether the command gets no more than an engine and the name of an ensemble on it. */
 function selectsByName(command: ZkdCommandLine, flags: TargetFlags): boolean {
   const { cluster, connect } = flags;
-  if (usesDiscovery(flags) && command.flags.includes('kube') && !namesEnsemble(command)) return false;
+  const discoveryFlag = findDiscoveryFlag(flags);
+  if (discoveryFlag && command.flags.includes(discoveryFlag) && !namesEnsemble(command)) return false;
   if (readsConnectVariable(command) || SERVER_FLAGS.some((name) => command.args.includes(`--${name}`))) return false;
   const getsAddresses = takesAddressesForName(command) && connect !== undefined && cluster === undefined;
   return !getsAddresses;
 }
 
+const remoteOf = ({ cluster }: TargetFlags, { remotes }: CommandTarget): Remote | undefined =>
+  remotes?.find(({ name }) => name === cluster);
+
+function engineOfSide(target: CommandTarget, side: number): TargetFlags {
+  const all = withImplied(target);
+  const flags = sidesOf(all)[side] ?? all;
+  return remoteOf(flags, target)?.docker?.engine ?? flags;
+}
+
 /** Adapts the flags of a remote for a command that has addresses of its own, or that accepts no remote. */
 function adaptToRemote(command: ZkdCommandLine, flags: TargetFlags, target: CommandTarget): TargetFlags {
-  const name = flags['cluster'];
-  const remote = target.remotes?.find((candidate) => candidate.name === name);
+  const remote = remoteOf(flags, target);
   if (!remote) return flags;
-  if (command.args.includes('--connect')) return { ...remote.access, ...flags };
-  const acceptsRemote = command.flags.includes('connect');
-  return acceptsRemote ? flags : { ...flags, cluster: undefined, connect: remote.connect, kube: remote.access.kube };
+  const { name, connect, docker, access } = remote;
+  const onEngine = docker ? withEngine(flags, docker.engine) : flags;
+  if (command.args.includes('--connect')) return { ...access, docker: docker?.name, ...onEngine };
+  const acceptsRemote = command.flags.includes(docker ? 'docker' : 'connect');
+  if (!acceptsRemote) return { ...onEngine, cluster: undefined, connect, docker: docker?.name, kube: access.kube };
+  // With two sides, the engine's flags are for the other one.
+  if (!docker || sidesOf(flags).length > 1) return flags;
+  return selectsRemote(command, name) ? withEngine(flags, {}) : onEngine;
+}
+
+/** Whether the command has the remote's name, or will get it. */
+function selectsRemote(command: ZkdCommandLine, name: string): boolean {
+  const { args, namePosition = 0 } = command;
+  if (namesEnsemble(command)) return args.includes(name);
+  return namePosition === 0 && !SERVER_FLAGS.some((flag) => args.includes(`--${flag}`));
 }
 
 /**

@@ -2,7 +2,7 @@
  * The flags that select a command's target, such as its ensemble and engine. Suggested commands get the same flags, so
  * that they work on the same target. Pure.
  */
-import { ACCESS_SETTINGS, type Remote } from '../../servers/remotes/index.js';
+import { ACCESS_SETTINGS, type EngineSetting, type Remote } from '../../servers/remotes/index.js';
 import type { Invocation } from '../input/invocation.js';
 import type { Side } from '../target/side.js';
 import { ENGINE_FLAGS, TARGET_FLAGS } from '../flags/target/names.js';
@@ -48,6 +48,11 @@ export function readTarget(invocation: Invocation, env: NodeJS.ProcessEnv, ofShe
 
 function readDockerVariables({ DOCKER_HOST, DOCKER_CONTEXT }: NodeJS.ProcessEnv): TargetFlags {
   return DOCKER_HOST ? { 'docker-host': DOCKER_HOST } : { context: DOCKER_CONTEXT };
+}
+
+/** Returns the flags with another engine. */
+export function withEngine(flags: TargetFlags, engine: EngineSetting): TargetFlags {
+  return { ...flags, 'docker-host': engine['docker-host'], context: engine.context };
 }
 
 /** Returns the target with a remote on one side. The variables for that side no longer count. */

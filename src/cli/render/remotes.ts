@@ -1,16 +1,20 @@
 /** Renders remotes. */
 import type { Remote } from '../../servers/remotes/index.js';
+import { describeEngine } from '../flags/target/engine.js';
 import type { ListView } from './list.js';
 
 export interface RemoteDocument {
   readonly name: string;
-  /** The connection string, which is empty for a remote on Kubernetes. */
+  /** The connection string, which is empty for a remote with `kube` or `docker`. */
   readonly connect: string;
   readonly protected: boolean;
   readonly via: string | null;
   readonly viaCommand: string | null;
   readonly execVia: string | null;
   readonly serverConfig: string | null;
+  readonly docker: string | null;
+  readonly dockerHost: string | null;
+  readonly dockerContext: string | null;
   readonly kube: string | null;
   readonly kubeContext: string | null;
   readonly kubeContainer: string | null;
@@ -27,7 +31,7 @@ export interface RemoteDocument {
   readonly tlsServerName: string | null;
 }
 
-export const remoteDocument = ({ name, connect, isProtected, usesTicket, access }: Remote): RemoteDocument => ({
+export const remoteDocument = ({ name, connect, docker, isProtected, usesTicket, access }: Remote): RemoteDocument => ({
   name,
   connect: connect ?? '',
   protected: isProtected,
@@ -35,6 +39,9 @@ export const remoteDocument = ({ name, connect, isProtected, usesTicket, access 
   viaCommand: access['via-command'] ?? null,
   execVia: access['exec-via'] ?? null,
   serverConfig: access['server-config'] ?? null,
+  docker: docker?.name ?? null,
+  dockerHost: docker?.engine['docker-host'] ?? null,
+  dockerContext: docker?.engine.context ?? null,
   kube: access.kube ?? null,
   kubeContext: access['kube-context'] ?? null,
   kubeContainer: access['kube-container'] ?? null,
@@ -51,15 +58,19 @@ export const remoteDocument = ({ name, connect, isProtected, usesTicket, access 
   tlsServerName: access['tls-server-name'] ?? null,
 });
 
-/** Returns the connection string of a remote, or its place on Kubernetes. */
-export function describeServers({ connect, kube, kubeContext, chroot }: RemoteDocument): string {
-  if (kube === null) return connect;
-  const place = `${kube} in context "${kubeContext ?? ''}"`;
+/** Returns the connection string of a remote, or its place on Kubernetes or an engine. */
+export function describeServers(remote: RemoteDocument): string {
+  const { connect, docker, dockerHost, dockerContext, kube, kubeContext, chroot } = remote;
+  if (kube === null && docker === null) return connect;
+  const engine = describeEngine({ 'docker-host': dockerHost ?? undefined, context: dockerContext ?? undefined });
+  const place = kube === null ? `${docker} ${engine}` : `${kube} in context "${kubeContext ?? ''}"`;
   return chroot === null ? place : `${place}, chroot ${chroot}`;
 }
 
-const describeTunnel = ({ via, viaCommand, kube }: RemoteDocument): string =>
-  kube === null ? (via ?? viaCommand ?? '-') : 'kubectl';
+function describeTunnel({ via, viaCommand, docker, kube }: RemoteDocument): string {
+  if (docker !== null) return 'docker';
+  return kube === null ? (via ?? viaCommand ?? '-') : 'kubectl';
+}
 
 const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
 

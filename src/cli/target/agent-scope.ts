@@ -1,4 +1,5 @@
 /** Finds out which detached agent the flags select. That requires neither ZooKeeper nor a responding engine. */
+import { resolve } from 'node:path';
 import { listClusterNames } from '../../cluster/index.js';
 import { hasCode, isUnavailable, ZkdError } from '../../errors.js';
 import { digest } from '../../runtime/digest.js';
@@ -10,6 +11,7 @@ import {
   type AgentScope,
   type DetachedAgent,
 } from '../../services/registry/detached/index.js';
+import { dependsOnFolder } from '../flags/target/names.js';
 import { findEnsembleWithFiles } from './find-ensemble.js';
 import { isExternal, type Selection } from './selection.js';
 import type { Targets } from './targets.js';
@@ -28,8 +30,8 @@ async function readScopeWithoutTarget({ context, selection }: Targets, root: str
 
 async function readTargetKey(targets: Targets): Promise<Omit<AgentScope, 'engine' | 'root' | 'chroot'>> {
   const { remote, docker } = targets.selection;
-  if (docker !== undefined) return { route: digest('docker'), docker, servers: await findContainers(targets) };
   if (remote) return { route: routeOfRemote(remote.name) };
+  if (docker !== undefined) return { route: digest('docker'), ...(await findContainers(docker, targets)) };
   const target = await targets.first();
   if (target.kind === 'ensemble') return { cluster: target.cluster };
   const { route, connect } = target;
@@ -38,10 +40,16 @@ async function readTargetKey(targets: Targets): Promise<Omit<AgentScope, 'engine
   return { cluster: await findEnsembleWithFiles(target, targets.context), servers: connect.servers };
 }
 
-async function findContainers(targets: Targets): Promise<AgentScope['servers']> {
+async function findContainers(
+  docker: string,
+  targets: Targets,
+): Promise<Pick<AgentScope, 'docker' | 'folder' | 'servers'>> {
   const only = (error: unknown): boolean => hasCode(error, 'not-found') || hasCode(error, 'engine-unavailable');
   const target = await targets.first().catch(ignoreError('An agent can be stopped without its servers', { only }));
-  return target?.kind === 'addresses' ? target.connect.servers : [];
+  const servers = target?.kind === 'addresses' ? target.connect.servers : [];
+  if (!dependsOnFolder(docker)) return { docker, servers };
+  const project = target?.route?.kind === 'docker' ? target.route.found.name : undefined;
+  return { docker: project, folder: digest(resolve(docker)), servers };
 }
 
 /** Returns those of the running agents that `--stop` ends. */

@@ -18,7 +18,7 @@ function nameServers({ route, connect, execVia }: AddressTarget | RemoteTarget):
   }
   if (route?.kind === 'docker') {
     const identity = ['docker', route.engine.endpoint.url, ...connect.servers.map(({ host }) => host)];
-    return { label: route.request.name, description: route.text, identity };
+    return { label: route.found.name, description: route.text, identity };
   }
   const servers = connect.servers.map(formatServer).sort();
   // With another tunnel or another command for the shell, the same addresses may belong to other servers.

@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import type { Remote } from '../../servers/remotes/index.js';
 import { requireConsent, USE_YES } from '../../runtime/consent.js';
 import type { CommandContext } from '../command-context.js';
+import { describeEngine } from '../flags/target/engine.js';
 import type { Output } from '../output/output.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -16,15 +17,21 @@ interface ProtectedCommand {
   readonly promptConsent: CommandContext['promptConsent'];
 }
 
+function describePlace({ docker, access }: Remote): string {
+  if (docker) return ` in ${docker.name} ${describeEngine(docker.engine)}`;
+  return access.kube === undefined ? '' : ` at ${access.kube} in context "${access['kube-context'] ?? ''}"`;
+}
+
 export class Protection {
   readonly #name: string;
-  /** The remote in a prompt, with its context if it is on Kubernetes. */
+  /** The remote in a prompt, with its place on Kubernetes or an engine. */
   readonly #description: string;
   readonly #command: ProtectedCommand;
   #isConfirmed = false;
 
   /** Throws `usage` if there is no terminal at which the user could confirm. */
-  constructor({ name, access }: Remote, command: ProtectedCommand) {
+  constructor(remote: Remote, command: ProtectedCommand) {
+    const { name } = remote;
     if (!command.output.terminal.interactive) {
       throw new ZkdError('usage', `Remote "${name}" is protected, so changing it requires confirmation`, {
         suggestions: [USE_YES],
@@ -32,8 +39,7 @@ export class Protection {
       });
     }
     this.#name = name;
-    const place = access.kube === undefined ? '' : ` at ${access.kube} in context "${access['kube-context'] ?? ''}"`;
-    this.#description = `protected remote "${name}"${place}`;
+    this.#description = `protected remote "${name}"${describePlace(remote)}`;
     this.#command = command;
   }
 

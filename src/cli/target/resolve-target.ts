@@ -7,13 +7,14 @@ import type { KubeRequest } from '../../servers/kubernetes/index.js';
 import { findRemote } from '../../servers/remotes/index.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ConnectTarget, type ServerAddress } from '../../zookeeper/index.js';
-import { listRemoteNames } from '../hints/remotes.js';
+import { explainMissingContainers, listRemoteNames } from '../hints/remotes.js';
 import { resolveTls } from './credentials.js';
 import { variableConflictError } from './ensemble-variables.js';
 import { parseKubeRequest } from './kube.js';
 import { checkExecVia, parseRoute, rejectOtherRoutes, rejectWithoutConnect } from './route.js';
 import type { Selection } from './selection.js';
 import { asEnsemble, type FoundServers, type Target } from './target.js';
+import { describeEngine } from '../flags/target/engine.js';
 import { TARGET_FLAGS } from '../flags/target/names.js';
 
 export interface TargetContext {
@@ -44,8 +45,12 @@ export async function resolveTarget(selection: Selection, context: TargetContext
   if (docker !== undefined) {
     rejectOtherRoutes(access, side, 'docker');
     const request = { name: docker, flag: `--${side}docker`, usesTls, configFile: serverConfig };
-    const containers = await context.findDockerServers(request, selection.chroot);
-    return { ...common, ...containers, kind: 'addresses', namedCluster: undefined };
+    const containers = await context.findDockerServers(request, selection.chroot).catch((error: unknown) => {
+      throw remote && error instanceof ZkdError ? explainMissingContainers(error, remote) : error;
+    });
+    if (!remote?.docker) return { ...common, ...containers, kind: 'addresses', namedCluster: undefined };
+    const name = `remote "${remote.name}" in ${containers.name} ${describeEngine(remote.docker.engine)}`;
+    return { ...common, ...containers, kind: 'remote', remote, name };
   }
   if (kubeRequest) {
     const pods = await context.findKubeServers(kubeRequest, selection.chroot);

@@ -32,7 +32,7 @@ export interface Selection extends Pick<SelectionInput, 'argument' | 'logsIn'> {
   readonly cluster: string | undefined;
   /** The connection string that applies, which may be that of the remote. */
   readonly connect: ConnectTarget | undefined;
-  /** The value of `--docker`. It is not part of `access`, because remotes do not store it. */
+  /** The value of `--docker`, which may be that of the remote. */
   readonly docker: string | undefined;
   /** The chroot of the connection string, or the value of `--chroot`. */
   readonly chroot: string | null;
@@ -60,7 +60,8 @@ export function readSelection(side: Side, input: SelectionInput, first?: Selecti
     const credentials = logsIn ? { ...loginOf(access), usesTicket: remote.usesTicket, readConfig } : {};
     const tls = mayUseTls(access) ? { side, files: access, readConfig } : undefined;
     const connect = remote.connect === undefined ? undefined : parseConnectString(remote.connect);
-    return { ...common, remote, connect, chroot: chrootOf(connect, access), access, credentials, tls };
+    const chroot = chrootOf(connect, access);
+    return { ...common, remote, connect, docker: remote.docker?.name, chroot, access, credentials, tls };
   }
   // A name, --docker or --kube on the command line overrides ZKD_CONNECT. If both come from variables, the connection
   // string wins, because it also works without an engine.

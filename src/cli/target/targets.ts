@@ -3,6 +3,7 @@
  * warned again when a session is reopened. A resolved target is named in the command's summaries and suggestions.
  */
 import { Connection, type Access } from '../../servers/connection/index.js';
+import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { CommandContext } from '../command-context.js';
@@ -21,16 +22,18 @@ import {
   resolveTarget,
   type TargetContext,
 } from './resolve-target.js';
+import { rejectOtherEngine } from './remote-engine.js';
 import { parseRoute } from './route.js';
 import { readSelection, withClusterFlag, type Selection } from './selection.js';
-import { FIRST_SIDE, SECOND_SIDE } from './side.js';
+import { FIRST_SIDE, SECOND_SIDE, type Side } from './side.js';
 import { describeTarget, equivalentEnsembleOf, type Target } from './target.js';
 import { Tunnels } from './tunnels.js';
-import { hasEnsembleArgument, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
+import { dependsOnFolder, hasEnsembleArgument, findDiscoveryFlag, TARGET_FLAGS } from '../flags/target/names.js';
 import { usesRegistry } from '../output/suggestion.js';
 import { readIgnoredConnect, suggestConnectFlag } from './ignored-connect.js';
 
-export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'engine' | 'findOwners'> {
+export interface TargetsOptions extends Pick<TargetContext, 'isChanging' | 'findOwners'> {
+  readonly engine: (side: Side) => Promise<Engine>;
   readonly context: CommandContext;
   readonly invocation: Invocation;
   readonly output: Output;
@@ -65,28 +68,9 @@ export class Targets {
   constructor(options: TargetsOptions) {
     const { context, invocation, output, flags, args } = options;
     const { env, shell } = context;
-    const timeoutMs = flags['timeout'] as number | undefined;
     this.#options = options;
-    this.context = {
-      env,
-      isChanging: options.isChanging,
-      engine: options.engine,
-      findOwners: options.findOwners,
-      findKubeServers: (request, chroot) => {
-        rejectOnWindows(context.platform, '--kube', 'shell');
-        const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
-        return findKubeServers(request, chroot, { env, signal, timeoutMs });
-      },
-      findDockerServers: async (request, chroot) => {
-        const [{ findDockerServers }, engine] = await Promise.all([import('./docker.js'), options.engine()]);
-        return findDockerServers(engine, { ...request, timeoutMs, interruption: options.interruption }, chroot);
-      },
-      warn: (text) => this.#warnOnce(text),
-      prompt: output.terminal.interactive ? (names) => this.#promptForEnsemble(names) : undefined,
-      openTunnel: (route, servers) =>
-        this.#tunnels.open(route, servers, context, { signal: options.interruption(), timeoutMs }),
-    };
-    const acceptsAddresses = shell !== undefined || (invocation.accepts('connect') && invocation.accepts('cluster'));
+    this.context = this.#contextOf(FIRST_SIDE);
+    const acceptsAddresses = shell !== undefined || (invocation.accepts('docker') && invocation.accepts('cluster'));
     const logsIn = shell !== undefined || invocation.accepts('auth-file');
     const input = { flags, isExplicit: invocation.isExplicit, acceptsAddresses, logsIn, env };
     const argument =
@@ -100,6 +84,32 @@ export class Targets {
       if (selection?.remote) output.suggestions.useRemote(selection.side, selection.remote);
   }
 
+  #contextOf(side: Side): AccessContext {
+    const options = this.#options;
+    const { context, output, flags } = options;
+    const { env } = context;
+    const timeoutMs = flags['timeout'] as number | undefined;
+    return {
+      env,
+      isChanging: options.isChanging,
+      engine: () => options.engine(side),
+      findOwners: options.findOwners,
+      findKubeServers: (request, chroot) => {
+        rejectOnWindows(context.platform, '--kube', 'shell');
+        const signal = AbortSignal.any([options.interruption(), this.#end.signal]);
+        return findKubeServers(request, chroot, { env, signal, timeoutMs });
+      },
+      findDockerServers: async (request, chroot) => {
+        const [{ findDockerServers }, engine] = await Promise.all([import('./docker.js'), options.engine(side)]);
+        return findDockerServers(engine, { ...request, timeoutMs, interruption: options.interruption }, chroot);
+      },
+      warn: (text) => this.#warnOnce(text),
+      prompt: output.terminal.interactive ? (names) => this.#promptForEnsemble(names) : undefined,
+      openTunnel: (route, servers) =>
+        this.#tunnels.open(route, servers, context, { signal: options.interruption(), timeoutMs }),
+    };
+  }
+
   /** Lets `--docker` with a member of a managed ensemble select that ensemble. Call this before any other method. */
   async selectEnsemblesOfMembers(): Promise<void> {
     if (!this.#options.context.shell) this.#firstSelection = await this.#selectEnsembleOfMember(this.#firstSelection);
@@ -107,9 +117,10 @@ export class Targets {
   }
 
   async #selectEnsembleOfMember(selection: Selection): Promise<Selection> {
-    if (selection.docker === undefined) return selection;
+    if (selection.docker === undefined || selection.remote) return selection;
     rejectConflictingFlags(selection);
-    const [{ findEnsembleOfMember }, engine] = await Promise.all([import('./docker.js'), this.context.engine()]);
+    const opening = this.#options.engine(selection.side);
+    const [{ findEnsembleOfMember }, engine] = await Promise.all([import('./docker.js'), opening]);
     const cluster = await findEnsembleOfMember(engine, selection.docker);
     if (cluster === undefined) return selection;
     this.#options.output.suggestions.useEnsemble(selection.side, cluster);
@@ -141,6 +152,7 @@ export class Targets {
     const { remote, connect, isExplicit, argument } = this.#firstSelection;
     if (remote && flags['super-user'] === true)
       throw new ZkdError('usage', `--super-user requires an ensemble managed by zkd, but "${remote.name}" is a remote`);
+    if (remote && !this.hasSecondSide) rejectOtherEngine(remote, invocation);
     // `--context REMOTE` is a habit from kubectl. If a variable selects the servers, the command would work on those
     // without a word.
     const isFromVariable = connect && argument === undefined && !isExplicit('connect') && !isExplicit('cluster');
@@ -173,7 +185,7 @@ export class Targets {
 
   async #resolve(selection: Selection): Promise<Target> {
     const { output } = this.#options;
-    const target = await resolveTarget(selection, this.context);
+    const target = await resolveTarget(selection, this.#contextOf(selection.side));
     if (target.kind === 'ensemble') this.checkEnsembleName(target.cluster);
     const ensemble = equivalentEnsembleOf(target);
     if (ensemble !== undefined) this.#recordEnsemble(ensemble, selection);
@@ -181,6 +193,9 @@ export class Targets {
     // A suggested change must not follow a later switch of the current context.
     const kubeContext = target.kind === 'addresses' && target.route?.kind === 'kube' && target.route.workload.context;
     if (kubeContext) output.suggestions.useDefault(`${target.side}kube-context`, kubeContext);
+    // A suggestion or a runbook may be run in another folder, where "." is another project.
+    if (dependsOnFolder(selection.docker) && target.route?.kind === 'docker')
+      output.suggestions.replace(`${target.side}docker`, target.route.found.name);
     // A line of the shell cannot name the second side.
     if (target.side === SECOND_SIDE) output.suggestions.isForShell = false;
     this.#nameTarget(target);
@@ -190,8 +205,10 @@ export class Targets {
   #nameTarget(target: Target): void {
     const { output, invocation } = this.#options;
     output.targetName = describeTarget(target);
-    output.isTargetOnEngine =
+    const isOnEngine =
       equivalentEnsembleOf(target) !== undefined || target.route?.kind === 'docker' || usesRegistry(invocation.topic);
+    const namesEngine = target.kind === 'remote' && target.remote.docker !== undefined;
+    output.isTargetOnEngine = isOnEngine && !namesEngine;
   }
 
   /** Records the selected ensemble, so that suggested commands select it too, whatever the variables contain. */
@@ -241,7 +258,11 @@ export class Targets {
     if (flag !== undefined || parseRoute(access, side)) {
       const way = flag === undefined ? 'a tunnel' : `--${flag}`;
       const reason = 'its container connects to ZooKeeper by itself';
-      throw new ZkdError('usage', `"zkd ${this.#options.invocation.command}" cannot use ${way}, because ${reason}`);
+      const source = remote?.docker ? ` of remote "${remote.name}"` : '';
+      const message = `"zkd ${this.#options.invocation.command}" cannot use ${way}${source}, because ${reason}`;
+      const suggestions =
+        docker === undefined ? [] : ['Select the servers with --connect HOST:PORT and --network NAME'];
+      throw new ZkdError('usage', message, { suggestions });
     }
     if (remote || cluster === undefined || !connect || network !== undefined || isExplicit('connect')) return;
     this.#firstSelection = { ...selection, connect: undefined, chroot: null };
@@ -262,7 +283,7 @@ export class Targets {
   /** Creates a connection. The servers are looked up each time, because the members or ports may have changed. */
   async connect(target: Target, options: ConnectionOptions = {}): Promise<Connection> {
     const { timeoutMs, sessionTimeoutMs, mayBeReadOnly } = options;
-    const access = await readTargetAccess(target, options, this.context);
+    const access = await readTargetAccess(target, options, this.#contextOf(target.side));
     const { context, flags, interruption, invocation } = this.#options;
     const timeout = flags['timeout'] as number | undefined;
     const isTimeoutExplicit = invocation.isSet('timeout');

@@ -23,9 +23,11 @@ export class Tunnels {
     for (const { host } of servers) checkHost(host);
     const { ProgramTunnel } = await loadTunnel();
     if (this.#isClosed) throw new ZkdError('failure', 'The command has ended');
+    // Two engines can have projects of the same name.
+    const key = route.kind === 'docker' ? `${route.text} ${route.engine.endpoint.url}` : route.text;
     const tunnel =
-      this.#tunnels.get(route.text) ?? new ProgramTunnel(route, { env, canPrompt: stderr.isTTY === true, timeoutMs });
-    this.#tunnels.set(route.text, tunnel);
+      this.#tunnels.get(key) ?? new ProgramTunnel(route, { env, canPrompt: stderr.isTTY === true, timeoutMs });
+    this.#tunnels.set(key, tunnel);
     await unlessAborted(tunnel.prepare(), signal);
     return tunnel;
   }

@@ -2,10 +2,12 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { getBalancer, describeRegistry, planRemoval, type RemovalScope } from '../../services/balancer/index.js';
 import { parseIdentity } from '../../services/registry/index.js';
-import { findRemote } from '../../servers/remotes/index.js';
+import { findRemote, type Remote } from '../../servers/remotes/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/common/confirm.js';
 import { engineFlags } from '../../cli/flags/target/engine.js';
+import { rejectOtherEngine } from '../../cli/target/remote-engine.js';
+import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { missingOkFlag } from '../../cli/flags/common/missing-ok.js';
 
@@ -45,10 +47,21 @@ If ZKD_CLUSTER is set, the name of a service does not select the load balancer o
     ...ignoredYesFlag,
   };
 
+  /** ZKD_CLUSTER only spares balancers, so it must not turn the removal to another engine. */
+  protected override get remote(): Remote | undefined {
+    const name = this.invocation.explicitValueOf('cluster');
+    return name === undefined ? undefined : findRemote(name, this.context.env);
+  }
+
   async run(): Promise<RmResult> {
     const { args, flags } = await this.parse(LbRm);
+    const { remote } = this;
+    if (remote?.docker) {
+      rejectOtherEngine(remote, this.invocation);
+      this.output.suggestions.target = { topic: 'lb', explicit: remote.docker.engine, implied: {} };
+    }
     const engine = await this.engine(flags);
-    const scope = this.#readScope(flags.cluster);
+    const scope = await this.#readScope(flags.cluster, engine);
     const balancer = await this.allowMissing({ balancer: args.name }, () => getBalancer(engine, args.name, scope));
     if (!balancer) return { balancer: args.name, service: args.name, changed: false, dryRun: this.isDryRun };
     const { name, creation } = balancer;
@@ -60,11 +73,16 @@ If ZKD_CLUSTER is set, the name of a service does not select the load balancer o
     return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };
   }
 
-  #readScope(flag: string | undefined): RemovalScope {
+  async #readScope(flag: string | undefined, engine: Engine): Promise<RemovalScope> {
     const { env } = this.context;
     const cluster = flag ?? (env['ZKD_CLUSTER'] || undefined);
     const remote = cluster === undefined ? undefined : findRemote(cluster, env);
     const isOnlyGuard = flag === undefined;
+    if (remote?.docker) {
+      const { identifyRemoteServers } = await import('../../cli/target/remote-servers.js');
+      const servers = await identifyRemoteServers(remote, engine, this.context, () => this.interruption());
+      return { ...servers, cluster, isOnlyGuard };
+    }
     // With both variables, `lb up --network` has used the connection string.
     const connectVariable = isOnlyGuard ? env['ZKD_CONNECT'] : undefined;
     const { connect } = parseIdentity(cluster, remote?.connect ?? connectVariable);

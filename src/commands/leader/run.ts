@@ -1,6 +1,6 @@
 import { boolean, string } from '@oclif/core/flags';
 import { childFlags } from '../../cli/flags/common/child.js';
-import { engineChoice } from '../../cli/flags/target/engine.js';
+import { engineChoice, engineOfRemote } from '../../cli/flags/target/engine.js';
 import { advanced } from '../../cli/flags/common/help-group.js';
 import { graceFlags, holdFlags, waitMsOf } from '../../cli/flags/sessions/hold.js';
 import { electionPathArgument } from '../../cli/flags/znode/znode.js';
@@ -86,7 +86,7 @@ When COMMAND exits or the leadership is lost, zkd rejoins the election. COMMAND 
         target: command ?? {
           name: flags.container ?? '',
           engine: await this.engine(flags),
-          engineOptions: engineChoice(flags, this.invocation.isExplicit),
+          engineOptions: engineOfRemote(this.remote) ?? engineChoice(flags, this.invocation.isExplicit),
         },
         waitMs: waitMsOf(flags),
         graceMs: flags.grace,

@@ -9,10 +9,12 @@ import { engineChoice, engineFlags, type EngineFlagValues } from '../../cli/flag
 import { externalServerFlags } from '../../cli/flags/target/external-servers.js';
 import { kubeFlags } from '../../cli/flags/target/kube.js';
 import { clientConfigFlag, serverPrincipalFlag } from '../../cli/flags/target/login.js';
+import { dependsOnFolder } from '../../cli/flags/target/names.js';
 import { tlsFlags } from '../../cli/flags/target/tls.js';
+import { withImplied } from '../../cli/output/suggestion.js';
 import { checkRemoteFiles } from '../../cli/target/check-remote-files.js';
 import { parseKubeRequest } from '../../cli/target/kube.js';
-import { checkExecVia, parseRoute } from '../../cli/target/route.js';
+import { checkExecVia, parseRoute, rejectOtherRoutes } from '../../cli/target/route.js';
 import { FIRST_SIDE } from '../../cli/target/side.js';
 import { describeServers, remoteDocument, type RemoteDocument } from '../../cli/render/remotes.js';
 import { listClusterNames, parseClusterName } from '../../cluster/index.js';
@@ -61,18 +63,21 @@ async function resolveFile(flag: string, path: string): Promise<string> {
   throw new ZkdError('usage', `--${flag} requires a regular file, because a remote stores only its path`);
 }
 
-function checkServers(flags: AccessSettings & { readonly connect?: ConnectTarget }): void {
-  const { connect, kube } = flags;
+type ServerFlags = AccessSettings & { readonly connect?: ConnectTarget; readonly docker?: string };
+
+function checkServers(flags: ServerFlags): void {
+  const { connect, docker, kube } = flags;
+  if (docker !== undefined) return rejectOtherRoutes(flags, FIRST_SIDE, 'docker');
   if (connect && kube !== undefined) throw new ZkdError('usage', '--kube cannot be used with --connect');
   if (connect) checkExecVia(flags, connect);
   if (connect || kube !== undefined) return;
-  throw new ZkdError('usage', 'No servers were specified: use --connect or --kube', {
-    suggestions: ['--connect HOST:PORT', '--kube NAMESPACE/NAME'],
+  throw new ZkdError('usage', 'No servers were specified: use --connect, --docker or --kube', {
+    suggestions: ['--connect HOST:PORT', '--docker PROJECT', '--kube NAMESPACE/NAME'],
   });
 }
 
 /** Returns the settings to store. Rejects with `usage` if a later command could not use them. */
-async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings> {
+async function readAccessSettings(flags: ServerFlags): Promise<AccessSettings> {
   const access: Record<string, string> = {};
   for (const setting of ACCESS_SETTINGS) {
     const value = flags[setting];
@@ -81,7 +86,7 @@ async function readAccessSettings(flags: AccessSettings): Promise<AccessSettings
     access[setting] = isFile ? await resolveFile(setting, value) : value;
   }
   parseRoute(flags, FIRST_SIDE);
-  parseKubeRequest(flags, FIRST_SIDE, false);
+  parseKubeRequest(flags.docker === undefined ? flags : { ...flags, chroot: undefined }, FIRST_SIDE, false);
   for (const flag of ['via-command', 'exec-via'] as const) {
     if (!/^\s*["']?\.\.?\//.test(flags[flag] ?? '')) continue;
     throw new ZkdError('usage', `The program of --${flag} depends on the working directory: use its absolute path`);
@@ -105,15 +110,19 @@ function findDroppedFlags({ name, access, usesTicket, isProtected }: Remote, env
 }
 
 export default class RemoteAdd extends ZkdCommand<AddResult> {
-  static override exits: readonly ExitCodeName[] = ['conflict', 'refused'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
   static override changes = true;
   static override summary = 'Save the addresses and credentials of any ZooKeeper under a name.';
-  static override description = `Afterwards, --cluster NAME works wherever --connect does, without a container engine. This command contacts no server.
+  static override description = `Afterwards, --cluster NAME works wherever --connect does. With --docker, the remote also stores the current engine. This command contacts no server.
 A remote stores the paths of credential files, never their contents. It ignores credentials in environment variables.`;
   static override examples = [
     {
       description: 'Save a staging ensemble',
       command: '<%= config.bin %> remote add staging --connect zk.staging:2181/app',
+    },
+    {
+      description: 'Save a compose project, with its engine',
+      command: '<%= config.bin %> remote add shop --docker shop',
     },
     {
       description: 'Save a ZooKeeper on Kubernetes, with a context of kubectl',
@@ -129,6 +138,7 @@ A remote stores the paths of credential files, never their contents. It ignores 
   };
   static override flags = {
     connect: { ...asOwnFlag(externalServerFlags.connect), summary: 'Addresses of the servers.' },
+    docker: asOwnFlag(externalServerFlags.docker),
     kube: { ...asOwnFlag(kubeFlags.kube), summary: 'StatefulSet or Service on Kubernetes, instead of --connect.' },
     protect: boolean({ summary: 'Require a confirmation for every change.' }),
     via: { ...asOwnFlag(externalServerFlags.via), summary: 'Connect through this SSH jump host.' },
@@ -159,7 +169,15 @@ A remote stores the paths of credential files, never their contents. It ignores 
     // oclif leaves an absent boolean flag undefined, although its type says otherwise.
     const isProtected = (flags.protect as boolean | undefined) === true;
     const connect = flags.connect && formatConnectString(flags.connect);
-    const remote: Remote = { name, connect, access, ...(flags.kerberos && { usesTicket: true }), isProtected };
+    const docker = await this.#readContainers(flags);
+    const remote: Remote = {
+      name,
+      connect,
+      ...(docker && { docker }),
+      access,
+      ...(flags.kerberos && { usesTicket: true }),
+      isProtected,
+    };
     await this.#rejectEnsembleName(name, flags);
     const { planAddition } = await loadRemoteChanges();
     const files = remoteFiles(this.context.env);
@@ -176,6 +194,21 @@ A remote stores the paths of credential files, never their contents. It ignores 
     this.output.suggestions.target = { topic: 'remote', explicit: {}, implied: {} };
     if (!this.isDryRun) this.output.suggestNext(cmd`zkd znode ls / --cluster ${name}`);
     return { remote: remoteDocument(remote), changed, dryRun: this.isDryRun };
+  }
+
+  /** Returns what `--docker` selects in a form that depends on no folder, variable or current context. */
+  async #readContainers(flags: ServerFlags & EngineFlagValues): Promise<Remote['docker']> {
+    if (flags.docker === undefined) return undefined;
+    const { cluster } = this.targets.selection;
+    if (cluster !== undefined)
+      throw new ZkdError('usage', `"${flags.docker}" is a member of ensemble "${cluster}", which needs no remote`);
+    const { endpoint } = await this.engine(flags);
+    const route = dependsOnFolder(flags.docker) ? (await this.targets.first()).route : undefined;
+    const name = route?.kind === 'docker' ? route.found.name : flags.docker;
+    const { 'docker-host': host, context = 'default' } = withImplied(this.output.suggestions.target);
+    // A context also has the engine's certificates. For docker, the default one follows DOCKER_HOST.
+    const usesContext = host === undefined && context !== 'default' && !context.includes(',');
+    return { name, engine: usesContext ? { context } : { 'docker-host': endpoint.url } };
   }
 
   /** Adds the current context of kubectl, so that a later switch of the context cannot redirect the remote. */

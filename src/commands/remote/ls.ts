@@ -11,6 +11,7 @@ interface LsResult {
   readonly file: string;
   readonly platformFile: string;
   readonly loginFile: string;
+  readonly versionedFile: string;
 }
 
 export default class RemoteLs extends ZkdCommand<LsResult> {
@@ -30,7 +31,8 @@ export default class RemoteLs extends ZkdCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(RemoteLs);
     const { env } = this.context;
-    const result = { remotes: listRemotes(env).map(remoteDocument), ...remoteFiles(env) };
+    const remotes = listRemotes(env, (message) => this.output.printWarning(message));
+    const result = { remotes: remotes.map(remoteDocument), ...remoteFiles(env) };
     await this.output.printList(result.remotes, result, REMOTE_LIST, flags.output);
     this.output.explainIfEmpty(result.remotes, {
       explanation: 'There are no remotes',

@@ -56,7 +56,9 @@ export function planAddition(request: AddRequest): ChangePlan<AddAction> {
 }
 
 /** Returns the file for a remote. Releases that would misread the remote do not read that file. */
-function fileFor({ access, usesTicket }: Remote, files: RemoteFiles): string {
+function fileFor(remote: Remote, files: RemoteFiles): string {
+  const { access, usesTicket } = remote;
+  if ('version' in toEntry(remote)) return files.versionedFile;
   if (usesTicket || (access['client-config'] ?? access['server-principal']) !== undefined) return files.loginFile;
   return (access.kube ?? access['exec-via']) === undefined ? files.file : files.platformFile;
 }

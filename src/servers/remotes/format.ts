@@ -7,9 +7,11 @@ import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { findJsonErrorLine } from '../../runtime/text/json-syntax.js';
-import { ACCESS_SETTINGS, FILE_SETTINGS, type Remote } from './remote.js';
+import { ACCESS_SETTINGS, FILE_SETTINGS, type Remote, type RemoteContainers } from './remote.js';
 
 const FORMAT_VERSION = 1;
+/** An entry has its own version, so that a new kind of remote leaves the others usable. Version 2 adds `docker`. */
+const ENTRY_VERSION = 2;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -54,8 +56,9 @@ export function formatRemotes({ entries, otherFields }: StoredRemotes): string {
   return `${JSON.stringify({ version: FORMAT_VERSION, ...otherFields, remotes }, null, 2)}\n`;
 }
 
-export function toEntry({ connect, access, usesTicket, isProtected }: Remote): Fields {
+export function toEntry({ connect, docker, access, usesTicket, isProtected }: Remote): Fields {
   return {
+    ...(docker && { version: ENTRY_VERSION, docker: docker.name, ...docker.engine }),
     ...(connect !== undefined && { connect }),
     ...access,
     ...(usesTicket && { kerberos: true }),
@@ -63,16 +66,28 @@ export function toEntry({ connect, access, usesTicket, isProtected }: Remote): F
   };
 }
 
-/** Returns the remote with this name, or undefined if there is none. Throws `usage` if its entry is damaged. */
+function readContainers(entry: Fields, invalidField: (field: string, expected: string) => ZkdError): RemoteContainers {
+  const { docker: name } = entry;
+  if (typeof name !== 'string' || !/^\w/.test(name)) throw invalidField('docker', 'a project, service or container');
+  // Without its engine, a remote would follow the current one.
+  const flag = 'context' in entry ? 'context' : 'docker-host';
+  const value = entry[flag];
+  if (typeof value !== 'string' || value === '') throw invalidField(flag, 'an engine');
+  return { name, engine: { [flag]: value } };
+}
+
+/** Returns the remote with this name, if any. Throws `usage` if its entry is damaged, and `refused` if it is newer. */
 export function remoteIn({ file, entries }: StoredRemotes, name: string): Remote | undefined {
   if (!entries.has(name)) return undefined;
   const entry = entries.get(name);
   const invalidField = (field: string, expected: string): ZkdError =>
     damagedFileError(file, `"${field}" of remote "${name}" is not ${expected}`);
   if (!isObject(entry)) throw damagedFileError(file, `remote "${name}" is not an object`);
-  const { connect, protect = false, kerberos = false } = entry;
-  const isOnKubernetes = connect === undefined && 'kube' in entry;
-  if (!isOnKubernetes && typeof connect !== 'string') throw invalidField('connect', 'a string');
+  const { version, connect, protect = false, kerberos = false } = entry;
+  const formatError = newerFormatError(`Remote "${name}"`, { version, known: ENTRY_VERSION }, { file });
+  if (formatError) throw formatError;
+  const isDiscovered = connect === undefined && ('kube' in entry || 'docker' in entry);
+  if (!isDiscovered && typeof connect !== 'string') throw invalidField('connect', 'a string');
   // Without its context, a remote would follow the current one.
   if ('kube' in entry && !entry['kube-context']) throw invalidField('kube-context', 'the name of a context');
   if (typeof protect !== 'boolean') throw invalidField('protect', 'true or false');
@@ -90,6 +105,7 @@ export function remoteIn({ file, entries }: StoredRemotes, name: string): Remote
   return {
     name,
     connect: typeof connect === 'string' ? connect : undefined,
+    ...(isDiscovered && !('kube' in entry) && { docker: readContainers(entry, invalidField) }),
     access,
     ...(kerberos && { usesTicket: true }),
     isProtected: protect,

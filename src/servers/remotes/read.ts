@@ -1,6 +1,6 @@
 /** Reads the files of the remotes. This is synchronous, because every command with a named target starts with it. */
 import { readFileSync } from 'node:fs';
-import { hasSystemCode, messageOf, ZkdError } from '../../errors.js';
+import { hasReason, hasSystemCode, messageOf, ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { logIgnoredError } from '../../runtime/ignore-error.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -15,6 +15,8 @@ export interface RemoteFiles {
   readonly platformFile: string;
   /** Has the remotes with Kerberos settings or `--client-config`. Release 0.4.0 would connect without these. */
   readonly loginFile: string;
+  /** Has all later kinds of remotes. Every release that reads this file checks the version of each entry. */
+  readonly versionedFile: string;
 }
 
 export function remoteFiles(env: NodeJS.ProcessEnv): RemoteFiles {
@@ -22,12 +24,13 @@ export function remoteFiles(env: NodeJS.ProcessEnv): RemoteFiles {
     file: userFile('config', env, 'remotes.json'),
     platformFile: userFile('config', env, 'platform-remotes.json'),
     loginFile: userFile('config', env, 'login-remotes.json'),
+    versionedFile: userFile('config', env, 'versioned-remotes.json'),
   };
 }
 
 /** Reads all files. A missing file has no remotes. */
-export function readRemotes({ file, platformFile, loginFile }: RemoteFiles): StoredRemotes[] {
-  return [file, platformFile, loginFile].map((path) => parseRemotes(readText(path), path));
+export function readRemotes({ file, platformFile, loginFile, versionedFile }: RemoteFiles): StoredRemotes[] {
+  return [file, platformFile, loginFile, versionedFile].map((path) => parseRemotes(readText(path), path));
 }
 
 function readText(file: string): string {
@@ -39,10 +42,19 @@ function readText(file: string): string {
   }
 }
 
-/** Returns all remotes, sorted by name. A name that is in two files is listed twice. */
-export function listRemotes(env: NodeJS.ProcessEnv): Remote[] {
+/** Returns the remotes that this zkd can read, sorted by name. A name that is in two files is listed twice. */
+export function listRemotes(env: NodeJS.ProcessEnv, onNewer?: (message: string) => void): Remote[] {
+  const readKnown = (stored: StoredRemotes, name: string): Remote | undefined => {
+    try {
+      return remoteIn(stored, name);
+    } catch (error) {
+      if (!hasReason(error, 'newer-format')) throw error;
+      onNewer?.(messageOf(error));
+      return undefined;
+    }
+  };
   const remotes = readRemotes(remoteFiles(env)).flatMap((stored) =>
-    [...stored.entries.keys()].flatMap((name) => remoteIn(stored, name) ?? []),
+    [...stored.entries.keys()].flatMap((name) => readKnown(stored, name) ?? []),
   );
   return remotes.sort((a, b) => compare(a.name, b.name));
 }

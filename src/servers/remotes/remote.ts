@@ -27,10 +27,20 @@ export const ACCESS_SETTINGS = [
 
 export type AccessSettings = { readonly [Name in (typeof ACCESS_SETTINGS)[number]]?: string };
 
+/** The flag that selects an engine, with its value. */
+export type EngineSetting = Readonly<Partial<Record<'docker-host' | 'context', string>>>;
+
+export interface RemoteContainers {
+  /** The value of `--docker`. */
+  readonly name: string;
+  readonly engine: EngineSetting;
+}
+
 export interface Remote {
   readonly name: string;
-  /** The connection string, or undefined if `access` selects a ZooKeeper on Kubernetes. */
+  /** The connection string, or undefined if zkd finds the servers on Kubernetes or on an engine. */
   readonly connect: string | undefined;
+  readonly docker?: RemoteContainers;
   readonly access: AccessSettings;
   /** Present if the remote logs in with the user's Kerberos ticket. */
   readonly usesTicket?: true;

@@ -33,9 +33,9 @@ export async function getBalancer(engine: Engine, nameOrService: string, scope: 
 }
 
 async function selectInScope(engine: Engine, balancers: Balancer[], scope: RemovalScope): Promise<Balancer[]> {
-  const { cluster: name, connect } = scope;
+  const { cluster: name, connect, unmanaged } = scope;
   if (name === undefined && !connect) return balancers;
-  const byAddress = await locateServers(engine, { connect });
+  const byAddress = await locateServers(engine, { connect, unmanaged });
   const owners = await Promise.all(
     balancers.map(({ creation }) => locateServers(engine, identityOf(creation.registry))),
   );

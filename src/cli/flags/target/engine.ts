@@ -5,6 +5,7 @@
 import { string } from '@oclif/core/flags';
 import type { EndpointOptions } from '../../../engine/index.js';
 import { ZkdError } from '../../../errors.js';
+import type { Remote } from '../../../servers/remotes/index.js';
 
 export const engineFlags = {
   'docker-host': string({
@@ -44,4 +45,17 @@ export function engineChoice(flags: EngineFlagValues, isExplicit: (flag: string)
   if (dockerHost !== undefined) return { dockerHost, ...(isHostExplicit ? {} : { source: 'ZKD_DOCKER_HOST' }) };
   if (context !== undefined) return { context, ...(isContextExplicit ? {} : { source: 'ZKD_CONTEXT' }) };
   return {};
+}
+
+/** Returns the engine that a remote has stored with `--docker`. */
+export function engineOfRemote(remote: Remote | undefined): EndpointOptions | undefined {
+  if (!remote?.docker) return undefined;
+  const { 'docker-host': dockerHost, context } = remote.docker.engine;
+  return { dockerHost, context, source: `remote "${remote.name}"` };
+}
+
+/** Describes an engine for the end of a target's name. Returns undefined if no flag selects one. */
+export function describeEngine({ 'docker-host': host, context }: EngineFlagValues): string | undefined {
+  if (host !== undefined) return `at ${host}`;
+  return context === undefined ? undefined : `in Docker context "${context}"`;
 }

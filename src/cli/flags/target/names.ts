@@ -17,5 +17,8 @@ export const usesDiscovery = (flags: FlagValues): boolean => findDiscoveryFlag(f
 
 export const selectsServers = (flags: FlagValues): boolean => SERVER_FLAGS.some((name) => flags[name] !== undefined);
 
+/** Returns whether a value of `--docker` is `.` or `./SERVICE`. */
+export const dependsOnFolder = (docker: string | undefined): boolean => docker?.startsWith('.') === true;
+
 /** Returns whether a command's NAME argument is an ensemble. It is not in `cluster user rm` or `lb rm`, for example. */
 export const hasEnsembleArgument = (command: string): boolean => /^(?:cluster[: ][a-z-]+|doctor)$/.test(command);

@@ -164,7 +164,6 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
 /** The hints for unknown flags, and for aliases with another value. The first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
-  instead('--docker', isCommand('remote add'), 'use --connect HOST:PORT'),
   instead(
     '--docker',
     hasFlag('cluster'),

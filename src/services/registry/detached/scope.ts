@@ -22,6 +22,8 @@ export interface AgentScope {
   readonly route?: string;
   /** The value of `--docker`, which still identifies the agent when those containers are gone. */
   readonly docker?: string;
+  /** A digest of the folder of `--docker .`, which no longer leads to a project when its containers are gone. */
+  readonly folder?: string;
   /** A digest of `--kube` and `--kube-context`, which still identifies the agent when that workload is gone. */
   readonly kube?: string;
   /** The servers, if a connection string or `--docker` has selected them. */
@@ -43,6 +45,7 @@ export function isSelected(agent: AgentScope, selected: AgentScope): boolean {
   if (agent.root !== selected.root || agent.chroot !== selected.chroot) return false;
   if (agent.cluster !== undefined && selected.cluster !== undefined) return agent.cluster === selected.cluster;
   if (selected.docker !== undefined && selected.docker === agent.docker) return true;
+  if (selected.docker === undefined && selected.folder !== undefined) return selected.folder === agent.folder;
   if (selected.servers) return sharesServer(agent.servers ?? [], selected.servers);
   return selected.route !== undefined || agent.cluster !== undefined;
 }

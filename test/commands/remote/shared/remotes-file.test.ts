@@ -82,6 +82,7 @@ describe('the remotes file', () => {
       file: '/nonexistent/.config/zkd/remotes.json',
       platformFile: '/nonexistent/.config/zkd/platform-remotes.json',
       loginFile: '/nonexistent/.config/zkd/login-remotes.json',
+      versionedFile: '/nonexistent/.config/zkd/versioned-remotes.json',
     });
   });
 });
