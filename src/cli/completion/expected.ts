@@ -88,8 +88,8 @@ function toExpectation(
   return takesAnyServers(command) ? { type: source, command, ...position } : { type: 'words', words: [], ...position };
 }
 
-/** Whether the command has `--connect`. Such a command also accepts a remote. */
-const takesAnyServers = (command: SurfaceCommand): boolean => 'connect' in command.flags;
+/** Whether the command has `--docker`. Such a command also accepts a remote. */
+const takesAnyServers = (command: SurfaceCommand): boolean => 'docker' in command.flags;
 
 const targetsOf = (command: SurfaceCommand): CandidateSource => (takesAnyServers(command) ? 'target' : 'ensemble');
 

@@ -2,6 +2,7 @@ import { appendFile } from 'node:fs/promises';
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/target/cluster.js';
+import { dockerFlag } from '../../cli/flags/target/docker.js';
 import { ENVIRONMENT_FORMATS, formatEnvironment, readEnvironment, type Environment } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
@@ -21,7 +22,8 @@ export default class ClusterEnv extends ClusterCommand<Environment> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
   static override summary = 'Print the addresses of an ensemble as environment variables.';
   static override description = `ZKD_CONNECT is the connection string for programs that run where zkd runs. ZOOKEEPER_INTERNAL_CONNECT is the one for containers on the ensemble's network.
-Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.`;
+Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.
+With --docker, ZKD_CONNECT has the published ports that zkd has verified, and ZKD_CLUSTER is empty.`;
   static override examples = [
     { description: 'Set the variables in this shell', command: 'eval "$(<%= config.bin %> cluster env zk)"' },
     {
@@ -37,6 +39,7 @@ Apache Curator connects to the members by their container names. To use it on th
       default: 'shell',
       summary: 'Output format; github appends to the file in $GITHUB_ENV.',
     })(),
+    ...dockerFlag,
   };
 
   async run(): Promise<Environment> {
@@ -45,8 +48,11 @@ Apache Curator connects to the members by their container names. To use it on th
     const target = this.context.env['GITHUB_ENV'];
     if (format === 'github' && !target)
       throw new ZkdError('usage', '--format github requires GITHUB_ENV, the path of the file to append to');
-    const name = await this.clusterName(parsed);
-    const environment = await readEnvironment(await this.engine(parsed.flags), name);
+    const name = this.targets.selection.docker === undefined ? await this.clusterName(parsed) : undefined;
+    const environment =
+      name === undefined
+        ? await this.#readFromContainers()
+        : await readEnvironment(await this.engine(parsed.flags), name);
     const text = formatEnvironment(environment, format);
     if (format === 'github' && target) await append(target, text);
     else this.output.print(text.split('\n'));
@@ -55,8 +61,19 @@ Apache Curator connects to the members by their container names. To use it on th
         this.output.printInfo(
           `Java clients on this machine: add HOSTS_ENTRY to /etc/hosts, or use ensembleTracker(false)`,
         );
-      this.output.suggestNext(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
+      this.output.suggestNext(advice`eval "$(${cmd`zkd cluster env ${name ?? []}`})"`);
     }
+    return environment;
+  }
+
+  async #readFromContainers(): Promise<Environment> {
+    const target = await this.targets.first();
+    if (target.route?.kind !== 'docker') throw new TypeError('The target has no containers');
+    const { readDockerEnvironment } = await import('../../cli/target/docker-environment.js');
+    const connection = await this.targets.connect(target);
+    const environment = await readDockerEnvironment(target.route, connection, (text) => this.output.printWarning(text));
+    if (target.isProtected)
+      this.output.printUrgentWarning('These variables replace the protected remote, so changes need no confirmation');
     return environment;
   }
 }

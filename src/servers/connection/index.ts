@@ -14,6 +14,7 @@ export {
   isPlainHost,
   parseCommandRoute,
   parseSshRoute,
+  type DockerRoute,
   type Route,
 } from './tunnel/route.js';
 
@@ -27,6 +28,9 @@ export type { ClientConfig, StoreSettings } from './java-files/client-config.js'
 /** Loads the tunnel, which only commands with --via, --via-command, --kube or --docker need. */
 export const loadTunnel = () => import('./tunnel/program-tunnel.js');
 export type { ProgramTunnel } from './tunnel/program-tunnel.js';
+
+/** Loads the check of a container's published port. */
+export const loadPublishedPort = () => import('./tunnel/published-port.js');
 
 /** Loads the server inspector, which only commands that query the AdminServer or containers need. */
 export const loadServerInspector = () => import('./server-inspector.js');
