@@ -4,6 +4,9 @@ import { outputFlag } from '../../cli/flags/common/output.js';
 import { clusterList } from '../../cli/render/cluster.js';
 import { listClusters, suggestFirstEnsemble, type ClusterSummary } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { listServerGroups } from '../../servers/containers/index.js';
 
 interface LsResult {
   readonly clusters: readonly ClusterSummary[];
@@ -13,7 +16,7 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
   static override exits: readonly ExitCodeName[] = ['refused'];
   static override summary = 'List the ensembles on this engine.';
   static override description =
-    'Queries only the container engine, not ZooKeeper. An ensemble whose data volumes were kept by "cluster down" is listed as stopped.';
+    'Queries only the container engine, not ZooKeeper. An ensemble whose data volumes were kept by "cluster down" is listed as stopped. Other ZooKeepers on the engine are mentioned on stderr.';
   static override examples = [
     { description: 'List all ensembles', command: '<%= config.bin %> cluster ls' },
     { description: 'Print only their names, for a script', command: '<%= config.bin %> cluster ls --output name' },
@@ -23,12 +26,19 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(ClusterLs);
     const engine = await this.engine(flags);
+    const isTable = !this.output.isJson && ['table', 'wide'].includes(flags.output ?? 'table');
+    const search = isTable ? listServerGroups(engine).catch(ignoreError('The list needs no hint')) : undefined;
     const clusters = await listClusters(engine, (name) => {
       this.output.printWarning(
         `Ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
       );
     });
     await this.output.printList(clusters, { clusters }, clusterList(this.output.style.stdout), flags.output);
+    const hints = ((await search) ?? []).map(
+      ({ name, containers }) =>
+        advice`zkd does not manage the ZooKeeper in ${containers.join(', ')}. To check it: ${cmd`zkd cluster status --docker ${name}`}`,
+    );
+    for (const hint of this.output.suggestions.render(hints)) this.output.printInfo(hint);
     if (clusters.length > 0) return { clusters };
     this.output.explainIfEmpty(clusters, {
       explanation:
