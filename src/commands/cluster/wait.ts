@@ -49,13 +49,9 @@ This command starts and stops nothing. It exits with 7 after --timeout, or as so
     if (target.kind !== 'ensemble') {
       const servers = await this.targets.connect(target);
       const observer = await this.output.observer();
-      const context = { probe: this.context.queryServer, observer, signal: this.interruption() };
-      result = await waitForServers(
-        servers,
-        timeoutMs,
-        context,
-        target.route?.kind === 'docker' ? startedAt : undefined,
-      );
+      const route = target.route?.kind === 'docker' ? target.route : undefined;
+      const context = { route, probe: this.context.queryServer, observer, signal: this.interruption() };
+      result = await waitForServers(servers, timeoutMs, context, route && startedAt);
     } else {
       const name = target.cluster;
       result = await waitForEnsemble({ name, for: state, timeoutMs }, await this.upContext(parsed.flags));

@@ -1,6 +1,6 @@
 /** `wait --connect`: waits until external servers are healthy. */
 import type { ActionContext } from '../../../action-context.js';
-import type { Connection } from '../../connection/index.js';
+import type { Connection, DockerRoute } from '../../connection/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
@@ -11,12 +11,18 @@ import { formatServer } from '../../../zookeeper/index.js';
 import { formatCauses, summarizeCauses, type MemberCause } from '../evaluate.js';
 import type { HealthStatus } from '../status-document.js';
 import { inspectPlatform } from './configured-members.js';
+import type { ContainerExits } from './container-exits.js';
 import { checkExternalServers } from './external-status.js';
 
 interface ReadyResult {
   readonly cluster: string;
   readonly for: 'ready';
   readonly tookMs: number;
+}
+
+interface WaitContext extends Omit<ActionContext, 'engine'> {
+  /** The containers, if `--docker` has selected the servers. */
+  readonly route?: DockerRoute;
 }
 
 type PollResult = HealthStatus | ZkdError;
@@ -49,13 +55,14 @@ function keepPortError(error: unknown): ZkdError {
 export async function waitForServers(
   connection: Connection,
   timeoutMs: number,
-  { probe, observer, signal }: Omit<ActionContext, 'engine'>,
+  { probe, observer, signal, route }: WaitContext,
   startedAt: number = performance.now(),
 ): Promise<ReadyResult> {
   // A container that has just started may not have its final port yet.
   const cluster =
     connection.tunnel?.leadsTo === 'containers' ? connection.name : connection.servers.map(formatServer).join();
   const stepName = `wait until ${cluster} is ready`;
+  const exits = route && (await watchExits(route, observer));
   let latest: PollResult | undefined;
   let pollCount = 0;
   const poll = async (): Promise<HealthStatus | undefined> => {
@@ -63,7 +70,9 @@ export async function waitForServers(
     const isFirst = pollCount === 1;
     const limitMs = Math.max(startedAt + timeoutMs - performance.now(), isFirst ? FIRST_POLL_MS : LAST_POLL_MS);
     // An explicit timeout raises the limit of probes, so a silent server could keep every poll from finding a cause.
-    latest = (await pollWithin(limitMs, connection, { probe, signal, skipsSilent: isFirst })) ?? latest;
+    const polling = pollWithin(limitMs, connection, { probe, signal, skipsSilent: isFirst });
+    const [result] = await Promise.all([polling, exits && waitAtMost(limitMs, exits.check())]);
+    latest = result ?? latest;
     if (!latest || latest instanceof ZkdError) return undefined;
     observer.update(stepName, summarizeCauses(latest.causes));
     return latest.healthy ? latest : undefined;
@@ -75,13 +84,19 @@ export async function waitForServers(
   if (!ready) {
     const headline = `${cluster} did not become ready within ${formatDurationMs(timeoutMs)}`;
     const { findings, causes, suggestions } = describePoll(latest, connection);
-    throw new ZkdError('timeout', [headline, ...findings].join('\n  '), {
+    throw new ZkdError('timeout', [headline, ...findings, ...(exits?.findings ?? [])].join('\n  '), {
       suggestions,
       details: { cluster, causes },
     });
   }
   for (const warning of ready.warnings ?? []) observer.warn(warning);
   return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
+}
+
+async function watchExits({ engine, found }: DockerRoute, observer: WaitContext['observer']): Promise<ContainerExits> {
+  const { ContainerExits: Exits } = await import('./container-exits.js');
+  const names = found.servers.map(({ container }) => container.name);
+  return new Exits(engine, names, (text) => observer.warn(text));
 }
 
 /** Checks the servers once. After `limitMs`, it ends its probes and scripts, and returns undefined. */
