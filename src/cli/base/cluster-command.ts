@@ -12,10 +12,12 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
+import type { Failure } from '../failure.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 import { clusterFlag } from '../flags/target/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/target/engine.js';
 import { rejectOnWindows } from '../native-windows.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { ignoredConnectWarning, readIgnoredConnect } from '../target/ignored-connect.js';
 
 /** The parsed input of a command whose argument is the name of the ensemble. */
@@ -33,6 +35,20 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     const engine = await super.engine(flags);
     this.#warnIfConnectDiffers(engine);
     return engine;
+  }
+
+  protected override async toFailure(error: Error): Promise<Failure<Suggestion>> {
+    const { invocation, argv, context, output } = this;
+    const mayBeAboutTarget = !(error instanceof ZkdError) || 'remote' in error.details;
+    if (invocation.accepts('docker') || !mayBeAboutTarget) return super.toFailure(error);
+    const { explainManagedOnly } = await import('../hints/managed-only.js');
+    const explained = await explainManagedOnly(error, {
+      invocation,
+      argv,
+      context,
+      suggestions: output.suggestions,
+    }).catch(ignoreError('The error needs no hint', { fallback: error }));
+    return super.toFailure(explained);
   }
 
   /** Compares an ignored ZKD_CONNECT with the ensemble as soon as the command reads that, and so before any change. */

@@ -2,7 +2,6 @@
  * The flags that users know from docker, zkCli.sh and other tools. As with commands, a flag with exactly one meaning is
  * a hidden alias, and the others get a hint. No alias stands for `--yes` or `--force`.
  */
-import { manualPage } from '../../../runtime/manual.js';
 import { USE_AUTH } from './commands.js';
 import { translateImageVariable } from './image-variables.js';
 import { createsEnsemble, hasFlag, isCommand, takesEnsembleSettings, type Scope } from './scope.js';
@@ -164,11 +163,7 @@ export const FLAG_ALIASES: readonly FlagAlias[] = [
 
 /** The hints for unknown flags, and for aliases with another value. The first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
-  instead(
-    '--docker',
-    hasFlag('cluster'),
-    `name an ensemble that zkd manages. To move to one, see ${manualPage('compose.md')}`,
-  ),
+  instead('--docker', isCommand('lb rm'), "pass the name of the load balancer's container. To list them: zkd lb ls"),
 
   // docker run
   instead(
