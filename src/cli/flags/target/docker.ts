@@ -16,7 +16,7 @@ const flag = (name: string, summary: string) =>
   });
 
 export const dockerFlag = {
-  docker: flag('docker', 'Compose project, PROJECT/SERVICE or container of a ZooKeeper on this engine.'),
+  docker: flag('docker', 'Compose project ("." for this folder), PROJECT/SERVICE or container of a ZooKeeper.'),
 };
 
 export const otherSideDockerFlag = { 'to-docker': flag('to-docker', 'Like --docker, for the second ZooKeeper.') };
