@@ -21,9 +21,8 @@ async function append(path: string, text: string): Promise<void> {
 export default class ClusterEnv extends ClusterCommand<Environment> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
   static override summary = 'Print the addresses of an ensemble as environment variables.';
-  static override description = `ZKD_CONNECT is the connection string for programs that run where zkd runs. ZOOKEEPER_INTERNAL_CONNECT is the one for containers on the ensemble's network.
-Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.
-With --docker, ZKD_CONNECT has the published ports that zkd has verified, and ZKD_CLUSTER is empty.`;
+  static override description = `ZKD_CONNECT is the connection string for programs that run where zkd runs. ZOOKEEPER_INTERNAL_CONNECT is the one for containers on the ensemble's network. With --docker, zkd verifies the published ports, and clears ZKD_CLUSTER.
+Apache Curator connects to the members by their container names. To use it on the host, add the value of HOSTS_ENTRY to /etc/hosts.`;
   static override examples = [
     { description: 'Set the variables in this shell', command: 'eval "$(<%= config.bin %> cluster env zk)"' },
     {

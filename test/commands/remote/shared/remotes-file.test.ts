@@ -91,5 +91,5 @@ it('the examples of the remote commands work as written', async () => {
   const { prepare, listed } = await createRemoteWorld();
   for (const id of ['remote:add', 'remote:ls', 'remote:rm'])
     for (const example of examplesOf(id)) await prepare(id, example.split(' ').slice(3).join(' '));
-  expect(await listed()).toMatchObject([{ name: 'kafka' }, { name: 'prod' }]);
+  expect(await listed()).toMatchObject([{ name: 'kafka' }, { name: 'prod' }, { name: 'shop' }]);
 });
