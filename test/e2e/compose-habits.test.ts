@@ -64,7 +64,9 @@ it('cluster ls mentions the project only on stderr', async () => {
 
 it('lb rm finds the balancer of the remote by its servers', async () => {
   const { name } = project;
-  await run(`lb up ${name} --connect ${address} --network ${name}_default --image ${HAPROXY} --publish 127.0.0.1:${await freePort()}`);
+  await run(
+    `lb up ${name} --connect ${address} --network ${name}_default --image ${HAPROXY} --publish 127.0.0.1:${await freePort()}`,
+  );
   ensembles.defer(() => docker('rm', '--force', `zkd-lb-${name}`));
   await run('remote add tenant --docker . --chroot /tenant');
   await run(`lb rm ${name} --force --cluster tenant`, 3);

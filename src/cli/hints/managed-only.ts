@@ -14,7 +14,7 @@ import type { SuggestionRenderer } from '../output/suggestion-renderer.js';
 import { readTarget, withEngine } from '../output/target-flags.js';
 import { queryOptionalEngine } from '../target/ensemble-variables.js';
 import { FIRST_SIDE } from '../target/side.js';
-import { suggestDockerJob } from './table/docker-jobs.js';
+import { suggestDockerJob, USE_COPY } from './table/docker-jobs.js';
 
 interface FailedCall {
   readonly invocation: Invocation;
@@ -30,6 +30,8 @@ export async function explainManagedOnly(error: Error, call: FailedCall): Promis
   const remote = findRemote(error.details['remote'], context.env);
   if (!remote?.docker) return error;
   suggestions.useRemote(FIRST_SIDE, remote);
+  // A command of docker would change the servers without a confirmation.
+  if (remote.isProtected) return error.suggesting([USE_COPY, ...error.suggestions]);
   const containers = await findContainers(remote.docker.name, engineOfRemote(remote) ?? {}, context);
   return error.suggesting([...suggestDockerJob(invocation.command, argv, containers), ...error.suggestions]);
 }

@@ -40,9 +40,9 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
     );
     for (const hint of this.output.suggestions.render(hints)) this.output.printInfo(hint);
     if (clusters.length > 0) return { clusters };
+    const others = hints.length > 0 ? '' : '. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"';
     this.output.explainIfEmpty(clusters, {
-      explanation:
-        'This engine has no ensembles managed by zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
+      explanation: `This engine has no ensembles managed by zkd${others}`,
       next: await suggestFirstEnsemble(engine),
     });
     return { clusters };

@@ -15,9 +15,9 @@ type Job = (servers: Servers) => Suggestion[];
 
 const PLACEHOLDER = 'CONTAINER';
 
-const copy: Job = () => [
-  advice`To work on a copy that zkd manages: ${cmd`zkd cluster backup copy.tar.gz`} && ${cmd`zkd cluster restore copy.tar.gz copy`}`,
-];
+export const USE_COPY = advice`To work on a copy that zkd manages: ${cmd`zkd cluster backup copy.tar.gz`} && ${cmd`zkd cluster restore copy.tar.gz copy`}`;
+
+const copy: Job = () => [USE_COPY];
 
 const start: Job = ({ all }) => [advice`${cmd`docker start ${all}`} && ${cmd`zkd cluster wait`}`];
 

@@ -59,7 +59,12 @@ describe('a remote with --docker', () => {
     expect([...new Set(openings.map(({ context }) => context))]).toEqual(expected);
   });
 
+  it('gets no command of docker while it is protected', async () => {
+    expect((await world.contact('cluster down shop')).stderr).not.toContain(' docker ');
+  });
+
   it('gives its engine to suggested commands of docker, and only its name to those of zkd', async () => {
+    await store({ shop: { ...VERSION_2, protect: false } });
     const { stderr } = await world.contact('ZKD_CONTEXT=us cluster start shop');
     expect(stderr).toMatch(/docker --context eu start store && zkd cluster wait shop$/m);
   });
