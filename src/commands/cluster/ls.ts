@@ -26,7 +26,7 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(ClusterLs);
     const engine = await this.engine(flags);
-    const isTable = !this.output.isJson && ['table', 'wide'].includes(flags.output ?? 'table');
+    const isTable = !this.output.isJson && ['table', 'wide'].includes(flags.output);
     const search = isTable ? listServerGroups(engine).catch(ignoreError('The list needs no hint')) : undefined;
     const clusters = await listClusters(engine, (name) => {
       this.output.printWarning(
