@@ -14,7 +14,7 @@ export function findRecoveryNeed<S extends ProbedSource>(copy: Copy<S>, stock: S
   const zxid = copy.status?.zxid ?? 0n;
   // An observer may be configured not to write transactions.
   const applied = isTransaction(zxid) && copy.status?.mode !== 'observer' ? zxid : 0n;
-  const restartLoss = findRestartLoss(copy.inventory, applied);
+  const restartLoss = findRestartLoss(copy.inventory, applied, copy.status?.version);
   if (restartLoss !== undefined) return restartLoss;
   const notInQuorum = compareWithQuorum(stock, isServing).lost;
   // A server that is down may have followed a quorum with less data before.

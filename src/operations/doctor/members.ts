@@ -4,6 +4,7 @@ import { ifAvailable, type ServerSetup } from '../../servers/access/index.js';
 import type { ListingServer } from '../../servers/member-lists/index.js';
 import { parseLineFields } from '../../servers/server-log/index.js';
 import { hostOf } from '../../servers/sessions/index.js';
+import { hasNoData } from '../../zookeeper/files/index.js';
 import { parseServerList, type ListedServer, type ServerList } from '../../zookeeper/index.js';
 import type { Facts } from './facts.js';
 import { numericSetting } from './finding.js';
@@ -19,6 +20,13 @@ export const labelOf = ({ runtime, name }: ServerFacts): string => runtime?.name
 
 export const isAvailable = ({ hasCommitted, isAtLimit }: ServerFacts): boolean => hasCommitted || isAtLimit;
 
+/** Returns the servers that run standalone, although the target has several. Each commits writes on its own. */
+export const listStandalone = ({ servers }: Facts): ServerFacts[] =>
+  servers.length > 1 ? servers.filter(({ status }) => status?.mode === 'standalone') : [];
+
+export const hasQuorum = (facts: Facts): boolean =>
+  facts.servers.some((server) => isAvailable(server) && !listStandalone(facts).includes(server));
+
 /** Returns whether ZooKeeper itself has responded, with or without a quorum. */
 export const isResponding = (server: ServerFacts): boolean =>
   isAvailable(server) || server.isLooking || server.status !== undefined;
@@ -27,6 +35,12 @@ export const isResponding = (server: ServerFacts): boolean =>
 const BUILT_IN_ZNODES = 5;
 
 export const hasEmptyTree = ({ status }: ServerFacts): boolean => status?.nodeCount === BUILT_IN_ZNODES;
+
+/** Returns whether the files of a server are known to have no data. */
+export function isEmpty({ files }: ServerFacts): boolean {
+  const copy = ifAvailable(files?.copy);
+  return copy !== undefined && hasNoData(copy.inventory);
+}
 
 /** Returns what a server's files show, whether it is running, stopped or keeps crashing. */
 export const setupOf = ({ processFacts, files }: ServerFacts): ServerSetup | undefined =>

@@ -1,10 +1,9 @@
 /** What hosts and Kubernetes share about machines that cannot be reached, and about their replacements. Pure. */
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { ifAvailable, type Machine } from '../../servers/access/index.js';
-import { maxZxid, zxidsOf } from '../../zookeeper/files/index.js';
+import type { Machine } from '../../servers/access/index.js';
 import { quorumOf } from '../../zookeeper/index.js';
 import type { Facts } from './facts.js';
-import { isAvailable, isResponding, readMemberLines } from './members.js';
+import { isAvailable, isEmpty, isResponding, readMemberLines } from './members.js';
 import type { ServerFacts } from './server-facts.js';
 
 type Steps = (lost: readonly ServerFacts[], facts: Facts) => readonly Suggestion[];
@@ -27,19 +26,13 @@ export function findUnreachableMachine(server: ServerFacts): Machine | undefined
   return process?.machine ?? log?.machine;
 }
 
-/** Returns whether zkd has read the folders of a server, and found no transaction. */
-export function hasNoData({ files }: ServerFacts): boolean {
-  const copy = ifAvailable(files?.copy);
-  return copy !== undefined && maxZxid(zxidsOf(copy.inventory)) === 0n;
-}
-
 /** Returns the precautions if the target has too few members for a quorum. The hosts of the others may be lost. */
 export function suggestProtectingSurvivor(server: ServerFacts, { servers, voters }: Facts): Suggestion[] {
   // A server that looks for a leader has at least one peer.
   const size = Math.max(voters, readMemberLines(server).length, 2);
   if (server.runtime || !server.isLooking || servers.some(isAvailable) || servers.length >= quorumOf(size)) return [];
   return [
-    ...(server.processFacts && !hasNoData(server) ? [SAVE_FILES] : []),
+    ...(server.processFacts && !isEmpty(server) ? [SAVE_FILES] : []),
     `${NO_EMPTY_SERVERS}. To check the other members, list all of them in --connect, even those that are lost`,
   ];
 }

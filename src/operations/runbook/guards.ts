@@ -75,7 +75,7 @@ function findMemoryLoss({ status, copy, votedZxid }: SurveyedServer, { stock }: 
   const isOnDisk = stock.copies.some(({ branches, latest }) =>
     [...branches, latest].some((state) => state && stock.includes(state, zxid)),
   );
-  if (status.zxid !== null) return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid);
+  if (status.zxid !== null) return isOnDisk ? undefined : findRestartLoss(copy.inventory, zxid, status.version);
   // A server may have got further than its last known vote, so its own files must also be intact.
   if (copy.inventory.logs.at(-1)?.end === 'damaged') return 'its last transaction log is damaged';
   return findRestartLoss(copy.inventory, isOnDisk ? 0n : zxid);

@@ -9,6 +9,9 @@ import {
   describeHistory,
   describeWrites,
   formatBranchName,
+  hasNoData,
+  hasUnreadFiles,
+  hasWrites,
   listChoices,
   nameInFull,
   warnAboutBareName,
@@ -32,10 +35,7 @@ interface NamedSurvey extends Survey {
 /** Returns whether the choice may depend on files that are older than those which the survey has read. */
 export function needsAllFiles({ fromBranch }: Rescue, survey: Survey): boolean {
   const { stock } = survey;
-  const hasUnreadFiles = stock.copies.some(
-    ({ inventory }) => inventory.origin !== undefined || Boolean(inventory.unreadSnapshots?.length),
-  );
-  if (!hasUnreadFiles) return false;
+  if (!stock.copies.some(({ inventory }) => hasUnreadFiles(inventory))) return false;
   return fromBranch !== undefined || compareWithQuorum(stock, (copy) => isServed(survey, copy)).lost.length > 0;
 }
 
@@ -54,6 +54,7 @@ async function checkBestData(survey: NamedSurvey): Promise<Suggestion[]> {
   const interruption = hasQuorum ? [INTERRUPTION] : [];
   if (histories.length > 1) return [...interruption, offerHistories(survey, histories)];
   const [best] = histories;
+  if (!hasQuorum && servers.every(({ copy }) => copy && hasNoData(copy.inventory))) throw noDataError();
   if (!best || !hasQuorum) return interruption;
   const others = findOtherHistories(stock, best.state, (copy) => isServed(survey, copy));
   if (!others) return [`A quorum is serving, but the files of ${best.name} have other writes`];
@@ -88,11 +89,13 @@ async function checkNamedData({ fromMember = 0, fromBranch }: Rescue, survey: Na
   const copy = servers.find((server, index) => idOf(server, names[index] ?? '', survey) === fromMember)?.copy;
   if (!copy) return interruption;
   const [branch] = chooseCopy(stock, { combines: 'always', named: { server: copy, selector: fromBranch } });
-  if (!branch || branch.state.zxid === 0n) throw unusableNameError(formatBranchName(fromMember, fromBranch), copy);
+  const name = formatBranchName(fromMember, fromBranch);
+  if (!branch) throw unusableNameError(name, copy);
   const others = findOtherHistories(stock, branch.state, (each) => isServed(survey, each));
   const voters = servers.length - stock.copies.filter(({ isObserver }) => isObserver).length;
   // Without another history, the user wants the stop itself: it ends all sessions, and gives all members the same data.
   if (others?.length && voters > quorumOf(voters)) throw await rescueNotNeededError('the chosen data', others, survey);
+  if (!hasWrites(branch.state)) throw unusableNameError(name, copy);
   const nameWarning = fromBranch === undefined ? warnAboutBareName(stock, branch, fromMember) : undefined;
   // Serving members are read at different times, so the data that they serve seems to lose their latest writes.
   const loss = stock.findMissingWrites(branch.state, others ?? stock.copies);
@@ -107,3 +110,8 @@ const unusableNameError = (name: string, copy: Copy<ServerCopy>): ZkdError =>
     `Member ${name} does not name exactly one branch that a server can load: ${copy.name} has ${describeCopy(copy)}`,
     { suggestions: ['Name another member or branch, or leave the choice to zkd'] },
   );
+
+const noDataError = (): ZkdError =>
+  new ZkdError('refused', 'No server has any data, so there is nothing to rescue', {
+    suggestions: [advice`Unless the ensemble is new: ${cmd`zkd cluster restore BACKUP --runbook recover.sh`}`],
+  });

@@ -18,7 +18,7 @@ const REPLACE_CLAIMS_LATER =
 /** Such a server does not prevent a stop if another one has its data on disk. */
 export function findUnloadableFiles({ servers }: Survey): string[] {
   return servers.filter(isServing).flatMap(({ name, copy, status }) => {
-    const loss = copy && findRestartLoss(copy.inventory, status?.zxid ?? 0n);
+    const loss = copy && findRestartLoss(copy.inventory, status?.zxid ?? 0n, status?.version);
     return loss ? `If you cancel after the stop, ${name} may not start from its own files, because ${loss}` : [];
   });
 }

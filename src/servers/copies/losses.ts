@@ -2,6 +2,7 @@
 import {
   chooseCopy,
   describeCopy,
+  isFirstTransaction,
   isNewBeginning,
   logsSince,
   maxZxid,
@@ -18,22 +19,34 @@ import { epochOf, formatHex, isTransaction } from '../../zookeeper/index.js';
 
 /**
  * Returns why a server would not start with all of its data, or undefined if it would. `applied` is a zxid that the
- * server had reached before its files were read.
+ * server had reached before its files were read. Without its `version`, it is taken for a current release.
  */
-export function findRestartLoss({ snapshots, logs }: Inventory, applied: bigint): string | undefined {
-  if (snapshots.length === 0 && logs.length === 0) return 'its folders have no snapshot and no transaction log';
+export function findRestartLoss(
+  { snapshots, logs }: Inventory,
+  applied: bigint,
+  version?: string | null,
+): string | undefined {
   const snapshot = snapshots.findLast(({ isIntact }) => isIntact);
-  if (!snapshot) return snapshots.length === 0 ? 'it has no snapshot' : 'none of its snapshots is intact';
+  // ZooKeeper 3.4 writes no snapshot of an empty tree, and applies its logs without one. Later releases refuse that.
+  const needsSnapshot = snapshots.length > 0 || !version?.startsWith('3.4.');
+  const [oldest] = rangesOf({ snapshots, logs });
+  const hasAllLogs = oldest ? isFirstTransaction(oldest.first) : !isTransaction(applied);
+  if (!snapshot && (needsSnapshot || !hasAllLogs)) return describeMissingSnapshot({ snapshots, logs });
   const needed = logsSince(
     logs.map(({ name }) => name),
-    snapshot.zxid,
+    snapshot?.zxid ?? 0n,
   );
-  const inventory = { snapshots: [snapshot], logs: logs.filter(({ name }) => needed.includes(name)) };
+  const inventory = { snapshots: snapshot ? [snapshot] : [], logs: logs.filter(({ name }) => needed.includes(name)) };
   const [copy] = new Stock([{ inventory }]).copies;
   // A log also looks damaged where the server is writing, so only missing transactions count.
   const reached = maxZxid([applied, ...rangesOf(inventory).map(({ last }) => last)].filter(isTransaction));
   if (!copy?.latest || copy.latest.zxid >= reached) return undefined;
   return `it has reached ${formatHex(reached)}, but its files have ${describeCopy(copy)}`;
+}
+
+function describeMissingSnapshot({ snapshots, logs }: Inventory): string {
+  if (snapshots.length > 0) return 'none of its snapshots is intact';
+  return logs.length > 0 ? 'it has no snapshot' : 'its folders have no snapshot and no transaction log';
 }
 
 /** Writes in the files of a server that the quorum does not have. */

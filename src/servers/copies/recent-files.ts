@@ -1,10 +1,12 @@
 /** Reads those files of a server that a restart needs, and those that can show a loss. */
 import { posix } from 'node:path';
 import {
+  hasUnreadFiles,
   LogReader,
   logsIn,
   logsSince,
   readInventory,
+  showsWrites,
   snapshotsIn,
   zxidIn,
   type Folder,
@@ -29,6 +31,13 @@ const EARLIER_ELECTIONS = 3;
 const INTACT_SNAPSHOTS: Record<Purpose, number> = { check: 1, recovery: RECENT_SNAPSHOTS, choice: Infinity };
 
 export async function readRecentFiles(folders: ServerFolders, purpose: Purpose): Promise<Inventory> {
+  const inventory = await readFiles(folders, purpose);
+  // Only all files can show that a server has no data.
+  const mayHaveNoData = purpose === 'recovery' && hasUnreadFiles(inventory) && !showsWrites(inventory);
+  return mayHaveNoData ? readFiles(folders, 'choice') : inventory;
+}
+
+async function readFiles(folders: ServerFolders, purpose: Purpose): Promise<Inventory> {
   const allSnapshots = snapshotsIn(namesIn(folders, 'data'));
   const allLogs = logsIn(namesIn(folders, 'datalog'));
   const snapshots = await readSnapshots(folders, allSnapshots, INTACT_SNAPSHOTS[purpose]);

@@ -1,6 +1,6 @@
 /** Describes what a source has. Pure. */
 import { formatHex } from '../four-letter-words.js';
-import { maxZxid, rangesOf, zxidsOf } from './inventory.js';
+import { hasNoData, maxZxid, rangesOf, zxidsOf } from './inventory.js';
 import { lastChangeOf, type DataState } from './replay.js';
 import type { Copy } from './stock.js';
 
@@ -23,6 +23,7 @@ const describeGap = (intactUntil: bigint): string =>
 
 /** Describes the data that can be loaded from a source, and the files that cannot. */
 export function describeCopy({ inventory, state, branches, possibleBranches, latest }: Copy): string {
+  if (hasNoData(inventory)) return state ? 'only an empty tree' : 'no data';
   const { snapshots, logs } = inventory;
   const last = maxZxid(zxidsOf(inventory));
   const damaged = [...snapshots.filter(({ isIntact }) => !isIntact), ...logs.filter(({ end }) => end === 'damaged')];
@@ -40,7 +41,7 @@ export function describeCopy({ inventory, state, branches, possibleBranches, lat
   }
   const ranges = rangesOf(inventory);
   const [oldest] = ranges;
-  if (!oldest) return `no data${damage}`;
+  if (!oldest) return `nothing that can be loaded${damage}`;
   const newest = maxZxid(ranges.map((range) => range.last));
   return `logs from ${formatHex(oldest.first)} to ${formatHex(newest)}, but no snapshot to apply them to${damage}`;
 }

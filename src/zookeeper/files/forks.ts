@@ -69,7 +69,8 @@ const findTail = (start: Start, earlier: readonly Fork[], { ranges }: Evidence):
     .map((range) => sliceOf(range, start.from, findFailover(earlier, range.last)?.from))
     .filter(hasTransactions);
 
-function isLoss(start: Start, earlier: readonly Fork[], evidence: Evidence): boolean {
+/** Returns whether an epoch with this start leaves out writes that were probably acknowledged. */
+export function isLoss(start: Start, earlier: readonly Fork[], evidence: Evidence): boolean {
   const { committed, restartedFrom, verifiedEpoch, snapshots, confirmed } = evidence;
   const isRecorded = restartedFrom !== undefined || committed.some((zxid) => leavesOut(start, zxid));
   if (isRecorded && start.epoch > verifiedEpoch) return true;

@@ -44,17 +44,20 @@ export { readDigest, stripDigests } from './log-digests.js';
 export { describeCopy, describeState } from './describe-copy.js';
 export { formatEmptySnapshot } from './empty-snapshot.js';
 export {
+  hasNoData,
+  hasUnreadFiles,
   maxZxid,
   NO_FILES,
   rangesOf,
   readInventory,
+  showsWrites,
   zxidsOf,
   type Inventory,
   type Period,
   type Source,
 } from './inventory.js';
 export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy } from './stock.js';
-export type { DataState } from './replay.js';
+export { hasWrites, type DataState } from './replay.js';
 export type { Writes } from './writes.js';
 export { chooseCopy, formatBranchName, parseBranchName, type Branch, type BranchName } from './choose-copy.js';
 export { describeChoice, hasStartedEmpty, listChoices, nameInFull, warnAboutBareName } from './choices.js';

@@ -159,6 +159,20 @@ export const rangesOf = ({ logs }: Inventory): LoggedRange[] => logs.flatMap(({ 
 export const allRangesOf = ({ logs }: Inventory): LoggedRange[] =>
   logs.flatMap(({ ranges, damage }) => [...ranges, ...(damage?.ranges ?? [])]);
 
+export const hasUnreadFiles = ({ origin, unreadSnapshots = [], logs }: Inventory): boolean =>
+  origin !== undefined || unreadSnapshots.length > 0 || logs.some(({ followsUnread }) => followsUnread);
+
+/** Returns whether the listed files have a write of a user. Sessions and zkd's probes change no znode. */
+export const showsWrites = (inventory: Inventory): boolean =>
+  [...inventory.snapshots, ...allRangesOf(inventory)].some(({ lastChange }) => lastChange > 0n);
+
+/** Returns whether zkd has read all files, and found no write of a user. A damaged or unread file may have one. */
+export function hasNoData(inventory: Inventory): boolean {
+  const { snapshots, logs } = inventory;
+  const hasDamage = snapshots.some(({ isIntact }) => !isIntact) || logs.some(({ end }) => end === 'damaged');
+  return !hasDamage && !hasUnreadFiles(inventory) && !showsWrites(inventory);
+}
+
 /** Returns the zxids of all snapshots, whether they are intact or not. */
 export const snapshotZxidsOf = ({ snapshots, unreadSnapshots = [] }: Inventory): bigint[] => [
   ...unreadSnapshots,

@@ -5,7 +5,8 @@
 import { counterOf, epochOf, isTransaction } from '../four-letter-words.js';
 import { checkContinuity } from './continuity.js';
 import type { Evidence } from './evidence.js';
-import { findFailover, findForks, type Fork } from './forks.js';
+import { findFailover, findForks, isLoss, type Fork } from './forks.js';
+import { maxZxid } from './inventory.js';
 
 export class Lineage {
   readonly #evidence: Evidence;
@@ -36,6 +37,12 @@ export class Lineage {
   /** Returns how far the history that ends at `tip` has left out nothing that was probably acknowledged. */
   intactUntil(tip: bigint): bigint {
     return this.#forksBefore(tip).findLast(({ isLoss }) => isLoss)?.from ?? tip;
+  }
+
+  /** Returns whether a new epoch that continued from a zxid would be a loss, and not an ordinary failover. */
+  wouldLoseWrites(from: bigint): boolean {
+    const epoch = epochOf(maxZxid(this.#evidence.reached)) + 1;
+    return isLoss({ epoch, from }, this.#forks, this.#evidence);
   }
 
   /** Returns the failover that has dropped a transaction, if it was only a proposal. */

@@ -75,6 +75,9 @@ export function findPossibleBranches(
   });
 }
 
+/** Returns whether a state has a write of a user. Its zxid does not show that, because sessions raise it too. */
+export const hasWrites = (state: DataState | undefined): boolean => state !== undefined && state.changes.length > 0;
+
 /** Returns the last write of a state, which also names it as a branch. */
 export const lastChangeOf = ({ changes, zxid }: DataState): bigint => maxZxid(changes) || zxid;
 

@@ -14,6 +14,7 @@ import { suggestBackup } from '../../health/problems/progress-problems.js';
 import type { Lockout } from '../../model/lockouts.js';
 import { desiredMembers, membershipOf } from '../../model/members.js';
 import { keyStateOf } from '../../model/rotation.js';
+import { hasNoData } from '../../../zookeeper/files/index.js';
 import { findOtherHistories } from '../../../servers/copies/index.js';
 import { quorumOf } from '../../../servers/health/index.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../../observe/observe.js';
@@ -92,6 +93,9 @@ export async function planRescue(
   // A member that was catching up can seem to be ahead of the quorum once.
   if (!isNeeded && !showsLoss(stock)) throw rescueNotNeededError(name, voters.length, lost);
   if (!source || source.state?.zxid === 0n) throw noDataLeftError(name, stock);
+  // A member without writes can continue an unused ensemble, but not if it has only collected sessions since a loss.
+  const hasLostData = lost.includes(source.id) || check.running.progress?.loss !== undefined;
+  if (hasLostData && hasNoData(source.inventory)) throw noDataLeftError(name, stock);
   if (!isNeeded) rejectServedSource(name, recovery.planned, voters.length, lost);
   const rotatesKeys = desiredMembers(record).length > 1 || keyStateOf(record.security).isExposed;
   return { lost, recovery, lockouts: rotatesKeys ? await readLockouts(observed, context) : [] };

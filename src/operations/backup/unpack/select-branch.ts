@@ -10,6 +10,7 @@ import {
   describeOmission,
   describeWrites,
   formatHistoryArguments,
+  hasWrites,
   listChoices,
   listOmissions,
   mayHaveHiddenWrites,
@@ -51,7 +52,9 @@ export function selectBranch(
   { choice, before, acceptDataLoss }: LoadRequest & { readonly choice?: string },
 ): Branch<ComparedServer> {
   const named = choice === undefined ? undefined : resolveChoice(candidates, choice);
-  const histories = chooseCopy(stock, { candidates, combines: 'always', named }).filter(({ state }) => state.zxid > 0n);
+  const histories = chooseCopy(stock, { candidates, combines: 'always', named }).filter(({ state }) =>
+    hasWrites(state),
+  );
   // A zxid that only one history has selects that history.
   const covering = histories.filter(
     ({ state }) => before && 'zxid' in before && stock.includes(state, before.zxid - 1n),

@@ -4,6 +4,7 @@ import { advice, cmd, effectOf, type Suggestion } from '../../../runtime/text/su
 import type { ServerRuntime } from '../../../servers/access/index.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
+import { listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
 import { findDataFolders } from '../checks/set-aside.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
@@ -61,6 +62,7 @@ export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined 
 function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stopped' | 'killed' | undefined {
   const { runtime } = server;
   if (!runtime?.container || runtime.state === 'running') return undefined;
+  if (mustStayStopped(server, facts)) return undefined;
   if (runtime.state === 'paused') return 'paused';
   if (runtime.container.isRestarting || runtime.isOutOfMemory || explainOutage(server, facts)) return undefined;
   if (runtime.exitCode === KILL_CODE) return 'killed';
@@ -71,7 +73,7 @@ function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stoppe
 export function explainIntervention(server: ServerFacts, facts: Facts): Explanation | undefined {
   const action = findIntervention(server, facts);
   if (action === undefined) return undefined;
-  const affected = facts.servers.filter((other) => findIntervention(other, facts) === action);
+  const affected = listInStartOrder(facts).filter((other) => findIntervention(other, facts) === action);
   const names = affected.map(labelOf);
   const subject = `the ${pluralize(names.length, 'container')} ${new Intl.ListFormat('en-GB').format(names)}`;
   const cause = `${subject} ${pluralize(names.length, 'was', 'were')} ${action}`;

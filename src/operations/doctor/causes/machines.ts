@@ -9,11 +9,10 @@ import { relativeTo } from '../checks/age.js';
 import { findOutageFault, type Explanation } from '../checks/log.js';
 import { hasQuorumWithout } from '../checks/remaining-quorum.js';
 import type { Facts } from '../facts.js';
-import { isAvailable, isResponding, labelOf } from '../members.js';
+import { hasQuorum, isAvailable, isEmpty, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import {
   findUnreachableMachine,
-  hasNoData,
   MAY_MISS_WRITES,
   NO_EMPTY_SERVERS,
   SAVE_FILES,
@@ -42,18 +41,18 @@ const formatNames = (names: Iterable<string>): string => new Intl.ListFormat('en
 
 /** Such a member gets its data from a quorum, so it must not help to form one. */
 const hasUnusableData = (server: ServerFacts): boolean =>
-  hasNoData(server) || findOutageFault(server)?.remedy?.action === 'rebuild';
+  isEmpty(server) || findOutageFault(server)?.remedy?.action === 'rebuild';
 
 /** Returns the clause about the members whose data is the other reason for a lost quorum, or an empty text. */
-function describeUnusable({ servers }: Facts): string {
-  const names = servers.filter(hasUnusableData).map(labelOf);
-  if (names.length === 0 || servers.some(isAvailable)) return '';
+function describeUnusable(facts: Facts): string {
+  const names = facts.servers.filter(hasUnusableData).map(labelOf);
+  if (names.length === 0 || hasQuorum(facts)) return '';
   return `, and ${formatNames(names)} ${pluralize(names.length, 'has', 'have')} no usable data`;
 }
 
-function describeStopped({ servers }: Facts): string {
-  const names = servers.filter((server) => hasNoProcess(server) && !hasUnusableData(server)).map(labelOf);
-  if (names.length === 0 || servers.some(isAvailable)) return '';
+function describeStopped(facts: Facts): string {
+  const names = facts.servers.filter((server) => hasNoProcess(server) && !hasUnusableData(server)).map(labelOf);
+  if (names.length === 0 || hasQuorum(facts)) return '';
   return `, and ${formatNames(names)} ${pluralize(names.length, 'is', 'are')} not running`;
 }
 
@@ -84,7 +83,7 @@ function isHeldBackBy(lost: readonly ServerFacts[], { runtime }: ServerFacts): b
 function listSteps(machines: string, steps: Replacement, lost: readonly ServerFacts[], facts: Facts): Suggestion[] {
   const mayBeSlow = lost.some(({ unavailable }) => unavailable.process?.fix === RAISE_TIMEOUT);
   const bringBack = `Check ${machines} and the network${mayBeSlow ? ', or raise --timeout for a slow login' : ''}`;
-  if (facts.servers.some(isAvailable))
+  if (hasQuorum(facts))
     return [
       ...suggestCheckingNames(lost, facts),
       `${warnAboutReturn(facts)}. Otherwise, a member that comes back catches up by itself. ${bringBack}`,
@@ -105,7 +104,7 @@ function listSteps(machines: string, steps: Replacement, lost: readonly ServerFa
   if (reachable.every(isResponding) && hasQuorumWithout(absent, facts) && reachable.some(isWaitingForFollowers))
     return [advice`${bringBack}, and start no more empty servers. ${MAY_MISS_WRITES}. ${SAVE_FILES}`];
   const wait = `${NO_EMPTY_SERVERS}. ${bringBack}. Unreachable members may still be serving, and no write is lost if they come back`;
-  if (reachable.every(hasNoData)) return [wait, ...steps.withoutSurvivor(lost, facts)];
+  if (reachable.every(isEmpty)) return [wait, ...steps.withoutSurvivor(lost, facts)];
   return [SAVE_FILES, wait, ...steps.withoutQuorum(lost, facts)];
 }
 

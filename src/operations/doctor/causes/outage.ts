@@ -7,9 +7,10 @@ import { explainOutage, findOutageFault, type Explanation } from '../checks/log.
 import { CHECK_NETWORK } from '../checks/log-significance.js';
 import { explainMemoryKill, suggestMoreResources } from '../checks/machine.js';
 import { explainPodOutage } from '../checks/pods.js';
+import { KEEP_EMPTY_STOPPED, listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
-import { findActualId, isAvailable, isResponding } from '../members.js';
+import { findActualId, hasQuorum, isAvailable, isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { suggestProtectingSurvivor } from '../unreachable.js';
 import { explainMovedAddresses } from './addresses.js';
@@ -23,7 +24,7 @@ import {
 } from './container.js';
 import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { explainUnreachablePort } from './network.js';
-import { reportStoppedProcess } from './stopped-process.js';
+import { hasNoProcess, reportStoppedProcess } from './stopped-process.js';
 import { explainWrongFolder } from './storage.js';
 
 const FACT: Significance = { rank: 'fact', explains: [...OUTAGE_SYMPTOMS, 'memory'] };
@@ -34,7 +35,7 @@ const report = (explanation: Explanation | undefined, significance: Significance
 
 export function findOutageCauses(facts: Facts): Finding[] {
   if (facts.portDenial || facts.servers.every(isAvailable)) return [];
-  return facts.servers.flatMap((server) => {
+  return listInStartOrder(facts).flatMap((server) => {
     // A server that works can still keep another one out.
     const finding = isAvailable(server)
       ? report(explainConfiguration(server, facts), FACT)
@@ -49,6 +50,7 @@ export function findOutageCauses(facts: Facts): Finding[] {
 function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
     report(explainUnreachableMachine(server, facts), { ...FACT, isUnreachable: true, namesServers: true }) ??
+    report(explainEmptyServer(server, facts), FACT) ??
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
@@ -59,11 +61,22 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
-    reportStoppedProcess(server, facts) ??
+    reportStoppedProcess(server) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
     reportIsolation(server, facts) ??
     describeSymptom(server, facts)
   );
+}
+
+/** A fault in the log is still named, because a new ensemble may fail at its first start. */
+function explainEmptyServer(server: ServerFacts, facts: Facts): Explanation | undefined {
+  const { runtime } = server;
+  const isStopped = runtime?.container ? runtime.state !== 'running' : hasNoProcess(server);
+  if (!isStopped || !mustStayStopped(server, facts)) return undefined;
+  const cause = 'its process is not running, and it has no data';
+  const logged = explainOutage(server, facts);
+  if (!logged) return { cause, fixes: [KEEP_EMPTY_STOPPED] };
+  return { cause: `${cause}; ${logged.cause}`, fixes: [KEEP_EMPTY_STOPPED, ...logged.fixes] };
 }
 
 const withStart = (explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined =>
@@ -107,7 +120,7 @@ function describeSymptom(server: ServerFacts, facts: Facts): Finding {
   const finding = fail(cause, ...fixes);
   if (isResponding(server)) {
     // Without a quorum, an intact server waits for the others.
-    const peers = facts.servers.some(isAvailable) ? [] : facts.servers.map(({ name }) => name);
+    const peers = hasQuorum(facts) ? [] : facts.servers.map(({ name }) => name);
     return ranked(finding, { rank: 'symptom', kind: 'no-response', peers });
   }
   const isDiagnosed =
@@ -131,7 +144,7 @@ function describeFailure(server: ServerFacts, facts: Facts): string {
 function suggestStart(facts: Facts): string {
   const start = 'start the server if it was stopped or removed';
   if (facts.voters <= 1) return `Check the address, and ${start}`;
-  if (facts.servers.some(isAvailable)) return `Check the address. ${warnAboutReturn(facts)}. Otherwise, ${start}`;
+  if (hasQuorum(facts)) return `Check the address. ${warnAboutReturn(facts)}. Otherwise, ${start}`;
   return 'Check the address, and start the server if it still has its data. Empty servers can elect each other, and discard all data';
 }
 

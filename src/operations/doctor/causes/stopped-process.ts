@@ -1,24 +1,16 @@
 /** Explains the outage of a server on a host whose process has ended, and what may keep it from starting. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { ifAvailable } from '../../../servers/access/index.js';
 import { groupServerMessages } from '../../../servers/server-log/catalog/index.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { findOutageFault } from '../checks/log.js';
-import type { Facts } from '../facts.js';
 import { fail, ranked, STALL_SYMPTOMS, type Finding } from '../finding.js';
-import { isAvailable, isResponding } from '../members.js';
+import { isResponding } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { hasNoData } from '../unreachable.js';
 
 interface Obstacle {
   readonly cause: string;
   readonly fix: Suggestion;
 }
-
-const EMPTY_SERVER = fail(
-  'its process is not running, and it has no data',
-  'Unless the ensemble is new, do not start an empty server before zkd has read the files of all members',
-);
 
 /** Returns whether a server's configuration was found on its host, but not its process. */
 export function hasNoProcess(server: ServerFacts): boolean {
@@ -27,24 +19,16 @@ export function hasNoProcess(server: ServerFacts): boolean {
   return !processFacts.process && processFacts.listeningHosts.length === 0;
 }
 
-export function reportStoppedProcess(server: ServerFacts, facts: Facts): Finding | undefined {
+export function reportStoppedProcess(server: ServerFacts): Finding | undefined {
   if (!hasNoProcess(server) || findOutageFault(server)) return undefined;
   const obstacles = [...findStalePidFile(server), ...findMissingJava(server)];
-  const finding = mayDiscardData(server, facts)
-    ? EMPTY_SERVER
-    : fail(
-        ['its process is not running', ...obstacles.map(({ cause }) => cause)].join(', and '),
-        ...obstacles.map(({ fix }) => fix),
-        `Start the server ${server.name}, with systemctl or zkServer.sh`,
-      );
+  const finding = fail(
+    ['its process is not running', ...obstacles.map(({ cause }) => cause)].join(', and '),
+    ...obstacles.map(({ fix }) => fix),
+    `Start the server ${server.name}, with systemctl or zkServer.sh`,
+  );
   // This does not explain the errors in its own log, which may show why it has stopped.
   return ranked(finding, { rank: 'fact', explains: ['quorum', 'peer-unreachable', ...STALL_SYMPTOMS] });
-}
-
-/** Without a quorum, empty servers can elect each other while another member has the data. */
-function mayDiscardData(server: ServerFacts, { servers, voters }: Facts): boolean {
-  const hasUnreadMembers = servers.length < voters || servers.some(({ files }) => !ifAvailable(files?.copy));
-  return hasNoData(server) && hasUnreadMembers && !servers.some(isAvailable);
 }
 
 function findStalePidFile({ name, processFacts }: ServerFacts): Obstacle[] {

@@ -1,12 +1,12 @@
 /** Follows the storage of a container: its configured folders, their mounts, and the age of its volumes. Pure. */
 import { posix } from 'node:path';
 import { advice, cmd, inNewContainer, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { isAnonymousVolume } from '../../../servers/access/index.js';
+import { ifAvailable, isAnonymousVolume } from '../../../servers/access/index.js';
 import { VERSION_FOLDER } from '../../../zookeeper/files/index.js';
 import { quorumOf } from '../../../zookeeper/index.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
-import { labelOf, setupOf } from '../members.js';
+import { isEmpty, labelOf, setupOf } from '../members.js';
 import { findSupersededSnapshot } from '../replaced-logs.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage, findStorage } from '../storage.js';
@@ -23,6 +23,8 @@ export function explainWrongFolder(server: ServerFacts): Explanation | undefined
   const { ZOO_DATA_DIR: prepared, ZOO_DATA_LOG_DIR: preparedLogs } = server.runtime?.env ?? {};
   // With a `myid`, the server has been using that folder, and its data must not be left behind.
   if (!setup || !data || data.mountPoint !== undefined || setup.myId !== undefined) return undefined;
+  // A standalone server needs no `myid`, so only its files show that.
+  if (ifAvailable(server.files?.copy) && !isEmpty(server)) return undefined;
   if (prepared === undefined || findStorage(server, prepared).mountPoint === undefined) return undefined;
   const settings = [`dataDir=${prepared}`, ...(preparedLogs === undefined ? [] : [`dataLogDir=${preparedLogs}`])];
   return {

@@ -4,31 +4,42 @@
  */
 import { ANY_APPLICATION } from '../../../applications/index.js';
 import { posix } from 'node:path';
+import { pluralize } from '../../../runtime/text/plural.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { ifAvailable, Unavailable } from '../../../servers/access/index.js';
+import { Unavailable } from '../../../servers/access/index.js';
 import {
   compareWithQuorum,
   suggestSetAside,
   versionFoldersOf,
   type ServerCopy,
 } from '../../../servers/copies/index.js';
-import { chooseCopy, describeCopy, LOG_HEADER, Stock, type Copy, type Period } from '../../../zookeeper/files/index.js';
-import { findPausesOf } from '../ensemble-logs.js';
+import {
+  chooseCopy,
+  describeCopy,
+  hasWrites,
+  LOG_HEADER,
+  type Copy,
+  type Stock,
+} from '../../../zookeeper/files/index.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, pass, ranked, unknown, warn, type Finding, type OptionalCheck } from '../finding.js';
-import { hasEmptyTree, isAvailable, isResponding, labelOf } from '../members.js';
-import type { ServerFacts } from '../server-facts.js';
-import { hasNoData } from '../unreachable.js';
-import { findOutageFault } from './log.js';
 import {
-  describeDropped,
-  reportLoss,
-  RESCUE,
-  suggestKeepingDropped,
-  type Comparison,
-  type ExaminedCopy,
-} from './lost-writes.js';
+  hasEmptyTree,
+  hasQuorum,
+  isAvailable,
+  isEmpty,
+  isResponding,
+  labelOf,
+  listStandalone,
+  readMemberLines,
+} from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { stockOf, type ExaminedCopy } from '../stock.js';
+import { SAVE_FILES } from '../unreachable.js';
+import { findOutageFault } from './log.js';
+import { describeDropped, reportLoss, RESCUE, suggestKeepingDropped, type Comparison } from './lost-writes.js';
 import { hasQuorumWithout } from './remaining-quorum.js';
+import { findIncompleteQuorum } from './safe-start.js';
 import { suggestResync } from './set-aside.js';
 
 type Copies = Stock<ExaminedCopy>;
@@ -45,19 +56,14 @@ const dataFailure = (cause: string, fixes: readonly Suggestion[], server?: strin
 export const checkCopies: OptionalCheck = (facts) => {
   const { servers } = facts;
   if (servers.some(({ files }) => !files)) return undefined;
-  const stock: Copies = new Stock(
-    servers.flatMap((server) => {
-      const copy = ifAvailable(server.files?.copy);
-      const findPauses = (): Period[] => findPausesOf(server, facts);
-      return copy ? [{ ...copy, server, isServed: isAvailable(server), findPauses }] : [];
-    }),
-  );
+  const stock = stockOf(facts);
+  if (!hasQuorum(facts) && listStandalone(facts).length > 0) return checkStandaloneCopies(stock, facts);
   const comparison = compareWithQuorum(stock, ({ server }) => isAvailable(server));
   const loss = reportLoss(stock, comparison, facts);
   // `cluster status` finds the damaged members of a managed ensemble.
   if (servers.some(({ runtime }) => runtime?.ensemble !== undefined)) return loss;
   if (servers.every(isAvailable) && !loss) return checkServedCopies(stock, comparison, facts);
-  const adviseOnDamage = servers.some(isAvailable) ? adviseWithQuorum : adviseWithoutQuorum;
+  const adviseOnDamage = hasQuorum(facts) ? adviseWithQuorum : adviseWithoutQuorum;
   const parts = loss ? [loss] : adviseOnDamage(stock, facts);
   if (parts.length === 0 && stock.copies.length === 0) return undefined;
   const listing = listCopies(stock, comparison, facts);
@@ -71,8 +77,6 @@ export const checkCopies: OptionalCheck = (facts) => {
 
 const copyOf = (server: ServerFacts, { copies }: Copies): Copy<ServerCopy> | undefined =>
   copies.find((copy) => copy.server === server);
-
-const hasWrites = ({ state }: Copy): boolean => state !== undefined && state.changes.length > 0;
 
 function listCopies(stock: Copies, comparison: Comparison, { servers }: Facts): string {
   const lines = servers.map((server) => {
@@ -94,6 +98,24 @@ function describeBest(stock: Copies, candidates = stock.copies): string[] {
   if (histories.length > 1) return [`the files of ${names.join(' and ')} have different histories`];
   return names.map((name) => `the most complete copy that zkd has read is on ${name}`);
 }
+
+/** A package may start a replacement as a standalone server. It would join as an empty voter once it is configured. */
+function checkStandaloneCopies(stock: Copies, facts: Facts): Finding | undefined {
+  const standalone = listStandalone(facts);
+  const others = facts.servers.filter((server) => !standalone.includes(server) && !isEmpty(server));
+  const areEmpty = standalone.every(isEmpty);
+  // Unless the data of a member is at stake, the check `one-ensemble` has the steps.
+  if (!others.some((server) => areEmpty || readMemberLines(server).length > 1)) return undefined;
+  const names = new Intl.ListFormat('en-GB').format(standalone.map(labelOf));
+  const fault = `${names} ${pluralize(standalone.length, 'runs', 'run')} standalone${areEmpty ? ' without any data' : ''}`;
+  const finding = dataFailure([fault, ...describeBest(stock, selectWithWrites(stock))].join('; '), [
+    `If these servers should be one ensemble, stop ${names}`,
+    advice`Use the same server.N lines on all members, but start none of them. Then check again: ${cmd`zkd doctor`}`,
+  ]);
+  return ranked(finding, { explains: [...OUTAGE_SYMPTOMS, 'one-ensemble', 'same-data'] });
+}
+
+const selectWithWrites = ({ copies }: Copies): Copy<ExaminedCopy>[] => copies.filter(({ state }) => hasWrites(state));
 
 function checkServedCopies({ copies }: Copies, comparison: Comparison, facts: Facts): Finding | undefined {
   if (copies.length === 0) return undefined;
@@ -145,39 +167,57 @@ function warnAboutUnreadCopy(server: ServerFacts, { copies }: Copies, { servers 
   return [ranked(finding, { rank: 'data', explains: OUTAGE_SYMPTOMS, server: server.name })];
 }
 
+interface Fault {
+  readonly server: ServerFacts;
+  readonly cause: string;
+}
+
 function adviseWithoutQuorum(stock: Copies, facts: Facts): Finding[] {
-  const hasData = stock.copies.some(hasWrites);
-  const damaged = facts.servers.flatMap((server) => {
-    const cause = findDamage(server, stock) ?? (hasData && hasNoData(server) ? 'it has no data' : undefined);
+  const loadable = facts.servers.filter((server) => findDamage(server, stock) === undefined);
+  const incomplete = findIncompleteQuorum(loadable, facts);
+  const faults = facts.servers.flatMap((server) => {
+    const cause = findDamage(server, stock) ?? describeMissingData(server, stock, incomplete);
     return cause === undefined ? [] : { server, cause, emptyLog: findEmptyLog(server, stock) };
   });
-  const hasReadAll = stock.copies.length >= Math.max(facts.voters, facts.servers.length);
-  if (damaged.every(({ emptyLog }) => hasReadAll && emptyLog !== undefined))
-    return damaged.map(({ server, cause, emptyLog = '' }) =>
+  if (incomplete.length > 0) return [adviseRecovery(faults, facts, [SAVE_FILES])];
+  if (faults.every(({ emptyLog }) => hasReadAll(facts) && emptyLog !== undefined))
+    return faults.map(({ server, cause, emptyLog = '' }) =>
       dataFailure(cause, suggestSetAside(server, [emptyLog], facts.nowMs), server.name),
     );
-  const servers = damaged.map(({ server }) => server);
-  if (hasQuorumWithout([...servers, ...findHeldBack(servers, facts)], facts)) {
-    const wait = advice`Bring the other members back first, and then check again: ${cmd`zkd doctor`}`;
-    const crashed = damaged.filter(({ server }) => !isResponding(server));
-    return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));
-  }
-  const causes = [...new Set(damaged.map(({ cause }) => cause))].map((cause) => {
-    const names = damaged.filter((each) => each.cause === cause).map(({ server }) => labelOf(server));
+  const servers = faults.map(({ server }) => server);
+  if (!hasQuorumWithout([...servers, ...findHeldBack(servers, facts)], facts)) return [adviseRecovery(faults, facts)];
+  const wait = advice`Bring the other members back first, and then check again: ${cmd`zkd doctor`}`;
+  const crashed = faults.filter(({ server }) => !isResponding(server));
+  return crashed.map(({ server, cause }) => dataFailure(cause, [wait], server.name));
+}
+
+function describeMissingData(
+  server: ServerFacts,
+  { copies }: Copies,
+  incomplete: readonly ServerFacts[],
+): string | undefined {
+  if (isEmpty(server)) return copies.every((copy) => isEmpty(copy.server)) ? undefined : 'it has no data';
+  return incomplete.includes(server) ? 'it lacks writes that may have been acknowledged' : undefined;
+}
+
+const hasReadAll = (facts: Facts): boolean =>
+  stockOf(facts).copies.length >= Math.max(facts.voters, facts.servers.length);
+
+/** `precautions` precede a rescue, and need data that can be loaded. */
+function adviseRecovery(faults: readonly Fault[], facts: Facts, precautions: readonly Suggestion[] = []): Finding {
+  const stock = stockOf(facts);
+  const causes = [...new Set(faults.map(({ cause }) => cause))].map((cause) => {
+    const names = faults.filter((each) => each.cause === cause).map(({ server }) => labelOf(server));
     return `${names.join(', ')}: ${cause}`;
   });
-  const mayHaveData = hasData || !hasReadAll;
-  const outlook = mayHaveData
-    ? describeBest(stock, stock.copies.filter(hasWrites))
-    : ['no server has data that can be loaded'];
-  const hasNoSnapshots = servers.some((server) => findOutageFault(server)?.kind === 'snapshots-missing');
-  const step = mayHaveData ? RESCUE : RESTORE;
-  return [
-    dataFailure(
-      [...causes, ...outlook].join('; '),
-      hasNoSnapshots && !hasData ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step],
-    ),
-  ];
+  const sources = selectWithWrites(stock);
+  if (sources.length > 0)
+    return dataFailure([...causes, ...describeBest(stock, sources)].join('; '), [...precautions, RESCUE]);
+  const outlook = hasReadAll(facts) ? ['no server has data that can be loaded'] : [];
+  const step = hasReadAll(facts) ? RESTORE : RESCUE;
+  const hasNoSnapshots = faults.some(({ server }) => findOutageFault(server)?.kind === 'snapshots-missing');
+  const steps = hasNoSnapshots ? [CHECK_SNAPSHOTS, advice`Otherwise run: ${step}`] : [step];
+  return dataFailure([...causes, ...outlook].join('; '), steps);
 }
 
 /** Returns the servers whose pods Kubernetes does not create while these servers are down. */

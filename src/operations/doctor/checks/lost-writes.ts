@@ -20,10 +20,10 @@ import { epochOf } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, type Finding } from '../finding.js';
 import { isAvailable, labelOf } from '../members.js';
-import type { ServerFacts } from '../server-facts.js';
+import type { ExaminedCopy } from '../stock.js';
+import { SAVE_FILES } from '../unreachable.js';
 import { hasQuorumWithout } from './remaining-quorum.js';
 
-export type ExaminedCopy = ServerCopy & { readonly server: ServerFacts };
 export type Comparison = QuorumComparison<ExaminedCopy>;
 type Loss = UnservedWrites<ExaminedCopy>;
 type Served = NonNullable<Comparison['served']>;
@@ -42,7 +42,9 @@ export function reportLoss(stock: Stock<ExaminedCopy>, comparison: Comparison, f
   const subject = hasQuorum ? 'the quorum has lost' : 'the next election would lose';
   const cause = `${subject} writes that were probably acknowledged: ${labelOf(server)} still has ${describeWrites(loss.writes)}`;
   const { served } = comparison;
-  const steps = served ? adviseWithQuorum(stock, loss, served, facts) : [suggestRescue(loss)];
+  // Running members may hold that election at any moment.
+  const backup = hasQuorum || server.runtime?.ensemble !== undefined ? [] : [SAVE_FILES];
+  const steps = served ? adviseWithQuorum(stock, loss, served, facts) : [...backup, suggestRescue(loss)];
   return ranked(fail(cause, ...steps), { rank: 'data', explains: OUTAGE_SYMPTOMS });
 }
 

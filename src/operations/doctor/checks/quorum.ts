@@ -3,6 +3,7 @@ import { formatCount } from '../../../runtime/text/plural.js';
 import { countToleratedFailures, findIndispensable, isQuorum, type Membership } from '../../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, fail, metricOf, pass, unknown, warn, type Check, type Finding } from '../finding.js';
+import { listStandalone } from '../members.js';
 import { suggestChange } from '../suggest-change.js';
 import { describeCauses, explainFailure, LIST_ALL_MEMBERS, suggestRepairs } from './ensemble.js';
 import { explainOutage } from './log.js';
@@ -68,7 +69,10 @@ function findSinglePointsOfFailure({ servers, membership, identity }: Facts): Fi
 }
 
 /** Checks that all voting members serve requests, and that there are enough of them to tolerate a failure. */
-function checkVoterCount({ servers, voters, identity, membership }: Facts): Finding {
+function checkVoterCount(facts: Facts): Finding {
+  const { servers, voters, identity, membership } = facts;
+  const standalone = listStandalone(facts).map(({ name }) => name);
+  if (standalone.length > 0) return warn(`${standalone.join(', ')}: it runs standalone, and is not part of a quorum`);
   // ClickHouse Keeper's count confirms nothing, because it can include observers and members that are down.
   const synced = servers
     .filter(({ isKeeper }) => !isKeeper)

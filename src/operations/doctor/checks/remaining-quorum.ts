@@ -12,3 +12,10 @@ export function hasQuorumWithout(lost: readonly ServerFacts[], { membership, vot
     [...membership.keys()].filter((id) => !lostIds.includes(id)),
   );
 }
+
+/** Returns whether these servers could elect a leader without any other member. */
+export function formsQuorum(servers: readonly ServerFacts[], { membership, voters }: Facts): boolean {
+  const ids = servers.flatMap(({ id }) => id ?? []);
+  if (membership && ids.length === servers.length) return isQuorum(membership, ids);
+  return servers.filter(({ isVoter }) => isVoter).length >= quorumOf(voters);
+}

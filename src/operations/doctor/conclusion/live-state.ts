@@ -6,7 +6,7 @@ import { describeVotes, hasUnequalVotes } from '../checks/quorum.js';
 import { rejectsConnections } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { metricOf } from '../finding.js';
-import { isAvailable, isResponding } from '../members.js';
+import { hasQuorum, isAvailable, isResponding, listStandalone } from '../members.js';
 import { findUnreachableMachine } from '../unreachable.js';
 import type { State } from './conclude.js';
 import { measureOutage } from './outage.js';
@@ -15,9 +15,10 @@ import type { CheckFinding, Problem } from './ranking.js';
 export function describeLiveState(facts: Facts, checks: readonly CheckFinding[], problems: readonly Problem[]): State {
   const { servers, portDenial } = facts;
   if (portDenial) return { state: 'unknown', summary: `querying the servers ${portDenial.reason}` };
+  if (!hasQuorum(facts) && servers.some(isAvailable)) return describeStandalone(facts);
   if (servers.length > 0 && servers.every(isAvailable)) return describeServing(facts, checks, problems);
   const outage = measureOutage(facts);
-  if (servers.some(isAvailable))
+  if (hasQuorum(facts))
     return { state: 'degraded', summary: `${countServing(facts)}, and the ensemble has a quorum`, outage };
   if (servers.some(rejectsConnections))
     return { state: 'degraded', summary: 'new connections from this machine are rejected', outage };
@@ -26,6 +27,13 @@ export function describeLiveState(facts: Facts, checks: readonly CheckFinding[],
 
 const formatShare = (count: number, total: number, activity: string): string =>
   `${count} of ${formatCount(total, 'server')} ${pluralize(count, 'is', 'are')} ${activity}`;
+
+function describeStandalone(facts: Facts): State {
+  const { servers } = facts;
+  const share = formatShare(listStandalone(facts).length, servers.length, 'running standalone');
+  const outage = servers.every(isAvailable) ? undefined : measureOutage(facts);
+  return { state: 'degraded', summary: `${share}, and there is no quorum`, outage };
+}
 
 function countServing({ servers, voters }: Facts): string {
   const total = Math.max(servers.length, voters + servers.filter(({ isVoter }) => !isVoter).length);

@@ -11,6 +11,7 @@ import {
   type Purpose,
   type ServerCopy,
 } from '../../../servers/copies/index.js';
+import { readLoggedSettings } from '../../../servers/server-log/index.js';
 import { maxZxid } from '../../../zookeeper/files/index.js';
 import { isTransaction, type Address } from '../../../zookeeper/index.js';
 import type { ExaminationContext } from './examine-server.js';
@@ -54,12 +55,16 @@ async function examineCopy(
     const copy = await readInTime({ name: server.name, access, facts: ifAvailable(facts) }, purpose, signal);
     // An observer may be configured not to write transactions.
     if (copy instanceof Unavailable || !isResponding(server) || server.status?.mode === 'observer') return { copy };
-    return { copy, restartLoss: findRestartLoss(copy.inventory, findAppliedZxid(server)) };
+    return { copy, restartLoss: findRestartLoss(copy.inventory, findAppliedZxid(server), findVersion(server)) };
   };
   const first = await read();
   // A purge may have removed a file after it was listed, and a follower may apply a write before it logs it.
   return first.restartLoss === undefined ? first : read();
 }
+
+/** A server without a quorum does not report its version. */
+const findVersion = ({ status, log }: ServerFacts): string | undefined =>
+  status?.version ?? readLoggedSettings(log?.entries ?? []).get('version');
 
 /** Uses the earliest samples, whose writes have had time to reach the disk. */
 const findAppliedZxid = ({ status, samples }: ServerFacts): bigint =>

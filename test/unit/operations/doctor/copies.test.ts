@@ -6,17 +6,18 @@ import type { ServerFacts } from '../../../../src/operations/doctor/server-facts
 import { Unavailable } from '../../../../src/servers/access/index.js';
 import { findRestartLoss } from '../../../../src/servers/copies/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
-import { readInventory } from '../../../../src/zookeeper/files/index.js';
+import { hasNoData, readInventory } from '../../../../src/zookeeper/files/index.js';
 import { formatLog } from '../../../../src/zookeeper/files/transaction-log.js';
 import { creationsOf, KAFKA_ZNODES } from '../../../support/application-znodes.js';
 import { flipped, logOf, snapshotOf, stepsOf, type Files } from '../../../support/data-files.js';
-import { DOWN, factsWith, HEALTHY, status } from '../../../support/doctor-facts.js';
+import { DOWN, factsWith, HEALTHY, inside, RUNTIME, status } from '../../../support/doctor-facts.js';
 import { analyzeMemberLog } from '../../../support/logs/ensembles.js';
 import { readSample } from '../../../support/logs/samples.js';
 
 const FIRST = 0x1_0000_0001n;
 const EMPTY = { 'snapshot.0': snapshotOf('') };
 const upTo = (count: number): Files => ({ ...EMPTY, 'log.100000001': logOf(FIRST, count) });
+const SESSIONS = { ...EMPTY, 'log.1': logOf(1n, [stepsOf(1n).open(), stepsOf(1n).close()]) };
 const DAMAGED = { ...EMPTY, 'log.100000001': flipped(logOf(FIRST, 5), 8 * 50) };
 
 const inventoryOf = (files: Files) =>
@@ -28,6 +29,8 @@ const STATES = {
   serving: { ...HEALTHY, runtime: undefined, ...status({ nodeCount: 9 }) },
   looking: { ...DOWN, isLooking: true },
   down: DOWN,
+  stopped: { ...DOWN, runsIn: 'host' as const, ...inside({ config: '/conf/zoo.cfg' }) },
+  standalone: { ...HEALTHY, runtime: undefined, ...status({ mode: 'standalone' }) },
 };
 type Server = readonly [keyof typeof STATES, Files?];
 
@@ -78,7 +81,7 @@ describe('the next step', () => {
     ['two damaged members and an unknown one', /^zkd cluster rescue/, ['down', DAMAGED], ['down', DAMAGED], ['down']],
     [
       'two emptied members that are stopped',
-      /^zkd cluster rescue.*$/,
+      /^Save the files.*\nzkd cluster rescue.*$/,
       ['down', {}],
       ['down', {}],
       ['looking', upTo(5)],
@@ -323,7 +326,10 @@ describe('an observer with writes that no voter has', () => {
   };
 
   it('leads to a rescue before the voters start', async () => {
-    expect(await examineObserver(['down', upTo(5)], 'down')).toEqual(['zkd cluster rescue --runbook recover.sh']);
+    expect(await examineObserver(['down', upTo(5)], 'down')).toEqual([
+      expect.stringMatching(/^Save the files/),
+      'zkd cluster rescue --runbook recover.sh',
+    ]);
   });
 
   it('leads to a rescue in an ensemble that zkd manages', async () => {
@@ -336,4 +342,75 @@ it('writes that a recovery has left out raise no alarm afterwards', async () => 
   const recovered: Server = ['serving', { ...upTo(200), 'snapshot.3e900000005': snapshotOf('', { mzxid: FIRST }) }];
   const { checks } = await examine([recovered, recovered, recovered]);
   expect(checks.find(({ id }) => id === 'copies')).toBeUndefined();
+});
+
+it('a server has no data only if all its files are read and intact, and have nothing but sessions', async () => {
+  const sessions = await inventoryOf(SESSIONS);
+  expect(hasNoData(sessions)).toBe(true);
+  expect(hasNoData({ ...sessions, unreadSnapshots: [0n] })).toBe(false);
+  for (const files of [upTo(1), DAMAGED, { 'snapshot.0': Buffer.from('ZKSN') }])
+    expect(hasNoData(await inventoryOf(files))).toBe(false);
+});
+
+it('only ZooKeeper 3.4 restarts from complete logs without a snapshot', async () => {
+  const complete = await inventoryOf({ 'log.100000001': logOf(FIRST, 5) });
+  const partial = await inventoryOf({ 'log.100000002': logOf(FIRST + 1n, 4) });
+  expect(findRestartLoss(complete, FIRST + 4n, '3.4.14')).toBeUndefined();
+  expect(findRestartLoss(complete, FIRST + 5n, '3.4.14')).toContain('it has reached');
+  expect(findRestartLoss(complete, FIRST + 4n, '3.9.4')).toBe('it has no snapshot');
+  expect(findRestartLoss(partial, FIRST + 4n, '3.4.14')).toBe('it has no snapshot');
+});
+
+describe.each(['hosts', 'containers'])('if all servers on %s are stopped, the conclusion', (platform) => {
+  const container = { image: 'zookeeper', startedAtMs: 0, finishedAtMs: 0, isRestarting: false, healthCheckOutput: '' };
+  const inContainer = (server: ServerFacts): ServerFacts => ({
+    ...DOWN,
+    name: server.name,
+    files: server.files,
+    runtime: { ...RUNTIME, name: server.name.replace(':2181', ''), state: 'stopped', exitCode: 143, container },
+  });
+
+  async function listSteps(copies: readonly (Files | undefined)[]): Promise<string> {
+    const hosts = await Promise.all(copies.map((files, index) => toFacts(['stopped', files], index)));
+    const servers = platform === 'hosts' ? hosts : hosts.map(inContainer);
+    return createReport(factsWith({}, { servers })).conclusion.nextSteps.join('\n');
+  }
+
+  it.each<[string, Files[]]>([
+    ['two have only sessions', [SESSIONS, SESSIONS, upTo(5)]],
+    ['one is empty, and another one lags', [SESSIONS, upTo(4), upTo(5)]],
+    ['two lack minutes of writes', [upTo(2), upTo(2), upTo(200)]],
+    ['two lack an epoch', [upTo(2), upTo(2), { ...upTo(3), 'log.200000001': logOf(0x2_0000_0001n, 1) }]],
+    ['two have another history', [{ ...EMPTY, 'log.1': logOf(1n, 2) }, { ...EMPTY, 'log.1': logOf(1n, 2) }, upTo(5)]],
+  ])('leads to the backup and the rescue if %s', async (_, copies) => {
+    expect(await listSteps(copies)).toMatch(/^Save the files.*\nzkd cluster rescue.*$/);
+  });
+
+  it.each<[string, string, (Files | undefined)[]]>([
+    ['zk3,zk1,zk2', 'after a power cut', [upTo(4), upTo(3), upTo(5)]],
+    ['zk2,zk3,zk1', 'if one was down for long', [upTo(2), upTo(200), upTo(200)]],
+    ['zk2,zk3', 'if one is empty', [SESSIONS, upTo(5), upTo(5)]],
+    ['zk3', 'if its files are unknown, and the others are empty', [SESSIONS, SESSIONS, undefined]],
+    ['zk1,zk2,zk3', 'if they were never used', [SESSIONS, {}, SESSIONS]],
+  ])('starts %s %s', async (order, _, copies) => {
+    const steps = await listSteps(copies);
+    expect(steps.match(/zk\d/g)?.join()).toBe(order);
+    expect(steps).not.toContain('rescue');
+  });
+
+  it('does not start empty servers next to damaged files', async () => {
+    expect(await listSteps([SESSIONS, SESSIONS, DAMAGED])).not.toMatch(/zk\d/);
+  });
+});
+
+it('servers that each run standalone are not a quorum', async () => {
+  const { conclusion } = await examine([
+    ['standalone', SESSIONS],
+    ['standalone', SESSIONS],
+    ['stopped', upTo(5)],
+  ]);
+  expect(conclusion).toMatchObject({
+    summary: '2 of 3 servers are running standalone, and there is no quorum',
+    causes: [expect.stringMatching(/run standalone without any data.* is on zk3/)],
+  });
 });

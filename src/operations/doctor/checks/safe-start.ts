@@ -1,0 +1,57 @@
+/** Decides which servers may start while there is no quorum, and in which order. Pure. */
+import type { Copy } from '../../../zookeeper/files/index.js';
+import type { Facts } from '../facts.js';
+import { hasQuorum, isEmpty } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { stockOf, type ExaminedCopy } from '../stock.js';
+import { formsQuorum } from './remaining-quorum.js';
+
+export const KEEP_EMPTY_STOPPED =
+  'Unless the ensemble is new, do not start an empty server before zkd has read the files of all members';
+
+/** Returns whether a server is empty, and could help to elect a leader without the data that another one may have. */
+export function mustStayStopped(server: ServerFacts, facts: Facts): boolean {
+  const { servers, voters } = facts;
+  const isUnused = servers.length >= voters && servers.every(isEmpty);
+  // zkd starts the members that it manages with a guard of its own.
+  return isEmpty(server) && !isUnused && !hasQuorum(facts) && server.runtime?.ensemble === undefined;
+}
+
+/** Returns the other copies with writes that a server would start without. */
+function listCopiesAhead(copy: Copy<ExaminedCopy>, facts: Facts): Copy<ExaminedCopy>[] {
+  const stock = stockOf(facts);
+  return stock.copies.filter((other) => other !== copy && stock.findMissingWrites(copy.latest, [other]));
+}
+
+/** Returns all servers. Without a quorum, the most complete copy is first, and the unread ones are last. */
+export function listInStartOrder(facts: Facts): readonly ServerFacts[] {
+  const { servers } = facts;
+  if (hasQuorum(facts)) return servers;
+  const ranks = new Map(stockOf(facts).copies.map((copy) => [copy.server, listCopiesAhead(copy, facts).length]));
+  const rankOf = (server: ServerFacts): number => ranks.get(server) ?? servers.length;
+  return servers.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** Returns the servers that lack committed writes, if they could elect a leader. No order of starts rules that out. */
+export function findIncompleteQuorum(candidates: readonly ServerFacts[], facts: Facts): ServerFacts[] {
+  // The files of a server that has a leader may grow while zkd reads those of the others.
+  if (facts.servers.some(({ status }) => status?.mode)) return [];
+  const incomplete = stockOf(facts)
+    .copies.filter((copy) => candidates.includes(copy.server) && isMissingCommittedWrites(copy, facts))
+    .map(({ server }) => server);
+  return formsQuorum(incomplete, facts) ? incomplete : [];
+}
+
+/** After a power cut, one server may be ahead by proposals that no client has seen acknowledged. Those do not count. */
+function isMissingCommittedWrites(copy: Copy<ExaminedCopy>, facts: Facts): boolean {
+  const ahead = listCopiesAhead(copy, facts);
+  if (ahead.length === 0) return false;
+  if (!copy.latest || isEmpty(copy.server)) return true;
+  // An empty server may have acknowledged these writes before it lost its files.
+  const witnesses = [...ahead.map(({ server }) => server), ...facts.servers.filter(isEmpty)];
+  if (formsQuorum(witnesses, facts)) return true;
+  const stock = stockOf(facts);
+  const { timeline, zxid } = copy.latest;
+  const hasOtherHistory = ahead.some(({ state }) => state && stock.timelines.areUnrelated(state.timeline, timeline));
+  return hasOtherHistory || stock.lineageOf(timeline).wouldLoseWrites(zxid);
+}
