@@ -61,7 +61,14 @@ export {
   type LiveOrigin,
   type OpenedData,
 } from './sources/open-data.js';
-export type { FolderContent } from './sources/list-data-folders.js';
+export { searchEarlierData, type EarlierData } from './earlier-data.js';
+export {
+  hasLogs,
+  hasSnapshots,
+  ROUNDING_MS,
+  startedTogether,
+  type FolderContent,
+} from './sources/list-data-folders.js';
 export {
   searchEngine,
   type FoundData,

@@ -44,7 +44,7 @@ export interface LoadRequest {
 
 export interface LoadedState<Visitor extends DataVisitor = DataVisitor> extends Pick<
   Snapshot,
-  'treeBytes' | 'hasLegacyTtl'
+  'treeBytes' | 'hasLegacyTtl' | 'lastModification'
 > {
   /** The uncompressed snapshot and the parts of the logs that make up the state. */
   readonly source: DataSource;
@@ -240,6 +240,7 @@ async function replay<Visitor extends DataVisitor>(
     hasBareClose,
     treeBytes: snapshot.treeBytes,
     hasLegacyTtl: snapshot.hasLegacyTtl,
+    lastModification: snapshot.lastModification,
     visitor,
     faults,
     hasUnloggedChanges: snapshot.maxZxid > zxid,

@@ -1,11 +1,17 @@
 /** Decides which servers have started without their data, and which of the folders on their engine has it. Pure. */
-import type { FolderContent, MountedFolder, Rival, UnusedFolder } from '../data/index.js';
+import {
+  hasLogs,
+  hasSnapshots,
+  startedTogether,
+  type FolderContent,
+  type MountedFolder,
+  type Rival,
+  type UnusedFolder,
+} from '../data/index.js';
 import { findOutageFault } from './checks/log.js';
 import { hasEmptyTree, isAvailable, setupOf } from './members.js';
 import type { ServerFacts } from './server-facts.js';
 
-/** The times of files have whole seconds. */
-export const ROUNDING_MS = 1000;
 const PORT_TAKEN = /port is already allocated|address already in use/i;
 
 /** The files of one server. Both may be in the same folder. */
@@ -24,13 +30,6 @@ export function selectServersWithoutData(servers: readonly ServerFacts[]): Serve
     .filter(({ runsIn, runtime }) => runsIn === undefined && runtime?.ensemble === undefined)
     .filter((server) => hasEmptyTree(server) || (!hasQuorum && isMissingSnapshots(server)));
 }
-
-const hasSnapshots = ({ newestSnapshot }: FolderContent): boolean => newestSnapshot !== undefined;
-const hasLogs = ({ newestLog }: FolderContent): boolean => newestLog !== undefined;
-
-/** A server creates both its folders at its first start. */
-const startedTogether = (a: FolderContent, b: FolderContent): boolean =>
-  Math.abs(a.startedAtMs - b.startedAtMs) <= ROUNDING_MS;
 
 /** Pairs each folder of snapshots with its logs. Leaves out those of a server that has never had a transaction. */
 export function listDataSets<Folder extends FolderContent>(folders: readonly Folder[]): DataSet<Folder>[] {

@@ -2,8 +2,7 @@
 import { ifAvailable, isAnonymousVolume } from '../../servers/access/index.js';
 import { logsIn, snapshotsIn, zxidIn } from '../../zookeeper/files/index.js';
 import { counterOf, epochOf } from '../../zookeeper/index.js';
-import type { FoundData, UnusedFolder } from '../data/index.js';
-import { ROUNDING_MS } from './missing-data.js';
+import { ROUNDING_MS, type FoundData, type UnusedFolder } from '../data/index.js';
 import type { ServerFacts } from './server-facts.js';
 import { findDataStorage } from './storage.js';
 import { setupOf } from './members.js';

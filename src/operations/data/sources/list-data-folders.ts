@@ -27,29 +27,29 @@ const MOUNT_ROOT = '/search';
 /** A mount may be on a file server that does not respond. */
 const LIST_TIMEOUT_MS = 10_000;
 
-/** Returns each folder with its mount, the last written first. `image` must have a shell. */
-export async function listDataFolders<Source extends MountSource>(
+/** The times of files have whole seconds. */
+export const ROUNDING_MS = 1000;
+
+export const hasSnapshots = ({ newestSnapshot }: FolderContent): boolean => newestSnapshot !== undefined;
+export const hasLogs = ({ newestLog }: FolderContent): boolean => newestLog !== undefined;
+
+/** A server creates both its folders at its first start. */
+export const startedTogether = (a: FolderContent, b: FolderContent): boolean =>
+  Math.abs(a.startedAtMs - b.startedAtMs) <= ROUNDING_MS;
+
+/** Returns where the temporary container has a source. */
+export const mountPathOf = (index: number): string => `${MOUNT_ROOT}/${index}`;
+
+/**
+ * Calls `work` while the container runs. It gets each folder with its mount, the last written first, or undefined if
+ * they were not listed in time. `image` must have a shell.
+ */
+export function withDataFolders<Source extends MountSource, Result>(
   engine: Engine,
   image: ServerImage,
   sources: readonly Source[],
-): Promise<(Source & FolderContent)[]> {
-  const numbers = await readNumbers(engine, image, sources);
-  const paths = [...numbers.keys()];
-  const folders = paths.flatMap((path) => {
-    const source = sources[Number(path.split('/')[2])];
-    if (!source || posix.basename(path) !== VERSION_FOLDER) return [];
-    const files = paths.filter((file) => file.startsWith(`${path}/`));
-    return { ...source, ...describeFolder(posix.dirname(path), files, numbers) };
-  });
-  return folders.sort((a, b) => b.writtenAtMs - a.writtenAtMs);
-}
-
-/** Returns the output of the script, by path. */
-async function readNumbers(
-  engine: Engine,
-  image: ServerImage,
-  sources: readonly MountSource[],
-): Promise<Map<string, number>> {
+  work: (folders: (Source & FolderContent)[] | undefined, container: string) => Promise<Result>,
+): Promise<Result> {
   const spec = {
     cluster: '',
     name: withRandomSuffix('zkd-source-'),
@@ -60,19 +60,32 @@ async function readNumbers(
     mounts: sources.map(({ volume, hostPath }, index) => ({
       volume,
       hostPath,
-      target: `${MOUNT_ROOT}/${index}`,
+      target: mountPathOf(index),
       readOnly: true,
     })),
   };
-  const result = await withTemporaryContainer(engine, spec, async (container) => {
+  return withTemporaryContainer(engine, spec, async (container) => {
     await engine.startContainer(container);
-    return waitAtMost(
-      LIST_TIMEOUT_MS,
-      engine.exec(container, { command: ['sh', '-c', LIST_SCRIPT, 'sh', MOUNT_ROOT] }),
-    );
+    const listing = engine.exec(container, { command: ['sh', '-c', LIST_SCRIPT, 'sh', MOUNT_ROOT] });
+    const result = await waitAtMost(LIST_TIMEOUT_MS, listing);
+    return work(result && parseFolders(result.stdout.toString(), sources), container);
   });
-  const lines = (result?.stdout.toString() ?? '').matchAll(/^(\d+) (.+)$/gm);
-  return new Map(Array.from(lines, ([, number, path = '']) => [path, Number(number)]));
+}
+
+function parseFolders<Source extends MountSource>(
+  output: string,
+  sources: readonly Source[],
+): (Source & FolderContent)[] {
+  const lines = output.matchAll(/^(\d+) (.+)$/gm);
+  const numbers = new Map(Array.from(lines, ([, number, path = '']) => [path, Number(number)]));
+  const paths = [...numbers.keys()];
+  const folders = paths.flatMap((path) => {
+    const source = sources[Number(path.split('/')[2])];
+    if (!source || posix.basename(path) !== VERSION_FOLDER) return [];
+    const files = paths.filter((file) => file.startsWith(`${path}/`));
+    return { ...source, ...describeFolder(posix.dirname(path), files, numbers) };
+  });
+  return folders.sort((a, b) => b.writtenAtMs - a.writtenAtMs);
 }
 
 function describeFolder(folder: string, files: readonly string[], numbers: ReadonlyMap<string, number>): FolderContent {

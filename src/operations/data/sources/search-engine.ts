@@ -12,7 +12,7 @@ import {
 import { compare } from '../../../runtime/compare.js';
 import { findStoppedContainers, isAnonymousVolume } from '../../../servers/access/index.js';
 import type { Address } from '../../../zookeeper/index.js';
-import { listDataFolders, type FolderContent, type MountSource } from './list-data-folders.js';
+import { withDataFolders, type FolderContent, type MountSource } from './list-data-folders.js';
 
 export interface SearchedServer {
   readonly address: Address;
@@ -59,10 +59,13 @@ interface Source extends MountSource {
 
 const MAX_SEARCHED_VOLUMES = 50;
 
+/** Leaves out temporary containers, because another zkd may be reading the same volumes. */
+export const listUserContainers = async (engine: Engine): Promise<ContainerSummary[]> =>
+  (await engine.listContainers({})).filter(({ labels }) => !(TEMPORARY_LABEL in labels));
+
 /** Returns one result for each server, or none if there is no container to search. */
 export async function searchEngine(engine: Engine, servers: readonly SearchedServer[]): Promise<FoundData[]> {
-  // Another zkd may be reading the same volumes.
-  const containers = (await engine.listContainers({})).filter(({ labels }) => !(TEMPORARY_LABEL in labels));
+  const containers = await listUserContainers(engine);
   const addresses = servers.map(({ address }) => address);
   const rivals = await findStoppedContainers(engine, containers, addresses);
   const own = containers.filter(({ name }) => servers.some(({ container }) => container === name));
@@ -70,11 +73,11 @@ export async function searchEngine(engine: Engine, servers: readonly SearchedSer
   const searched = [...own, ...new Set(others)];
   if (!searched[0]) return [];
   const mounts = await Promise.all(searched.map((container) => listMounts(engine, container, containers)));
-  const volumes = selectUnusedVolumes(await engine.listVolumes({}), containers, own);
+  const volumes = selectUnusedVolumes(await engine.listVolumes({}), containers, own).slice(0, MAX_SEARCHED_VOLUMES);
   const sources: Source[] = [...mounts.flat(), ...volumes.map((volume) => ({ volume }))];
   // A listing shows only the id of an image that has lost its name.
   const image = imageOf((await engine.findContainer(searched[0].id)) ?? searched[0]);
-  const folders = await listDataFolders(engine, image, sources);
+  const folders = await withDataFolders(engine, image, sources, async (listed) => listed ?? []);
 
   const unused = folders.flatMap(({ owner, volume, ...content }) => (owner || !volume ? [] : { ...content, volume }));
   const mountedIn = (name: string | undefined): MountedFolder[] =>
@@ -110,7 +113,7 @@ async function listMounts(
  * Selects the volumes that earlier containers may have left. A named volume may be remote, so it is mounted only
  * if its name or the labels of Compose relate it to a server. The latter also survive a new name of the project.
  */
-function selectUnusedVolumes(
+export function selectUnusedVolumes(
   volumes: readonly VolumeSummary[],
   containers: readonly ContainerSummary[],
   own: readonly ContainerSummary[],
@@ -129,6 +132,5 @@ function selectUnusedVolumes(
   return volumes
     .filter((volume) => !used.has(volume.name) && (isAnonymousVolume(volume.name) || isRelated(volume)))
     .sort((a, b) => compare(b.createdAt, a.createdAt))
-    .slice(0, MAX_SEARCHED_VOLUMES)
     .map(({ name }) => name);
 }

@@ -1,0 +1,151 @@
+/** Loads the trees that earlier servers have left on unused volumes. It only reads, in one temporary container. */
+import { posix } from 'node:path';
+import { imageOf } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
+import { ContainerAccess, requireAvailable, type DataLocation } from '../../servers/access/index.js';
+import { isFirstTransaction, VERSION_FOLDER } from '../../zookeeper/files/index.js';
+import { loadData, type DataVisitor, type LoadedState } from './load-data.js';
+import { readTransactionLogs } from './read-logs.js';
+import { sourceOf, type DataSource } from './sources/data-source.js';
+import {
+  hasLogs,
+  hasSnapshots,
+  mountPathOf,
+  ROUNDING_MS,
+  startedTogether,
+  withDataFolders,
+} from './sources/list-data-folders.js';
+import { listUserContainers, selectUnusedVolumes, type UnusedFolder } from './sources/search-engine.js';
+
+/** A snapshot and logs that load without a gap. They can be those of two members of one ensemble. */
+export interface EarlierData<Visitor> {
+  readonly snapshots: UnusedFolder;
+  readonly logs: UnusedFolder;
+  /** The last transaction. */
+  readonly zxid: bigint;
+  readonly timeMs: number;
+  readonly visitor: Visitor;
+}
+
+export interface EarlierDataSearch<Visitor> {
+  /** The latest data comes first. */
+  readonly found: readonly EarlierData<Visitor>[];
+  /** Whether a limit or an unreadable file has left out data that could matter. */
+  readonly isCutShort: boolean;
+}
+
+interface SearchRequest<Visitor> {
+  /** The names of the servers' containers. */
+  readonly containers: readonly string[];
+  /** When their current data began. */
+  readonly beforeMs: number;
+  readonly maxCandidates: number;
+  readonly limitMs: number;
+  readonly createVisitor: () => Visitor;
+  /** Returns whether this data makes all older data irrelevant. */
+  readonly isMatch: (visitor: Visitor) => boolean;
+  readonly signal: AbortSignal;
+}
+
+interface OpenFolder extends UnusedFolder {
+  readonly location: DataLocation;
+  readonly path: string;
+}
+
+/** A server leaves up to three volumes, and the other services of its project leave some too. */
+const VOLUMES_PER_CANDIDATE = 8;
+const SILENT_OBSERVER: StepObserver = { start() {}, end() {}, update() {}, warn() {} };
+
+export async function searchEarlierData<Visitor extends DataVisitor>(
+  engine: Engine,
+  request: SearchRequest<Visitor>,
+): Promise<EarlierDataSearch<Visitor>> {
+  const [containers, allVolumes] = await Promise.all([listUserContainers(engine), engine.listVolumes({})]);
+  const own = containers.filter(({ name }) => request.containers.includes(name));
+  const earlier = allVolumes.filter(({ createdAt }) => !(Date.parse(createdAt) > request.beforeMs + ROUNDING_MS));
+  const unused = selectUnusedVolumes(earlier, containers, own);
+  if (!own[0] || unused.length === 0) return { found: [], isCutShort: false };
+  const image = imageOf((await engine.findContainer(own[0].id)) ?? own[0]);
+  const sources = unused
+    .slice(0, VOLUMES_PER_CANDIDATE * request.maxCandidates)
+    .map((volume, index) => ({ volume, index }));
+  const { found, isCutShort } = await withDataFolders(engine, image, sources, async (listed, container) => {
+    const folders = (listed ?? [])
+      .filter(({ writtenAtMs }) => writtenAtMs <= request.beforeMs)
+      .map((folder) => ({ ...folder, path: posix.join(mountPathOf(folder.index), folder.subfolder, VERSION_FOLDER) }));
+    if (!folders.some(hasLogs)) return { found: [], isCutShort: !listed };
+    const signal = AbortSignal.any([request.signal, AbortSignal.timeout(request.limitMs)]);
+    return withCleanUp(async (defer) => {
+      const roots = folders.map(({ path }) => path);
+      const opening = new ContainerAccess(engine, container).openFiles(roots, { signal, defer });
+      const location = requireAvailable(await opening);
+      const opened = folders.map((folder) => ({ ...folder, location }));
+      return loadCandidates(opened, { ...request, signal });
+    });
+  });
+  const hasMatch = found.some(({ visitor }) => request.isMatch(visitor));
+  return { found, isCutShort: isCutShort || (!hasMatch && unused.length > sources.length) };
+}
+
+/** `folders` start with the one that was written last. */
+async function loadCandidates<Visitor extends DataVisitor>(
+  folders: readonly OpenFolder[],
+  request: SearchRequest<Visitor>,
+): Promise<EarlierDataSearch<Visitor>> {
+  const found: EarlierData<Visitor>[] = [];
+  let isCutShort = false;
+  const candidates = folders.filter((logs) => hasLogs(logs) && listPartners(logs, folders).length > 0);
+  for (const [index, logs] of candidates.entries()) {
+    if (found.some(({ visitor, timeMs }) => request.isMatch(visitor) && logs.writtenAtMs + ROUNDING_MS < timeMs)) break;
+    const isWithinLimits = index < request.maxCandidates && !request.signal.aborted;
+    const data = isWithinLimits ? await loadCandidate(logs, folders, request) : undefined;
+    if (data) found.push(data);
+    else isCutShort = true;
+  }
+  return { found: found.sort((a, b) => b.timeMs - a.timeMs || Number(b.zxid - a.zxid)), isCutShort };
+}
+
+/**
+ * Lists the folders that may have the snapshots of these logs. Servers start at the same moment, and logs have no myid.
+ * The newest snapshot comes first, because the logs may have a gap before that of their own member.
+ */
+function listPartners(logs: OpenFolder, folders: readonly OpenFolder[]): OpenFolder[] {
+  if (hasSnapshots(logs)) return [logs];
+  return folders
+    .filter((folder) => hasSnapshots(folder) && !hasLogs(folder) && startedTogether(folder, logs))
+    .sort((a, b) => Number((b.newestSnapshot ?? 0n) - (a.newestSnapshot ?? 0n)));
+}
+
+async function loadCandidate<Visitor extends DataVisitor>(
+  logs: OpenFolder,
+  folders: readonly OpenFolder[],
+  { createVisitor, signal }: SearchRequest<Visitor>,
+): Promise<EarlierData<Visitor> | undefined> {
+  const load = async (snapshots: OpenFolder): Promise<EarlierData<Visitor> | undefined> => {
+    const source = sourceOf({ data: snapshots, datalog: logs });
+    const context = { observer: SILENT_OBSERVER, signal };
+    const state = await loadData(source, { acceptDataLoss: false }, createVisitor, context);
+    if (snapshots !== logs && !(await haveOneHistory(source, state))) return undefined;
+    return { snapshots, logs, zxid: state.zxid, timeMs: state.timeMs ?? logs.writtenAtMs, visitor: state.visitor };
+  };
+  for (const snapshots of listPartners(logs, folders)) {
+    const data = await unlessAborted(load(snapshots), signal).catch(ignoreError('The search counts as cut short'));
+    if (data || signal.aborted) return data;
+  }
+  return undefined;
+}
+
+/** Returns whether the logs agree with the snapshot. Those of another ensemble have its zxids at other times. */
+async function haveOneHistory(source: DataSource, { lastModification }: LoadedState): Promise<boolean> {
+  if (!lastModification) return true;
+  for await (const { transactions } of readTransactionLogs(source, lastModification.zxid - 1n)) {
+    const [first] = transactions;
+    if (first?.zxid === lastModification.zxid) return first.timeMs === lastModification.timeMs;
+    if (first) return first.timeMs >= lastModification.timeMs && !isFirstTransaction(first.zxid);
+  }
+  return false;
+}
