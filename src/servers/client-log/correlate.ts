@@ -52,6 +52,7 @@ interface Period {
 const TOLERANCE_MS = 3000;
 /** A client notices a frozen or lost server only after two thirds of its session timeout. */
 const NOTICE_MS = 30_000;
+const LAST_ATTEMPTS_MS = 5000;
 const MAX_ENTRIES = 20_000;
 const MAX_OBSERVATIONS = 3;
 
@@ -74,9 +75,9 @@ export function explainFromServers(
   servers: readonly ServerLog[],
 ): ServerSide {
   const offsetMs = findClockOffset(client.analysis, servers);
-  const periodOf = ({ first, last }: ClientProblem): Period => ({
-    startMs: first.timeMs + (offsetMs ?? 0),
-    endMs: last.timeMs + (offsetMs ?? 0),
+  const periodOf = (problem: ClientProblem): Period => ({
+    startMs: findRelevantStart(problem) + (offsetMs ?? 0),
+    endMs: problem.last.timeMs + (offsetMs ?? 0),
   });
   const clocks = describeClocks(client, servers, offsetMs);
   const events = problems.flatMap((problem) => observe(problem, periodOf(problem), servers));
@@ -89,6 +90,10 @@ export function explainFromServers(
   const absence = open ? [describeAbsence(periodOf(open), servers, clocks)] : [];
   return { texts: [...expiries, ...absence], fixes, showsEvent: false };
 }
+
+/** An event that has ended cannot explain failures that continue, so only their last attempts count. */
+const findRelevantStart = ({ first, last, recovery }: ClientProblem): number =>
+  recovery ? first.timeMs : Math.max(first.timeMs, last.timeMs - LAST_ATTEMPTS_MS);
 
 /** Returns whether the cause of a problem may lie with the servers. */
 const hasOpenCause = ({ row }: ClientProblem): boolean =>
@@ -131,7 +136,9 @@ function observe(problem: ClientProblem, period: Period, servers: readonly Serve
   if (!hasOpenCause(problem)) return incidents;
   const covering = states.filter(({ analysis }) => covers(analysis, period, NOTICE_MS));
   const outages = covering.flatMap(({ name, then }) => findOutage(name, then) ?? []);
-  const elections = findElection(servers, period);
+  // Only the first failure can come long after its reason.
+  const isRepeated = findRelevantStart(problem) > problem.first.timeMs;
+  const elections = findElection(servers, period, isRepeated ? TOLERANCE_MS : NOTICE_MS);
   // The reason of an election already names the member that was restarted.
   const disruptions = elections.length > 0 ? elections : [...findRestarts(servers, period), ...outages];
   return [...incidents, ...findTlsMismatch(row.family, servers, period), ...disruptions];
@@ -176,10 +183,10 @@ function findOutage(name: string, { state, findings }: LogAnalysis): Observation
   return reason ? { text: `${outage}, because ${reason.cause}`, fix: String(reason.fix.general) } : { text: outage };
 }
 
-function findElection(servers: readonly ServerLog[], { startMs, endMs }: Period): Observation[] {
+function findElection(servers: readonly ServerLog[], { startMs, endMs }: Period, noticeMs: number): Observation[] {
   const history = new EnsembleHistory(servers.map(({ name, analysis }) => ({ name, entries: analysis.entries })));
   const stall = history.findStall(startMs);
-  const election = history.findElections(startMs - NOTICE_MS).findLast(({ timeMs }) => timeMs <= endMs + TOLERANCE_MS);
+  const election = history.findElections(startMs - noticeMs).findLast(({ timeMs }) => timeMs <= endMs + TOLERANCE_MS);
   if (!election) return stall ? [{ text: stall.cause, fix: stall.fix }] : [];
   const { reason } = election;
   return [{ text: `the servers held an election${reason ? `, because ${reason.cause}` : ''}`, fix: reason?.fix }];
