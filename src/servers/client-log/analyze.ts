@@ -56,7 +56,9 @@ const MORE_PRECISE: Readonly<Record<string, readonly string[]>> = {
 const AFTERMATH_MS = 10_000;
 
 /** An application that still logs this long after a fatal error has survived it. */
-const MAX_SHUTDOWN_MS = 60_000;
+export const MAX_SHUTDOWN_MS = 60_000;
+/** A client that keeps failing logs an attempt at least this often. */
+export const MAX_RETRY_PAUSE_MS = 120_000;
 /** A topic or a field may be named "fatal", so only whole phrases count. */
 const ANNOUNCES_EXIT =
   /(?<!non-|not )\bfatal (?:error|exception|fault)\b|^(?:shut ?down|shutting down|exiting|halting|could not start)\b/i;

@@ -72,10 +72,10 @@ const SHARED_LIBRARY = /\borg\.apache\.zookeeper\.(?!server\.)|\bo\.a\.z\.(?!s\.
 const BARE_KAZOO_MESSAGE = /^(?:Session has expired|Transition to CONNECTING)$/;
 
 /** Returns whether only a client library can have written the entry, even in the process of a server. */
-export const isFromClientLibrary = (entry: LogEntry): boolean => CLIENT_LIBRARY.test(entry.text);
+export const isFromClientLibrary = (entry: Pick<LogEntry, 'text'>): boolean => CLIENT_LIBRARY.test(entry.text);
 
 /** Returns whether an entry of an application's log is about ZooKeeper. */
-export const isClientEntry = (entry: LogEntry): boolean =>
+export const isClientEntry = (entry: Pick<LogEntry, 'text' | 'message'>): boolean =>
   isFromClientLibrary(entry) ||
   CLIENT_MESSAGE.test(entry.text) ||
   SHARED_LIBRARY.test(entry.text) ||

@@ -47,7 +47,7 @@ const CONNECTED =
   /Session establishment complete|Zookeeper connection established|State change: (?:RE)?CONNECTED|state:SyncConnected|state changed \(SyncConnected\)|\[ZooKeeperClient[^\]]*\] Connected/;
 const NEW_CLIENT = /Initiating client connection, connectString/;
 const CONNECTING = /Opening socket connection to server|Connecting to \S+:\d+(?:, use_ssl|$)/;
-const SERVER =
+export const SERVER =
   /(?:(?:to|for|on) server|Socket error occurred:|Connecting to) '?(?<name>[\w.-]*)(?:\/<unresolved>)?(?:\/(?<ip>[\w.:[\]]+)|\([^)]*\))?:(?<port>\d+)/;
 const SESSION = /[Ss]ession(?: ?id)?(?: =|:)? (0x[0-9a-f]{2,})/;
 const TIMEOUT = /negotiated timeout = (\d+)/;
