@@ -16,6 +16,7 @@ import type { Survey, SurveyedServer } from './survey.js';
 
 const OTHER_REPAIRS = [
   advice`To repair a single member, see: ${cmd`zkd doctor`}`,
+  advice`If znodes are missing since the containers were recreated, search for their old volumes: ${cmd`zkd doctor`}`,
   advice`If all servers have lost their data: ${cmd`zkd cluster restore FILE --runbook recover.sh`}`,
 ];
 
