@@ -6,7 +6,9 @@ import { renderMetrics } from '../cli/render/doctor-metrics.js';
 import { renderChecks, renderConclusion, renderOutage, renderResults, renderSummary } from '../cli/render/doctor.js';
 import { inTimeZone } from '../cli/render/message-groups.js';
 import {
+  affectsExitCode,
   examine,
+  examineProject,
   examineSavedLogs,
   createReport,
   parseSince,
@@ -15,9 +17,12 @@ import {
   type Report,
   type CheckResult,
   type Facts,
+  type SavedLogs,
 } from '../operations/doctor/index.js';
 import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import { TARGET_FLAGS } from '../cli/flags/target/names.js';
 import { clusterArgumentWith } from '../cli/flags/target/cluster.js';
@@ -34,6 +39,8 @@ interface Examination {
   /** The name of the ensemble, or its connection string. */
   readonly ensemble: string;
 }
+
+const CLEAN_UP_MS = 5000;
 
 type DoctorFlags = InferredFlags<typeof Doctor.flags & typeof Doctor.baseFlags>;
 
@@ -94,14 +101,16 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const queriesServers =
       flags.log === undefined || args.name !== undefined || TARGET_FLAGS.some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
-    const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags) : {};
+    const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags, savedLogs) : {};
     const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));
     const { conclusion, checks, notes } = report;
     // Servers that zkd could not query must not appear as down in the metrics.
     const servers = facts && !facts.portDenial ? facts.servers : [];
     if (flags.output === 'prometheus') this.output.print(renderMetrics(checks, servers, ensemble));
     else this.#printReport(inTimeZone(report, savedLogs.utcOffsetMs), flags, queriesServers);
-    const hasFailed = checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
+    const hasFailed = checks
+      .filter(affectsExitCode)
+      .some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'));
     if (hasFailed) this.setExitCode('negative');
     return { conclusion, checks, notes };
   }
@@ -130,7 +139,7 @@ A check that needs more access is reported as "unknown", with a way to enable it
     if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect, --cluster, --docker or --kube`);
   }
 
-  async #examineServers(flags: DoctorFlags): Promise<Examination> {
+  async #examineServers(flags: DoctorFlags, savedLogs: SavedLogs): Promise<Examination> {
     const signal = this.interruption();
     const inspectorOptions = this.inspectorOptions(flags, 'The containers of the servers are not checked');
     const own = await this.findManagedEnsemble(flags);
@@ -146,6 +155,15 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const facts = await unlessAborted(examine(request), signal);
     const ensemble = own?.name ?? connection.name;
     if (facts.portDenial) this.setExitCode('denied');
-    return { facts, ensemble };
+    if (flags.output === 'prometheus') return { facts, ensemble };
+    const { route } = await this.targets.first();
+    const readsApplications = route?.kind === 'docker' && route.found.kind !== 'container';
+    const examination = examineProject(facts, { ...request, readsApplications, savedClients: savedLogs.clients });
+    try {
+      return { facts: await unlessAborted(examination, signal), ensemble };
+    } finally {
+      // After an interruption, the search still has to remove its container.
+      await waitAtMost(CLEAN_UP_MS, examination).catch(ignoreError('The first error is reported'));
+    }
   }
 }

@@ -58,8 +58,10 @@ export function renderChecks(checks: readonly Check[], style: Style): string[] {
  * the checks that could not be made. This format is used for pipes and saved logs.
  */
 export function renderResults(checks: readonly Check[], foldsUnknown: boolean, style: Style): string[] {
-  // The row of a client's log is all that the report says about that file.
-  const folded = foldsUnknown ? withStatus(checks, 'unknown').filter(({ id }) => id !== 'client-log') : [];
+  // The row of a client's log is all that the report says about that log.
+  const folded = foldsUnknown
+    ? withStatus(checks, 'unknown').filter(({ id }) => id !== 'client-log' && id !== 'applications')
+    : [];
   const ordered = STATUSES.toReversed().flatMap((status) => withStatus(checks, status));
   return [
     ...renderUnknownCount(folded, style),

@@ -24,6 +24,8 @@ import type { Facts } from './facts.js';
 import { combineFindings, unknownBecause, type Check, type Finding, type OptionalCheck } from './finding.js';
 import type { CheckId } from './ids.js';
 import type { CheckFinding } from './conclusion/ranking.js';
+import { checkApplications } from './project/check-applications.js';
+import { checkEarlierData } from './project/check-earlier-data.js';
 
 const CHECKS: Readonly<Record<Exclude<CheckId, 'client-log'>, Check | OptionalCheck>> = {
   quorum: checkQuorum,
@@ -57,7 +59,13 @@ const CHECKS: Readonly<Record<Exclude<CheckId, 'client-log'>, Check | OptionalCh
   security: operations.checkSecurity,
   release: operations.checkRelease,
   monitoring: operations.checkMonitoring,
+  'earlier-data': checkEarlierData,
+  applications: checkApplications,
 };
+
+/** Returns false for the checks of what zkd has read on its own, beyond the servers that the user has asked about. */
+export const affectsExitCode = ({ id }: { readonly id: string }): boolean =>
+  id !== 'earlier-data' && id !== 'applications';
 
 /** The checks that need no connection to the servers. */
 const PLATFORM_CHECKS = ['pods', 'log', 'disk', 'persistence', 'memory'];

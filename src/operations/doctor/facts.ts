@@ -3,6 +3,8 @@ import type { NonMembers } from '../../servers/health/index.js';
 import type { Advice, Suggestion } from '../../runtime/text/suggestion.js';
 import type { ReplacedClaims, Unavailable } from '../../servers/access/index.js';
 import type { Membership } from '../../zookeeper/index.js';
+import type { ProjectLogs } from '../../servers/client-log/index.js';
+import type { EarlierDataFacts } from './project/tree-outline.js';
 import type { ServerFacts } from './server-facts.js';
 
 /** The highest value of a measurement, such as a size or a counter, and the znode that has that value. */
@@ -76,6 +78,10 @@ export interface Facts {
   readonly clientNames?: ReadonlyMap<string, string>;
   /** Read only on Kubernetes, and only if the data seems to start from nothing. */
   readonly replacedClaims?: ReplacedClaims | Unavailable;
+  /** The other containers of the selected compose project. */
+  readonly project?: ProjectLogs;
+  /** Set if the unused volumes were searched, because the data is new or a client misses some. */
+  readonly earlierData?: EarlierDataFacts;
   readonly tree: TreeFacts | undefined;
   /** Servers that follow the leader without being members. Their count may be 0. */
   readonly nonMembers: NonMemberFacts | undefined;

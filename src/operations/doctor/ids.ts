@@ -34,9 +34,11 @@ export type CheckId =
   | 'security'
   | 'release'
   | 'monitoring'
+  | 'earlier-data'
+  | 'applications'
   | 'client-log';
 
 /** A name that is more specific than the id of a check. */
-export type FindingKind = LogFinding['kind'] | 'no-response' | 'log-symptom' | 'cpu' | 'host-load';
+export type FindingKind = LogFinding['kind'] | 'no-response' | 'log-symptom' | 'cpu' | 'host-load' | 'lost-data';
 
 export type FindingName = CheckId | FindingKind;

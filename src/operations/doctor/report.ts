@@ -1,4 +1,5 @@
 /** Builds the doctor's report: the conclusion, and the checks without the advice for explained symptoms. Pure. */
+import { pluralize } from '../../runtime/text/plural.js';
 import { advice, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
@@ -13,6 +14,8 @@ import type { SavedLogs } from './examine/examine-saved-logs.js';
 import type { Facts } from './facts.js';
 import type { Finding, Outcome } from './finding.js';
 import { labelOf } from './members.js';
+import { listFailingServices } from './project/check-applications.js';
+import { noteEarlierData } from './project/check-earlier-data.js';
 
 export interface CheckResult<Text = Suggestion> extends Outcome<Text> {
   readonly id: string;
@@ -21,8 +24,8 @@ export interface CheckResult<Text = Suggestion> extends Outcome<Text> {
 export interface Report<Text = Suggestion> {
   readonly conclusion: Conclusion<Text>;
   readonly checks: readonly CheckResult<Text>[];
-  /** What was left out of saved logs, and where to read on. */
-  readonly notes: readonly string[];
+  /** What was left out of saved logs, where to read on, and where earlier data may be. */
+  readonly notes: readonly Text[];
   /** During an outage, the ids of the checks that have found more than explained symptoms and hygiene. */
   readonly urgentChecks: readonly string[] | undefined;
 }
@@ -38,8 +41,14 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const labels = createLabels(facts, logs);
   const present = conclude(state, problems, labels, facts?.servers);
   const end = { isOutage: state.outage !== undefined, hasCause: urgent.some(isCause) };
-  const conclusion = facts ? addReservation(present, checks) : addLastOutage(present, end, logs, labels);
-  const pointers = [facts && describeLastOutage(logs), conclusion.state === 'healthy' ? undefined : suggestTrace(logs)];
+  const conclusion = facts
+    ? addReservation(nameServices(present, facts), checks)
+    : addLastOutage(present, end, logs, labels);
+  const pointers = [
+    facts && noteEarlierData(facts),
+    facts && describeLastOutage(logs),
+    conclusion.state === 'healthy' ? undefined : suggestTrace(logs),
+  ];
   const report = {
     conclusion,
     notes: [...(logs.notes ?? []), ...pointers.filter((text) => text !== undefined)],
@@ -55,8 +64,17 @@ export function mapAdvice<Text>(report: Report, map: (fixes: readonly Suggestion
   return {
     ...report,
     conclusion: { ...report.conclusion, nextSteps: map(report.conclusion.nextSteps) },
+    notes: map(report.notes),
     checks: report.checks.map((check) => ({ ...check, cures: map(check.cures) })),
   };
+}
+
+/** Names all services that fail, because the causes have room for only a few. */
+function nameServices(conclusion: Conclusion, facts: Facts): Conclusion {
+  const names = listFailingServices(facts).map(({ compose }) => compose.service);
+  if (names.length === 0) return conclusion;
+  const subject = `The ${pluralize(names.length, 'service')} ${new Intl.ListFormat('en-GB').format(names)}`;
+  return { ...conclusion, summary: `${conclusion.summary}. ${subject} ${pluralize(names.length, 'fails', 'fail')}` };
 }
 
 /** Only the user can tell whether an empty tree is a problem, so the check `copies` then passes with a fix. */

@@ -3,6 +3,8 @@ import {
   classifyClientEntry,
   explainFromServers,
   formatAt,
+  MAX_RETRY_PAUSE_MS,
+  reportsLostData,
   type ClientLog,
   type ClientProblem,
   type ServerLog,
@@ -26,8 +28,6 @@ import { evaluateGroups } from './log-groups.js';
 const MAX_NAMED_SERVERS = 3;
 const COMPARE_WITH_SERVERS = "Save the servers' logs, and pass them with --log too";
 const READ_FATAL_ERROR = 'Read the log around that error, which may have nothing to do with ZooKeeper';
-/** A client that keeps failing logs an attempt at least this often. */
-const MAX_RETRY_PAUSE_MS = 120_000;
 const SASL_FALLBACK: Omit<Classification, 'template'> = {
   family: 'jaas-section',
   nature: 'harmless',
@@ -36,16 +36,14 @@ const SASL_FALLBACK: Omit<Classification, 'template'> = {
 
 export function checkClientLogs(saved: SavedLogs, facts: Facts | undefined): Finding | undefined {
   if (saved.clients.length === 0) return undefined;
-  const servers = listServerLogs(saved, facts);
+  const servers = [...saved.servers.filter(({ author }) => author === 'server'), ...listLiveLogs(facts)];
   const logs = saved.clients.map((log) => ({ ...log, groups: groupClientMessages(log) }));
   const results = logs.map((log) => ({ name: log.name, finding: checkClient(log, log.groups, servers) }));
   return { ...combineFindings(prefixServerNames(results)), groups: mergeGroups(logs) };
 }
 
-function listServerLogs({ servers }: SavedLogs, facts: Facts | undefined): ServerLog[] {
-  const live = facts?.servers.flatMap(({ name, log }) => (log ? [{ name, analysis: log, hasTimeZone: true }] : []));
-  return [...servers.filter(({ author }) => author === 'server'), ...(live ?? [])];
-}
+export const listLiveLogs = (facts: Facts | undefined): ServerLog[] =>
+  facts?.servers.flatMap(({ name, log }) => (log ? [{ name, analysis: log, hasTimeZone: true }] : [])) ?? [];
 
 function groupClientMessages({ analysis: { entries, problems, saslFallbacks } }: ClientLog): LogGroup[] {
   const windowStart = findWindowStart(entries, entries.at(-1)?.timeMs ?? NaN);
@@ -97,7 +95,7 @@ function unknownWithoutSession({ analysis }: ClientLog): Finding {
 }
 
 /** Reports the problems of one client in one finding, because a cause may be over while its consequence lasts. */
-function evaluateProblems(
+export function evaluateProblems(
   problems: readonly ClientProblem[],
   client: ClientLog,
   servers: readonly ServerLog[],
@@ -109,16 +107,26 @@ function evaluateProblems(
   const isKnown =
     serverSide?.showsEvent === true || problems.some(({ row }) => row.nature !== 'symptom' && row.fix !== undefined);
   const cause = [...texts.slice(0, 1), ...(serverSide?.texts.slice(0, 1) ?? [])].join('; ');
-  return ranked(report(message, ...suggestFixes(problems, serverSide)), { rank: isKnown ? 'log' : 'symptom', cause });
+  const kind = problems.some(reportsLostData) ? 'lost-data' : undefined;
+  return ranked(report(message, ...suggestFixes(problems, serverSide)), {
+    rank: isKnown ? 'log' : 'symptom',
+    cause,
+    kind,
+  });
 }
 
-/** A symptom gets no advice of its own if the log of the client or of a server shows a cause. */
+/**
+ * A symptom gets no advice of its own if the client's log shows a cause. An event on the servers refutes that advice
+ * only if the client has connected again afterwards.
+ */
 function suggestFixes(problems: readonly ClientProblem[], serverSide: ServerSide | undefined): string[] {
-  const causes = problems.filter(({ row }) => row.nature === 'cause');
-  const forCauses = [...causes.flatMap(({ row }) => row.fix ?? []), ...(serverSide?.fixes ?? [])];
-  if (forCauses.length > 0) return [...new Set(forCauses)];
-  if (serverSide?.showsEvent) return [];
-  const fixes = problems.flatMap(({ row }) => row.fix ?? []);
+  const forCauses = problems.filter(({ row }) => row.nature === 'cause').flatMap(({ row }) => row.fix ?? []);
+  const forServers = serverSide?.fixes ?? [];
+  if (forCauses.length > 0) return [...new Set([...forCauses, ...forServers])];
+  const open = problems.filter(
+    ({ row, recovery }) => !(serverSide?.showsEvent && row.scope === 'connection' && recovery),
+  );
+  const fixes = [...new Set([...forServers, ...open.flatMap(({ row }) => row.fix ?? [])])];
   const needsServers = !serverSide && problems.some(({ row }) => row.fix === undefined || row.family === 'expired');
   return needsServers ? [...fixes, COMPARE_WITH_SERVERS] : fixes;
 }

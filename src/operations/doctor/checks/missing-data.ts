@@ -1,5 +1,12 @@
 /** Reports where the data is that the servers have started without. No step deletes or overwrites a file. Pure. */
-import { advice, cmd, inNewContainer, uniqueSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
+import {
+  advice,
+  cmd,
+  inNewContainer,
+  uniqueSuggestions,
+  type Advice,
+  type Suggestion,
+} from '../../../runtime/text/suggestion.js';
 import { isAnonymousVolume } from '../../../servers/access/index.js';
 import { quoteLog } from '../../../servers/server-log/index.js';
 import type { MountedFolder, UnusedFolder } from '../../data/index.js';
@@ -48,7 +55,7 @@ function describeFolder(folder: Folder): string {
   return `${folder.path} of ${folder.container}${volume}`;
 }
 
-const describeData = ({ snapshots, logs = snapshots }: DataSet<Folder>): string =>
+export const describeData = ({ snapshots, logs = snapshots }: DataSet<Folder>): string =>
   formatList([snapshots, logs].map(describeFolder));
 
 function formatSource(folder: Folder): string[] {
@@ -57,7 +64,7 @@ function formatSource(folder: Folder): string[] {
 }
 
 /** Of several locations, the command uses the most complete one. The times of the files would not show that. */
-function suggestRestore(...sets: readonly DataSet<Folder>[]): Suggestion {
+export function suggestRestore(...sets: readonly DataSet<Folder>[]): Advice {
   // A location that is passed twice confirms that there are no logs.
   const sources = sets.flatMap(({ snapshots, logs }) =>
     logs === snapshots ? [snapshots] : [snapshots, logs ?? snapshots],

@@ -19,6 +19,7 @@ const UNABLE_TO_STOP: readonly FindingName[] = [
   'connections',
   'counters',
   'client-log',
+  'applications',
   'client-ahead',
   'client-tls',
   'connection-limit',

@@ -1,0 +1,132 @@
+/** Collects the facts around the servers: the logs of their project's applications, and the data of earlier servers. */
+import { ignoreError } from '../../../runtime/ignore-error.js';
+import { limitOf } from '../../../servers/access/index.js';
+import {
+  findDataClue,
+  readProjectLogs,
+  reportsLostData,
+  type ClientLog,
+  type ClientProblem,
+  type ProjectLogs,
+} from '../../../servers/client-log/index.js';
+import { formatServer, type ZooKeeperSession } from '../../../zookeeper/index.js';
+import { searchEarlierData, type EarlierData } from '../../data/index.js';
+import type { DoctorRequest } from '../examine/examine.js';
+import type { Facts } from '../facts.js';
+import { hasEmptyTree, isAvailable, labelOf } from '../members.js';
+import type { ServerFacts } from '../server-facts.js';
+import { findDataStorage } from '../storage.js';
+import { listProjectClients } from './clients.js';
+import { listLossReports } from './lasting-failures.js';
+import { hasClue, TreeOutline, type Candidate, type EarlierDataFacts, type ReportedClue } from './tree-outline.js';
+
+interface ProjectRequest extends Pick<DoctorRequest, 'connection' | 'queryEngine' | 'signal'> {
+  /** Whether the user has selected a compose project or one of its services. */
+  readonly readsApplications: boolean;
+  readonly savedClients: readonly ClientLog[];
+}
+
+interface LossReport {
+  readonly reporter: string;
+  readonly problem: ClientProblem;
+}
+
+const READ_LIMIT_MS = 10_000;
+const NEW_DATA_MS = 24 * 3_600_000;
+/** The limits for each voter. Each attempt with "down" and "up" leaves one more candidate. */
+const MAX_CANDIDATES = { withClues: 12, withoutClues: 3 };
+const MAX_COMPARED_ZNODES = 20;
+
+export async function examineProject(servers: Facts, request: ProjectRequest): Promise<Facts> {
+  const facts = { ...servers, project: await readApplications(servers, request) };
+  const reports = [
+    ...listProjectClients(facts).flatMap((client) =>
+      listLossReports(client, facts).map((problem) => ({ problem, reporter: `the service ${client.compose.service}` })),
+    ),
+    ...request.savedClients.flatMap(({ name, analysis }) =>
+      analysis.problems.filter(reportsLostData).map((problem) => ({ problem, reporter: `the client in ${name}` })),
+    ),
+  ];
+  if (!needsSearch(facts, reports)) return facts;
+  return { ...facts, earlierData: await examineEarlierData(facts, selectClues(reports), request) };
+}
+
+async function readApplications({ servers }: Facts, request: ProjectRequest): Promise<ProjectLogs | undefined> {
+  const [project] = servers.flatMap(({ runtime }) => runtime?.container?.compose?.project ?? []);
+  if (!request.readsApplications || project === undefined) return undefined;
+  const limitMs = limitOf(request.connection.accessOptions, READ_LIMIT_MS);
+  const reading = { project, servers: servers.map(labelOf), limitMs, signal: request.signal };
+  return request.queryEngine((engine) => readProjectLogs(engine, reading));
+}
+
+/** Returns when the first of the servers began with its current folders. */
+const findDataStart = (servers: readonly ServerFacts[]): number =>
+  Math.min(...servers.flatMap(({ processFacts }) => [...(processFacts?.folderTimes.values() ?? [])]));
+
+function needsSearch({ servers, nowMs }: Facts, reports: readonly LossReport[]): boolean {
+  const available = servers.filter(isAvailable);
+  const startMs = findDataStart(available);
+  const areOwnContainers = available.every(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
+  if (!areOwnContainers || !Number.isFinite(startMs)) return false;
+  if (reports.length > 0) return true;
+  // The check "copies" has its own guesses for an empty tree.
+  if (servers.every(hasEmptyTree)) return false;
+  return nowMs - startMs < NEW_DATA_MS && available.every((server) => findDataStorage(server)?.data.isAnonymous);
+}
+
+function selectClues(reports: readonly LossReport[]): ReportedClue[] {
+  const clues = reports.flatMap(({ problem, reporter }) => {
+    const clue = findDataClue(problem);
+    return clue ? { ...clue, reporter } : [];
+  });
+  const unique = clues.filter(({ isUnique }) => isUnique);
+  return unique.length > 0 ? unique : clues;
+}
+
+async function examineEarlierData(
+  { servers, voters }: Facts,
+  clues: readonly ReportedClue[],
+  { connection, queryEngine, signal }: ProjectRequest,
+): Promise<EarlierDataFacts> {
+  const available = servers.filter(isAvailable);
+  const request = {
+    containers: servers.map(labelOf),
+    beforeMs: findDataStart(available),
+    maxCandidates: voters * MAX_CANDIDATES[clues.length > 0 ? 'withClues' : 'withoutClues'],
+    limitMs: limitOf(connection.accessOptions, READ_LIMIT_MS),
+    createVisitor: () => new TreeOutline(clues),
+    isMatch: ({ matches }: TreeOutline) => [...matches.values()].some(({ isUnique }) => isUnique),
+    signal,
+  };
+  const search = await queryEngine((engine) =>
+    searchEarlierData(engine, request).catch(ignoreError('The search counts as cut short')),
+  );
+  const found = search?.found.filter(({ visitor }) => visitor.topLevel.size > 0) ?? [];
+  const address =
+    connection.addresses.find((each) => available.some(({ name }) => name === formatServer(each))) ??
+    connection.addresses[0];
+  const compareAll = (session: ZooKeeperSession): Promise<Candidate[][]> =>
+    Promise.all(found.map((data) => compareWithServers(data, session)));
+  const compared =
+    address && found.length > 0 ? await connection.withProbeSession(address, { signal }, compareAll) : undefined;
+  return {
+    candidates: compared?.flat() ?? found.map((data) => ({ ...data, evidence: undefined, sharedZnodes: 0 })),
+    unmatchedClues: found.some(({ visitor }) => visitor.matches.size > 0) ? [] : clues,
+    isCutShort: search?.isCutShort ?? true,
+  };
+}
+
+/** Returns no candidate if the servers continue that data, because a log may be older than the recovery. */
+async function compareWithServers(data: EarlierData<TreeOutline>, session: ZooKeeperSession): Promise<Candidate[]> {
+  const topLevel = [...data.visitor.topLevel].slice(0, MAX_COMPARED_ZNODES);
+  const stats = await Promise.all(
+    topLevel.map(([path]) => session.exists(path).catch(ignoreError('An ACL may hide it'))),
+  );
+  if (topLevel.some(([, createdMs], index) => Date.parse(stats[index]?.ctime ?? '') === createdMs)) return [];
+  const candidate = { ...data, sharedZnodes: stats.filter(Boolean).length };
+  for (const [path, clue] of data.visitor.matches) {
+    const current = (await session.exists(path)) && (await session.get(path));
+    if (!current?.data || !hasClue(current.data, clue)) return [{ ...candidate, evidence: clue }];
+  }
+  return data.visitor.matches.size > 0 ? [] : [{ ...candidate, evidence: undefined }];
+}
