@@ -1,8 +1,8 @@
 // Measures `doctor`, including its search for the largest subtrees, on one server with a million znodes. Also
-// measures what a silent host adds to it.
+// measures what a silent host and the applications of a compose project add to it.
 import { execFileSync } from 'node:child_process';
 import { OPEN_ACL, openSession } from '../../dist/zookeeper/index.js';
-import { against, timeProcess } from './measure.js';
+import { against, compare, timeProcess } from './measure.js';
 
 /** The default of `--timeout`. */
 const CONNECTION_TIMEOUT_MS = 10_000;
@@ -24,7 +24,49 @@ async function fill(count) {
   await session.close();
 }
 
-export const doctorBenches = ({ ensemble: { up, name, containers }, zkd, zkdScript, nodes, rounds }) => ({
+const APPLICATIONS = 30;
+/** Each has a long log and keeps writing. One in five is a client of ZooKeeper, whose log zkd has to parse. */
+const LOG_SCRIPT = `line='[2026-01-01 00:00:00,000] INFO [Server id=1] Completed request %g for /orders in 3 ms (shop.http.RequestLog)'
+seq -f "$line" 20000
+[ $(($0 % 5)) != 0 ] || echo 'INFO Session establishment complete on server zookeeper:2181, session id = 0x1001'
+while sleep 1; do echo "$line"; done`;
+
+/** Returns the name of the container. */
+function runService(project, service, ...args) {
+  const name = `${project}-${service}-1`;
+  const labels = Object.entries({ project, service }).map(
+    ([key, value]) => `--label=com.docker.compose.${key}=${value}`,
+  );
+  execFileSync('docker', ['run', '--detach', `--name=${name}`, ...labels, ...args]);
+  return name;
+}
+
+export const doctorBenches = ({ ensemble: { up, name, containers }, image, zkd, zkdScript, nodes, rounds }) => ({
+  async 'doctor-compose'() {
+    const project = `${name}-shop`;
+    const started = [];
+    try {
+      started.push(runService(project, 'zookeeper', image));
+      for (let index = 0; index < APPLICATIONS; index += 1)
+        started.push(
+          runService(project, `app${index}`, '--network=none', '--entrypoint=sh', image, '-c', LOG_SCRIPT, `${index}`),
+        );
+      await zkd('cluster', 'wait', '--docker', project);
+      await zkd('znode', 'create', '/app', '--docker', project);
+      return await compare({
+        name: `doctor, project with ${APPLICATIONS} talkative containers`,
+        // For metrics, the doctor neither reads the applications nor searches for earlier data.
+        baseline: 'the checks of the server alone',
+        limit: 1.5,
+        rounds: rounds(5),
+        measureBaseline: () => zkd('doctor', '--docker', project, '--output', 'prometheus'),
+        measureSubject: () => zkd('doctor', '--docker', project),
+      });
+    } finally {
+      if (started.length > 0) execFileSync('docker', ['rm', '--force', '--volumes', ...started]);
+    }
+  },
+
   async doctor() {
     await up('--size', '1', '--heap', '2g');
     const count = nodes(1_000_000);

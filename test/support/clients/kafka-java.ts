@@ -11,7 +11,7 @@ import { javaClasses } from './java-classes.js';
 const SOLR = join(CACHE, 'solr');
 const JAVA = join(SOLR, 'bin/java');
 const SOURCE = fileURLToPath(new URL('kafka/KafkaPrograms.java', import.meta.url));
-const LOG_SETTINGS = fileURLToPath(new URL('kafka/log4j2.properties', import.meta.url));
+export const LOG_SETTINGS = fileURLToPath(new URL('kafka/log4j2.properties', import.meta.url));
 /** The folders of Solr's distribution, each with the names of the jars that Kafka needs from it. */
 const JARS = {
   'cross-dc-manager/lib': /^(?!solr-|kafka-streams|rocksdb)/,

@@ -1,0 +1,100 @@
+/** A user with a compose file, who asks the doctor and follows its steps as they are printed. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import type { Report } from '../../../src/operations/doctor/index.js';
+import { COMPOSE, ZKD } from '../machines/machine.js';
+import { docker } from '../scenario.js';
+import { zkd } from '../zkd.js';
+
+interface ComposeFile {
+  services: Record<string, Record<string, unknown>>;
+  volumes?: Record<string, object>;
+}
+
+/** The compose of the tests is not installed as a plugin. */
+const PROGRAMS = `zkd() { ${ZKD} "$@"; }
+docker() { if [ "$1" = compose ]; then shift; ${COMPOSE} "$@"; else command docker "$@"; fi; }`;
+
+export class ComposeUser {
+  readonly name: string;
+  /** Changes are saved before each command. */
+  readonly file: ComposeFile;
+  readonly #path: string;
+  readonly #volumes = new Set<string>();
+
+  private constructor(name: string, file: ComposeFile, path: string) {
+    this.name = name;
+    this.file = file;
+    this.#path = path;
+  }
+
+  /** Starts a project, which is removed after the test with all volumes that it has left. */
+  static async start(name: string, file: ComposeFile): Promise<ComposeUser> {
+    const folder = await mkdtemp(join(tmpdir(), 'zkd compose-'));
+    const user = new ComposeUser(name, file, join(folder, 'compose.yaml'));
+    onTestFinished(async () => {
+      await user.compose('down --timeout 0');
+      // The doctor of another test may be reading them.
+      const remove = () => docker('volume', 'rm', '--force', ...user.#volumes);
+      await expect.poll(remove, { timeout: 60_000, interval: 1000 }).toBeDefined();
+      await rm(folder, { recursive: true });
+    }, 180_000);
+    await user.up();
+    return user;
+  }
+
+  async #run(script: string): Promise<string> {
+    await writeFile(this.#path, JSON.stringify(this.file));
+    return (await execa('bash', ['-ec', `${PROGRAMS}\n${script}`], { all: true, stdin: 'ignore' })).all;
+  }
+
+  async compose(args: string): Promise<string> {
+    if (args.startsWith('down')) await this.listVolumes();
+    return this.#run(`docker compose -p ${this.name} -f '${this.#path}' ${args}`);
+  }
+
+  zkd(args: string): Promise<string> {
+    return this.#run(`zkd ${args} --docker ${this.name} --timeout 150s`);
+  }
+
+  async up(): Promise<void> {
+    await this.compose('up --detach');
+    await this.zkd('cluster wait');
+  }
+
+  /** Returns the volumes of the current containers. */
+  async listVolumes(): Promise<string[]> {
+    const filter = `--filter=label=com.docker.compose.project=${this.name}`;
+    const mounts = await this.#run(`docker ps --all --no-trunc ${filter} --format '{{.Mounts}}'`);
+    const volumes = mounts.split(/[,\n]/).filter((mount) => /^\w/.test(mount));
+    for (const volume of volumes) this.#volumes.add(volume);
+    return volumes;
+  }
+
+  async askDoctor(): Promise<Report<string>> {
+    const { stdout, exitCode } = await zkd(['doctor', '--docker', this.name, '--timeout', '60s', '--json']);
+    expect(exitCode, stdout).toBe(0);
+    return JSON.parse(stdout) as Report<string>;
+  }
+
+  /** Makes the change to the file that a step describes, and runs the command with which it ends. */
+  async follow(step = ''): Promise<string> {
+    await this.listVolumes();
+    const [lines] = /\{services: .*\}/.exec(step) ?? [];
+    if (lines !== undefined) this.#add(parse(lines) as ComposeFile);
+    const [, variable, service = '', value] = /set (\w+) of the service (\S+) to the address (\S+),/.exec(step) ?? [];
+    if (variable !== undefined) this.#add({ services: { [service]: { environment: { [variable]: value } } } });
+    if (lines ?? variable) expect(step).toContain(this.#path);
+    return this.#run(/: ((?:docker|zkd) .*)$/.exec(step)?.[1] ?? expect.unreachable(`No command in: ${step}`));
+  }
+
+  #add({ services, volumes }: ComposeFile): void {
+    for (const [name, keys] of Object.entries(services))
+      this.file.services[name] = { ...this.file.services[name], ...keys };
+    this.file.volumes = { ...this.file.volumes, ...volumes };
+  }
+}
