@@ -51,7 +51,7 @@ const LAYERS = {
     'copies|member-lists',
     'connection',
     'containers|kubernetes',
-    'server-log',
+    'images|server-log',
     'access',
   ],
   'src/servers/health': ['external', 'checks', 'problems', 'probes'],

@@ -3,7 +3,7 @@ import { advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isWildcardHost } from '../../zookeeper/index.js';
 import { findActualId, readMemberLines, setupOf } from './members.js';
 import type { ServerFacts } from './server-facts.js';
-import { suggestSetting } from './suggest-change.js';
+import { describeDefinition, suggestSetting } from './suggest-change.js';
 
 const LISTEN_ON_ALL = 'quorumListenOnAllIPs';
 
@@ -20,6 +20,6 @@ function listensOnAll(server: ServerFacts): boolean {
  */
 export function suggestConnecting(server: ServerFacts, connect: Suggestion): Suggestion[] {
   if (!server.runtime?.container?.networks?.length) return [connect];
-  const lasting = advice`Connect it now, and add the network to the container's Compose file or start script: ${connect}`;
+  const lasting = advice`Connect it now, and add the network to ${describeDefinition(server)}: ${connect}`;
   return listensOnAll(server) ? [lasting] : [suggestListeningOnAll(server), lasting];
 }

@@ -3,6 +3,7 @@ import { pluralize } from '../../runtime/text/plural.js';
 import { advice, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { findOutageCauses } from './causes/outage.js';
 import { SAVE_LOGS } from './checks/ensemble.js';
+import { adaptFixes } from './conclusion/all-servers.js';
 import { conclude, MAX_LINES, type Conclusion, type ServerLabel } from './conclusion/conclude.js';
 import { describeLiveState } from './conclusion/live-state.js';
 import { measureOutage } from './conclusion/outage.js';
@@ -52,7 +53,7 @@ export function createReport(facts: Facts | undefined, logs = NO_LOGS): Report {
   const report = {
     conclusion,
     notes: [...(logs.notes ?? []), ...pointers.filter((text) => text !== undefined)],
-    checks: checks.map((check) => toResult(check, problems)),
+    checks: checks.map((check) => adaptFixes(toResult(check, problems), checks, facts?.servers)),
     urgentChecks: state.outage ? [...new Set(urgent.map(({ check }) => check))] : undefined,
   };
   if (logs.servers.length === 0) return report;

@@ -31,6 +31,10 @@ describe('cluster up -e', () => {
     'ZOO_CFG_EXTRA=metricsProvider.httpPort=7000 metricsProvider.exportJvmInfo=true',
     'ZOO_INIT_LIMIT=10',
     'ZOO_MAX_CLIENT_CNXNS=0',
+    'ZOOKEEPER_AUTOPURGE_PURGE_INTERVAL=1',
+    'ZOOKEEPER_4LW_COMMANDS_WHITELIST=*',
+    'ZOO_LISTEN_ALLIPS_ENABLED=yes',
+    'ZOO_SNAPCOUNT=5',
     'ZOO_SYNC_LIMIT=5',
     'ZOO_TICK_TIME=500',
   ])('accepts %s', async (variable) => {
@@ -55,7 +59,8 @@ describe('cluster up -e', () => {
     ['ZOO_ENABLE_AUTH=no', 'Omit'],
     ['ZOO_ENABLE_AUTH=yes', 'JAAS'],
     ['BITNAMI_DEBUG=true', 'Omit'],
-    ['ZOO_SNAPCOUNT=5', 'snapCount'],
+    ['ZOOKEEPER_SERVERS=a:2888:3888', '--size'],
+    ['ZOOKEEPER_ADMIN_SERVER_PORT=9090', '--admin-port'],
     ['ZOO_ENABLE_QUORUM_AUTH=1', 'JAAS'],
     ['ALLOW_ANONYMOUS_LOGIN=no', 'JAAS'],
     ['ZOOKEEPER_AUTH_PROVIDER_SASL=a.Provider', 'JAAS'],
@@ -81,7 +86,7 @@ describe('cluster up -e', () => {
       'JVMFLAGS=-Xmx1g',
     );
     expect(message).toContain('--java-options');
-    expect(suggestions[0]).toMatch(/: JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS$/);
+    expect(suggestions[0]).toMatch(/: JVMFLAGS, KAFKA_OPTS, SERVER_JVMFLAGS$/);
   });
 
   it('warns that four-letter words in Java options have no effect', async () => {

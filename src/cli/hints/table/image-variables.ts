@@ -1,5 +1,6 @@
 /** Translates the variables of the official, Bitnami and Confluent images into an ensemble's flags. Pure. */
-import { isValidInput, SETTINGS, type Settings } from '../../../cluster/index.js';
+import { findAlternative, isValidInput, SETTINGS, type Settings } from '../../../cluster/index.js';
+import { IMAGES, type ServerImage } from '../../../servers/images/index.js';
 
 export interface ImageVariable {
   readonly name: string;
@@ -32,30 +33,43 @@ const toJavaFlags: Translation = (value) => {
   return heap ? [['heapBytes', heap], javaOptions] : [javaOptions];
 };
 
-/**
- * The names of several variables with the same meaning are separated by spaces. Those for the members and their client
- * ports have no translation, so that a pasted variable never resizes or moves an ensemble.
- */
-const TRANSLATIONS: Readonly<Record<string, Translation>> = {
-  'JVMFLAGS SERVER_JVMFLAGS KAFKA_OPTS': toJavaFlags,
-  'ZK_SERVER_HEAP ZOO_HEAP_SIZE': toHeap,
-  ZOO_CFG_EXTRA: toSettings,
-  'ZOO_LOG_LEVEL ZOOKEEPER_LOG4J_ROOT_LOGLEVEL': toFlag('logLevel'),
-  'ZOO_TICK_TIME ZOOKEEPER_TICK_TIME': toFlag('tickTimeMs'),
-  'ZOO_INIT_LIMIT ZOOKEEPER_INIT_LIMIT': toSetting('initLimit'),
-  'ZOO_SYNC_LIMIT ZOOKEEPER_SYNC_LIMIT': toSetting('syncLimit'),
-  'ZOO_MAX_CLIENT_CNXNS ZOOKEEPER_MAX_CLIENT_CNXNS': toSetting('maxClientCnxns'),
-  'ZOO_MAX_SESSION_TIMEOUT ZOOKEEPER_MAX_SESSION_TIMEOUT': toSetting('maxSessionTimeout'),
-  'ZOO_AUTOPURGE_PURGEINTERVAL ZOO_AUTOPURGE_INTERVAL': toSetting('autopurge.purgeInterval'),
-  'ZOO_AUTOPURGE_SNAPRETAINCOUNT ZOO_AUTOPURGE_RETAIN_COUNT': toSetting('autopurge.snapRetainCount'),
-  ZOO_4LW_COMMANDS_WHITELIST: toSetting('4lw.commands.whitelist'),
-  'ZOO_ADMINSERVER_ENABLED ZOO_ENABLE_ADMIN_SERVER': (value) =>
-    /^(no|false)$/i.test(value) ? [['adminPort', 'none']] : undefined,
-  ALLOW_ANONYMOUS_LOGIN: (value) => (/^(yes|true)$/i.test(value) ? [] : undefined),
-};
+/** Bitnami's image also accepts "yes" and 1. */
+const toSwitch =
+  (key: string): Translation =>
+  (value) =>
+    toSetting(key)(String(/^(yes|true|1)$/i.test(value)));
 
-const findTranslation = (name: string): Translation | undefined =>
-  Object.entries(TRANSLATIONS).find(([names]) => names.split(' ').includes(name))?.[1];
+/** The members and their ports have no translation, so that a pasted variable never resizes or moves an ensemble. */
+function translateSetting(key: string): Translation | undefined {
+  if (key === 'tickTime') return toFlag('tickTimeMs');
+  if (key === 'quorumListenOnAllIPs') return toSwitch(key);
+  if (key === 'admin.enableServer')
+    return (value) => (/^(no|false)$/i.test(value) ? [['adminPort', 'none']] : undefined);
+  return key === 'admin.serverPort' || findAlternative(key) !== undefined ? undefined : toSetting(key);
+}
+
+type Row = readonly [name: string | undefined, translation: Translation | undefined];
+
+function listRows({ settings, unreliableSettings, extraSettings, javaOptions, heap, logLevel }: ServerImage): Row[] {
+  return [
+    [javaOptions, toJavaFlags],
+    [heap.name, heap.takesOptions ? undefined : toHeap],
+    [extraSettings, toSettings],
+    [logLevel, toFlag('logLevel')],
+    ...Object.entries({ ...settings, ...unreliableSettings }).map(([key, name]): Row => [name, translateSetting(key)]),
+  ];
+}
+
+function listTranslations(): Map<string, Translation> {
+  const rows: Row[] = [
+    ...Object.values(IMAGES).flatMap(listRows),
+    ['SERVER_JVMFLAGS', toJavaFlags],
+    ['ALLOW_ANONYMOUS_LOGIN', (value) => (/^(yes|true)$/i.test(value) ? [] : undefined)],
+  ];
+  return new Map(rows.flatMap(([name, translation]) => (name && translation ? [[name, translation]] : [])));
+}
+
+const findTranslation = (name: string): Translation | undefined => listTranslations().get(name);
 
 export const hasTranslation = (name: string): boolean => findTranslation(name) !== undefined;
 
@@ -66,7 +80,7 @@ const SAMPLE_VALUES = ['1', '-Xmx1g', 'no'];
 export function listVariablesFor(flag: string): string[] {
   const setsFlag = (translate: Translation): boolean =>
     SAMPLE_VALUES.flatMap((value) => translate(value) ?? []).some(([key]) => `--${SETTINGS[key].flag}` === flag);
-  return Object.entries(TRANSLATIONS).flatMap(([names, translate]) => (setsFlag(translate) ? names.split(' ') : []));
+  return [...listTranslations()].flatMap(([name, translate]) => (setsFlag(translate) ? name : []));
 }
 
 /** Parses the `NAME=VALUE` or `NAME` of docker's `--env`. */

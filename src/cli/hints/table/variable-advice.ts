@@ -43,7 +43,6 @@ const EXPLANATIONS: readonly (readonly [RegExp, Explanation])[] = [
     omit("the members run none of Confluent's tools"),
   ],
   [/^BITNAMI_\w+=/, omit("the members run none of Bitnami's scripts")],
-  [/^ZOO_SNAPCOUNT=/, instead('use --set snapCount=COUNT')],
   [/^ZOO_LOG4J_PROP=/, instead('use --log-level LEVEL')],
   [/^(KAFKA_HEAP_OPTS|ZK_SERVER_HEAP|ZOO_HEAP_SIZE)=/, instead('use --heap SIZE')],
   [/^ZOO(KEEPER)?_\w*(TLS|SSL|SECURE|X509)\w*=/, instead('use --secure, which requires TLS with new certificates')],

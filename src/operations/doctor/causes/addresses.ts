@@ -4,12 +4,14 @@ import { isLoopback } from '../../../runtime/loopback.js';
 import { advice, effectOf, inNewContainers, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { AssignedAddress } from '../../../servers/access/index.js';
 import { isWildcardHost } from '../../../zookeeper/index.js';
+import { MEMBERS_KEY } from '../../../servers/images/index.js';
+import { serviceOf, variableFor } from '../definition/config-source.js';
 import { findOutageFault, type Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { suggestListeningOnAll } from '../listening.js';
 import { findActualId, isAvailable, labelOf, readMemberLines, type MemberLine } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { appliesVariables } from '../suggest-change.js';
+import { andRecreate } from '../suggest-change.js';
 import { resolvingNetworksOf, suggestStart, suggestStartAfter } from './container.js';
 
 const addressesOf = ({ runtime }: ServerFacts): readonly AssignedAddress[] => runtime?.container?.addresses ?? [];
@@ -59,7 +61,7 @@ export function explainMovedAddresses(server: ServerFacts, { servers }: Facts): 
 function suggestNames(server: ServerFacts, servers: readonly ServerFacts[]): Suggestion[] {
   const replacements = servers.flatMap((member) => {
     const line = findListedAddress(member, servers);
-    return line && member.runtime ? `${line.host} with ${member.runtime.name}` : [];
+    return line && member.runtime ? `${line.host} with ${serviceOf(member)?.service ?? member.runtime.name}` : [];
   });
   const resolvesNames = resolvingNetworksOf(server).some((network) =>
     servers.every((member) => resolvingNetworksOf(member).includes(network)),
@@ -71,8 +73,8 @@ function suggestNames(server: ServerFacts, servers: readonly ServerFacts[]): Sug
       ),
     ];
   const change = `replace ${formatList(replacements)}`;
-  if (appliesVariables(server, 'ZOO_SERVERS'))
-    return [inNewContainers(`In ZOO_SERVERS, ${change}, and recreate the container with the same volumes`)];
+  const variable = variableFor(server, MEMBERS_KEY);
+  if (variable) return [inNewContainers(andRecreate(server, `In ${variable.name}, ${change}`))];
   return [`In the server.N lines of all members, ${change}`, ...servers.flatMap(suggestStart)];
 }
 

@@ -1,11 +1,13 @@
 /** Finds the mistakes in ids and addresses that keep members from reaching each other. Pure. */
 import { isLoopback } from '../../../runtime/loopback.js';
-import { advice, cmd, inNewContainer } from '../../../runtime/text/suggestion.js';
+import { advice, cmd, inNewContainer, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { normalizeHost } from '../../../servers/member-lists/index.js';
+import { IMAGES, MEMBERS_KEY } from '../../../servers/images/index.js';
+import { imageOf, variableFor } from '../definition/config-source.js';
 import { hasNewerConfig } from '../changed-config.js';
 import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
-import { appliesVariables } from '../suggest-change.js';
+import { andRecreate, suggestVariable } from '../suggest-change.js';
 import { findActualId, findExpectedId, findMember, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { explainWrongInterface } from './addresses.js';
@@ -23,17 +25,23 @@ function explainWrongId(server: ServerFacts, { servers }: Facts): Explanation | 
   if (actual === undefined || expected === undefined || actual === expected) return undefined;
   const twin = servers.find((other) => other !== server && findActualId(other) === actual);
   if (server.hasCommitted && !twin) return undefined;
+  return {
+    cause: `its myid is ${actual}${twin ? `, like that of ${labelOf(twin)}` : ''}, but its own line is server.${expected}`,
+    fixes: suggestId(server, actual, expected),
+  };
+}
+
+function suggestId(server: ServerFacts, actual: number, expected: number): Suggestion[] {
   const env = server.runtime?.env ?? {};
+  const { id: name, rewritesId } = imageOf(server) ?? IMAGES.official;
+  if (rewritesId && env[name]) return [inNewContainer(suggestVariable(server, { name, value: String(expected) }))];
   const folder = server.settings.get('dataDir') ?? env['ZOO_DATA_DIR'] ?? 'dataDir';
-  const variable = env['ZOO_MY_ID'] === String(actual) ? `, and use ZOO_MY_ID=${expected} when you recreate it` : '';
+  const variable = env[name] === String(actual) ? `, and use ${name}=${expected} when you recreate it` : '';
   const write = `Write ${expected} to ${folder}/myid of ${labelOf(server)}${variable}`;
   // Unlike `docker exec`, this also works while the container is stopped.
   const copy = cmd`docker cp myid ${labelOf(server)}:${folder}/myid`;
   const canCopy = server.runtime?.container !== undefined && folder.startsWith('/');
-  return {
-    cause: `its myid is ${actual}${twin ? `, like that of ${labelOf(twin)}` : ''}, but its own line is server.${expected}`,
-    fixes: [canCopy ? advice`${write}: echo ${expected} >myid && ${copy}` : write, ...suggestStart(server)],
-  };
+  return [canCopy ? advice`${write}: echo ${expected} >myid && ${copy}` : write, ...suggestStart(server)];
 }
 
 /** A server without a quorum reports no members, but its log shows which addresses it uses. */
@@ -71,10 +79,9 @@ function explainLoopback(server: ServerFacts, { servers }: Facts): Explanation |
   );
   if (!hasRemotePeer) return undefined;
   const host = isLoopback(own.host) ? own.host : 'a name that resolves to loopback';
-  const fix = appliesVariables(server, 'ZOO_SERVERS')
-    ? inNewContainer(
-        'Use 0.0.0.0 as the host in its own entry of ZOO_SERVERS, and recreate the container with the same volumes',
-      )
+  const variable = variableFor(server, MEMBERS_KEY);
+  const fix = variable
+    ? inNewContainer(andRecreate(server, `Use 0.0.0.0 as the host in its own entry of ${variable.name}`))
     : 'Use 0.0.0.0 as the host in its own server.N line, and restart it';
   return { cause: `its own server.N line has ${host}, so the other members cannot reach it`, fixes: [fix] };
 }

@@ -40,7 +40,7 @@ export const checkConnections = checkEachServer((server) => {
   const [host, maxCount = 0] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? [];
   const fixes = [
     'Look for a client that does not close its sessions, or:',
-    suggestSetting(server, 'maxClientCnxns', 2 * limit, 'ZOO_MAX_CLIENT_CNXNS'),
+    suggestSetting(server, 'maxClientCnxns', 2 * limit),
   ];
   if (limit > 0 && maxCount >= (5 / 6) * limit) {
     const message = `${host} has ${maxCount} of ${limit} connections`;

@@ -45,11 +45,12 @@ function checkThrottling(server: ServerFacts, { limit, hostCores }: CpuFacts): F
   });
 }
 
-function suggestHigherLimit({ runtime }: ServerFacts, limit: CpuLimit, hostCores: number): Suggestion {
+function suggestHigherLimit(server: ServerFacts, limit: CpuLimit, hostCores: number): Suggestion {
+  const { runtime } = server;
   const cores = Math.min(Math.ceil(2 * limit.cores), hostCores || Infinity);
   if (runtime?.ensemble !== undefined) return cmd`zkd cluster up ${runtime.ensemble} --cpus ${cores}`;
   if (runtime?.pod) return `${IN_POD_TEMPLATE}, raise resources.limits.cpu to ${cores}`;
-  if (runtime?.container) return suggestLimits(runtime.name, ['--cpus', String(cores)]);
+  if (runtime?.container) return suggestLimits(server, ['cpus'], String(cores));
   return `Raise its CPU limit, with CPUQuota=${100 * cores}% for systemd`;
 }
 

@@ -78,7 +78,7 @@ export const checkDisk = checkEachServer((server) => {
     if (freeBytes < MIN_FREE_BYTES) return fail(message, freeSpaceFix);
     return percent > 80 ? warn(message, freeSpaceFix) : pass('the disk is at most 80 % full');
   });
-  const purge = suggestSetting(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
+  const purge = suggestSetting(server, 'autopurge.purgeInterval', 1);
   return combineFindings([
     ...space,
     isPurging(server) ? pass('old files are purged') : warn('old snapshots and logs are never purged', purge),

@@ -80,7 +80,7 @@ const checkCoverage = checkEachServer((server, { servers }) => {
 function suggestFallbacks({ servers }: Facts): Fallbacks {
   const raiseLimit = servers.slice(0, 1).map((server) => {
     const syncLimit = numericSetting(server, 'syncLimit') ?? 5;
-    return suggestSetting(server, 'syncLimit', 2 * syncLimit, 'ZOO_SYNC_LIMIT');
+    return suggestSetting(server, 'syncLimit', 2 * syncLimit);
   });
   return {
     forTimeout: [`${LOOK_FOR_STALLS}, raise syncLimit:`, ...raiseLimit],

@@ -135,7 +135,7 @@ function findStallAtJoin(server: ServerFacts, facts: Facts): Reason | undefined 
 export const checkCatchUp = checkEachServer((server, facts) => {
   if (server.status?.mode === 'standalone') return pass('a single server does not have to catch up');
   const initLimit = numericSetting(server, 'initLimit') ?? 10;
-  const raiseLimit = suggestSetting(server, 'initLimit', 3 * initLimit, 'ZOO_INIT_LIMIT');
+  const raiseLimit = suggestSetting(server, 'initLimit', 3 * initLimit);
   const report = (message: string, ...fixes: readonly Suggestion[]): Finding => {
     const stall = findStallAtJoin(server, facts);
     return stall?.fix === undefined ? warn(message, ...fixes) : warn(`${message}, and ${stall.cause}`, stall.fix);

@@ -3,6 +3,8 @@ import { findConfiguredHeap, findHeapOptionVariable, NON_HEAP_MEMORY_BYTES } fro
 import { formatSize } from '../../../runtime/text/quantities.js';
 import { advice, cmd, inNewContainer, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { LogFinding } from '../../../servers/server-log/index.js';
+import { IMAGES } from '../../../servers/images/index.js';
+import { findGeneratingImage, imageOf, serviceOf } from '../definition/config-source.js';
 import type { Facts } from '../facts.js';
 import type { ServerFacts } from '../server-facts.js';
 import {
@@ -17,7 +19,7 @@ import {
   warn,
   type Finding,
 } from '../finding.js';
-import { suggestChange, IN_POD_TEMPLATE, suggestLimits } from '../suggest-change.js';
+import { findPodVariable, suggestChange, IN_POD_TEMPLATE, suggestLimits, type Assignment } from '../suggest-change.js';
 import { suggestFreeingSpace } from './disk.js';
 import { reportsFullHeap, type Explanation } from './log.js';
 import { findRecentExit } from './pods.js';
@@ -55,9 +57,21 @@ function suggestLargerHeap(server: ServerFacts, heapBytes = 512 * MIB): Suggesti
   const needsNewContainer = optionVariable !== undefined && server.runtime?.container !== undefined;
   return suggestChange(server, {
     flags: ['--heap', `${mib}m`],
-    variable: optionVariable ? undefined : `ZK_SERVER_HEAP=${mib}`,
+    variable: assignHeap(server, mib),
     general: needsNewContainer ? inNewContainer(`${general}, which requires recreating the container`) : general,
   });
+}
+
+/** Returns the variable for the heap, unless `-Xmx` in Java's options would override it. */
+function assignHeap(server: ServerFacts, mib: number): Assignment | undefined {
+  const env = server.runtime?.env ?? {};
+  // Bitnami's image ignores its variable if the user provides a zoo.cfg.
+  const image = imageOf(server) === IMAGES.bitnami ? findGeneratingImage(server) : imageOf(server);
+  // It also overrides an -Xmx that comes without -Xms.
+  const overridesOption = image === IMAGES.bitnami && !env[image.javaOptions]?.includes('-Xms');
+  if (findHeapOptionVariable(env) && !overridesOption) return undefined;
+  const variable = image?.heap ?? findPodVariable(server, [IMAGES.bitnami.heap.name, IMAGES.official.heap.name]);
+  return variable && { name: variable.name, value: image?.heap.takesOptions ? `-Xmx${mib}m` : String(mib) };
 }
 
 function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes = DEFAULT_HEAP_BYTES): Suggestion {
@@ -65,7 +79,8 @@ function suggestLargerLimit(server: ServerFacts, limitBytes: number, heapBytes =
   if (server.runsIn === 'pod') return `${IN_POD_TEMPLATE}, set resources.limits.memory to ${mib}Mi, or reduce the heap`;
   const { runtime } = server;
   if (runtime?.container && runtime.ensemble === undefined && limitBytes > 0)
-    return suggestLimits(runtime.name, ['--memory', `${mib}m`, '--memory-swap', `${mib}m`]);
+    return suggestLimits(server, ['memory', 'memory-swap'], `${mib}m`);
+  if (serviceOf(server)) return inNewContainer(`Set "mem_limit: ${mib}m", or reduce the heap`);
   return suggestChange(server, {
     flags: ['--memory', `${mib}m`],
     general: inNewContainer(advice`Create the container with ${cmd`--memory ${mib}m`}, or with a smaller heap`),
@@ -170,7 +185,9 @@ export const checkFileDescriptors = checkEachServer((server) => {
   );
 });
 
-function adviseFileLimit({ runsIn, runtime }: ServerFacts, limit: number): Suggestion {
+function adviseFileLimit(server: ServerFacts, limit: number): Suggestion {
+  const { runsIn, runtime } = server;
+  if (serviceOf(server)) return inNewContainer(`set "ulimits: {nofile: ${limit}}"`);
   if (runsIn === 'pod') return `raise the limit of the nodes' container runtime: LimitNOFILE=${limit} for systemd`;
   if (runtime)
     return inNewContainer(advice`raise the limit of the container or its engine: ${cmd`--ulimit nofile=${limit}`}`);

@@ -10,11 +10,13 @@ import {
   type Difference,
   type ListingServer,
 } from '../../../servers/member-lists/index.js';
+import { MEMBERS_KEY } from '../../../servers/images/index.js';
+import { variableFor } from '../definition/config-source.js';
 import { findPendingLines } from '../changed-config.js';
 import { ranked, unknown, warn, type Finding } from '../finding.js';
 import { isAvailable, toListingServer } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { appliesVariables, IN_POD_TEMPLATE } from '../suggest-change.js';
+import { andRecreate, IN_POD_TEMPLATE } from '../suggest-change.js';
 
 type Listing = ListingServer & { readonly facts: ServerFacts };
 
@@ -50,9 +52,11 @@ function suggestFixes(correction: Correction<Listing>): Suggestion[] {
   const servers = wrong.map(({ server }) => server.facts);
   if (servers.some(({ runtime }) => runtime?.pod))
     return [`${IN_POD_TEMPLATE}, use ${correct.address} in server.${correct.id}, and restart the pods one at a time`];
-  if (servers.every((server) => appliesVariables(server, 'ZOO_SERVERS') && !isDynamic(server))) {
-    const change = suggestCorrection(correction, () => 'ZOO_SERVERS');
-    return [inNewContainers(`${change}, and recreate the container with the same volumes`)];
+  const [first] = servers;
+  const name = first && variableFor(first, MEMBERS_KEY)?.name;
+  if (name && servers.every((server) => variableFor(server, MEMBERS_KEY)?.name === name && !isDynamic(server))) {
+    const change = suggestCorrection(correction, () => name);
+    return [inNewContainers(andRecreate(first, change))];
   }
   return [`${suggestCorrection(correction)}. Then restart one changed server at a time, the leader last`];
 }

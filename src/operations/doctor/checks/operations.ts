@@ -1,6 +1,6 @@
 /** Checks access, certificates, releases and monitoring. Pure. */
 import { compareVersions } from '../../../runtime/text/versions.js';
-import { Advice } from '../../../runtime/text/suggestion.js';
+import { Advice, inNewContainer } from '../../../runtime/text/suggestion.js';
 import {
   checkEachServer,
   fail,
@@ -17,6 +17,7 @@ import {
 import { suggestWhitelist, suggestChange } from '../suggest-change.js';
 import type { ServerFacts } from '../server-facts.js';
 import type { Certificate } from '../facts.js';
+import { serviceOf } from '../definition/config-source.js';
 
 const OPEN_PORT = 'every machine that reaches its port can write, without credentials';
 const EXPIRY_WARNING_MS = 30 * 24 * 3600_000;
@@ -40,6 +41,11 @@ export const checkOpenAccess = checkEachServer((server) => {
     );
   if (server.runsIn === 'host' || server.runtime?.sharedNetwork === 'host')
     return warn(OPEN_PORT, 'Close the port with a firewall, or require TLS with client certificates');
+  if (serviceOf(server))
+    return warn(
+      OPEN_PORT,
+      inNewContainer('Under "ports", publish it only as "127.0.0.1:HOST_PORT:PORT", unless a firewall protects it'),
+    );
   const general =
     'Publish the port on 127.0.0.1 only, close it with a firewall, or require TLS with client certificates';
   return warn(OPEN_PORT, suggestChange(server, { flags: ['--secure'], general }));

@@ -2,6 +2,9 @@
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { Unavailable, type Disk, type PodMount, type PodState } from '../../../servers/access/index.js';
 import { explainReplacedLogs } from '../causes/storage.js';
+import { suggestNamedVolumes } from '../definition/compose-steps.js';
+import { serviceOf } from '../definition/config-source.js';
+import { listVolatileFolders, losesDataWithContainer } from '../definition/volatile-data.js';
 import type { Facts } from '../facts.js';
 import { checkEachServer, fail, pass, ranked, unknown, unknownWithoutAccess, warn, type Finding } from '../finding.js';
 import { isAvailable } from '../members.js';
@@ -13,6 +16,11 @@ import { suggestResync } from './set-aside.js';
 /** Where the common charts and operators mount the volume for the data. */
 const USUAL_DATA_MOUNT =
   /^\/(?:bitnami\/zookeeper|var\/lib\/zookeeper|pulsar\/data|data)(?:\/data|\/log|-?log|\/dataLog)?$/;
+const PLACES = {
+  memory: 'in memory',
+  container: 'in the container itself',
+  'anonymous-volume': 'on an anonymous volume',
+};
 const USE_CLAIM =
   'Take a backup, and put the data on a PersistentVolumeClaim: add volumeClaimTemplates, or enable persistence in the chart';
 
@@ -23,7 +31,7 @@ export const checkPersistence = checkEachServer((server, facts) => {
     return fail(`its data would not survive a restart: ${files.restartLoss}`, ...suggestSaving(server, facts));
   const replaced = explainReplacedLogs(server, facts);
   if (replaced) return ranked(fail(replaced.cause, ...replaced.fixes), { explains: ['copies'], movesData: true });
-  const storage = checkStorage(server);
+  const storage = checkStorage(server, facts);
   if (storage.status !== 'pass' || !(files?.copy instanceof Unavailable)) return storage;
   const { reason, fix } = files.copy;
   return unknown(`${storage.message}, but its files were not verified: ${reason}`, ...(fix === undefined ? [] : [fix]));
@@ -44,26 +52,25 @@ function suggestSaving(server: ServerFacts, facts: Facts): Suggestion[] {
   return [advice`Do not restart any server before you have saved the znodes: ${cmd`zkd znode export / znodes.jsonl`}`];
 }
 
-function checkStorage(server: ServerFacts): Finding {
+function checkStorage(server: ServerFacts, facts: Facts): Finding {
   const { disks, runtime } = server;
   if (runtime?.pod) return checkPodVolumes(server, runtime.pod);
   if (disks && server.runsIn === 'host') return checkHostDisks(disks);
   if (!disks || !runtime) return unknownWithoutAccess(server, NO_DISKS);
-  const describeVolatileStorage = ({ device, mountPoint }: Disk): string | undefined => {
-    if (device === 'tmpfs') return 'in memory';
-    if (mountPoint === '/') return 'in the container itself';
-    return runtime.anonymousVolumes.includes(mountPoint) ? 'on an anonymous volume' : undefined;
-  };
-  const volatileDisks = disks.filter(describeVolatileStorage);
-  if (volatileDisks.length === 0) return pass('the data outlives the container');
-  const volumes = volatileDisks.flatMap(({ folder }) => ['--volume', `NAME:${folder}`]);
-  const locations = volatileDisks.map((disk) => `${disk.folder} is ${describeVolatileStorage(disk)}`);
-  return warn(
-    `recreating the container would lose data: ${locations.join(', ')}`,
-    runtime.ensemble
-      ? 'Restore a backup into an ensemble without --ephemeral'
-      : advice`Copy the files to named volumes, and create the container with ${cmd`${volumes}`}`,
-  );
+  const locations = listVolatileFolders(server).map(({ folder, place }) => `${folder} is ${PLACES[place]}`);
+  if (locations.length === 0) return pass('the data outlives the container');
+  const action = serviceOf(server) && !losesDataWithContainer(server) ? '"compose down"' : 'recreating the container';
+  return warn(`${action} would lose data: ${locations.join(', ')}`, ...suggestVolumes(server, facts));
+}
+
+function suggestVolumes(server: ServerFacts, { servers }: Facts): Suggestion[] {
+  if (server.runtime?.ensemble) return ['Restore a backup into an ensemble without --ephemeral'];
+  // The steps stop a server, so they are shown for one at a time.
+  const [first, ...others] = serviceOf(server) ? servers.flatMap((member) => suggestNamedVolumes(member) ?? []) : [];
+  if (first && others.length > 0)
+    return [advice`Start only while all members serve. ${first}`, 'Then run the doctor again for the next server'];
+  const volumes = listVolatileFolders(server).flatMap(({ folder }) => ['--volume', `NAME:${folder}`]);
+  return [first ?? advice`Copy the files to named volumes, and create the container with ${cmd`${volumes}`}`];
 }
 
 const isInside = (folder: string, parent: string): boolean => `${folder}/`.startsWith(`${parent}/`);

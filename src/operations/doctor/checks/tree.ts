@@ -15,21 +15,23 @@ import {
 } from '../finding.js';
 import { suggestChange } from '../suggest-change.js';
 import { GIB } from '../../../runtime/bytes.js';
+import { imageOf } from '../definition/config-source.js';
 
 /** Returns the lowest `jute.maxbuffer` of the servers. It assumes the default where the setting is unknown. */
 export const bufferLimit = ({ servers }: Facts): number =>
   Math.min(...servers.map((server) => numericSetting(server, 'jute.maxbuffer') ?? 0xfffff));
 
 export function suggestLargerBuffer({ servers }: Facts, bytes: number): Suggestion[] {
-  const option = `jute.maxbuffer=${2 ** Math.ceil(Math.log2(2 * bytes))}`;
-  return servers.slice(0, 1).map((server) =>
-    suggestChange(server, {
-      flags: ['--set', option],
-      variable: `JVMFLAGS=-D${option}`,
-      general: `Start all servers with -D${option}`,
+  const value = String(2 ** Math.ceil(Math.log2(2 * bytes)));
+  return servers.slice(0, 1).map((server) => {
+    const image = imageOf(server);
+    return suggestChange(server, {
+      flags: ['--set', `jute.maxbuffer=${value}`],
+      variable: image && { name: image.javaOptions, entry: '-Djute.maxbuffer', value },
+      general: `Start all servers with -Djute.maxbuffer=${value}`,
       isForAll: true,
-    }),
-  );
+    });
+  });
 }
 
 export const checkTreeSize: Check = (facts) => {

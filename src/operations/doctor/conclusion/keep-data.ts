@@ -1,28 +1,42 @@
 /** Suggests how to keep the data that a server would lose when a fix restarts or recreates its container. Pure. */
 import { advice, cmd, effectOf, joinSuggestions, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { warnAboutRestart } from '../causes/container.js';
+import { suggestNamedVolumes } from '../definition/compose-steps.js';
+import { serviceOf } from '../definition/config-source.js';
+import { nameVariables } from '../definition/name-variables.js';
+import { losesDataWithContainer } from '../definition/volatile-data.js';
 import { labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
 import type { Problem } from './ranking.js';
 
-const needsNewContainer = ({ fixes, movesData }: Problem): boolean => !movesData && fixes.some(effectOf);
+const needsNewContainer = (problem: Problem, server: ServerFacts): boolean =>
+  !problem.movesData && concerns(problem, server) && problem.fixes.some((fix) => effectOf(nameVariables(fix, server)));
 
 /** Returns the precautions for the fixes of these problems. */
 export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
   const urgent = problems.filter(({ rank, isExplained }) => rank !== 'hygiene' && !isExplained);
   const containers = servers.filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
-  const changes = urgent.filter(needsNewContainer);
-  const recreated = containers.filter((server) => changes.some((problem) => concerns(problem, server)));
+  const recreated = containers.filter((server) => urgent.some((problem) => needsNewContainer(problem, server)));
+  const plain = recreated.filter((server) => !serviceOf(server));
   // Any repair may lead the user to restart a server, whether its step says so or not.
   const inMemory = urgent.length > 0 ? containers.filter((server) => needsRestartWarning(server, urgent)) : [];
-  const withoutVolumes = recreated.filter(hasDataInContainer);
-  const anonymous = recreated.filter(hasDataOnAnonymousVolume);
+  const withoutVolumes = plain.filter(hasDataInContainer);
+  const anonymous = plain.filter(hasDataOnAnonymousVolume);
   return [
     ...(inMemory.length > 0 ? [suggestCopyingFromMemory(inMemory)] : []),
     ...(withoutVolumes.length > 0 ? [suggestCopying(withoutVolumes)] : []),
     ...(anonymous.length > 0 ? [suggestHoldingVolumes(anonymous)] : []),
+    ...suggestForServices(recreated.filter(serviceOf)),
   ];
+}
+
+/** When compose recreates a container, it keeps the anonymous volumes. */
+function suggestForServices(servers: readonly ServerFacts[]): Suggestion[] {
+  const moves = servers.filter(losesDataWithContainer).flatMap((server) => suggestNamedVolumes(server) ?? []);
+  if (moves.length > 0) return moves;
+  if (!servers.some(hasDataOnAnonymousVolume)) return [];
+  return ['Do not use "compose down" for the next steps, because it would leave the data behind on anonymous volumes'];
 }
 
 const concerns = ({ server, fixes }: Problem, { name }: ServerFacts): boolean =>

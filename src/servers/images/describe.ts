@@ -1,0 +1,38 @@
+/** Names the places in which a user changes the settings of containers. Pure. */
+import { composeServiceOf, type ComposeService, type ContainerDetails } from '../../engine/index.js';
+import { pluralize } from '../../runtime/text/plural.js';
+import { isWithin } from '../../znodes/index.js';
+import { WHITELIST_KEY } from '../../zookeeper/index.js';
+import { findConfigFile } from '../access/index.js';
+import { describeVariable, findImage, findVariable } from './variables.js';
+
+/** Names services of one project with their files: "the services zk1 and zk2 of /srv/compose.yaml". */
+export function describeServices(services: readonly ComposeService[]): string {
+  const names = new Set(services.map(({ service }) => service));
+  const files = [...new Set(services.flatMap((service) => service.files))].join(' or ');
+  const list = new Intl.ListFormat('en-GB').format(names);
+  return `the ${pluralize(names.size, 'service')} ${list} of ${files || 'the compose file'}`;
+}
+
+type Mounts = Partial<Pick<ContainerDetails, 'volumes' | 'bindMounts'>>;
+
+export const isMounted = (file: string, { volumes = {}, bindMounts = [] }: Mounts = {}): boolean =>
+  [...Object.keys(volumes), ...bindMounts].some((path) => isWithin(path, file));
+
+/** Names the variable or the file with the four-letter words of these servers, if all have the same. */
+export function describeWhitelist(containers: readonly ContainerDetails[]): string | undefined {
+  const [source, ...others] = new Set(containers.map(findWhitelistSource));
+  if (source === undefined || others.length > 0) return undefined;
+  const services = containers.flatMap(({ labels }) => composeServiceOf(labels) ?? []);
+  return services.length > 0 ? `${source} for ${describeServices(services)}` : source;
+}
+
+function findWhitelistSource(container: ContainerDetails): string | undefined {
+  const file = findConfigFile(container);
+  if (file === undefined) return undefined;
+  const image = findImage(container.env);
+  const variable = image && findVariable(image, WHITELIST_KEY);
+  if (!variable || file !== image.configFile || isMounted(file, container)) return `${WHITELIST_KEY} in ${file}`;
+  const usesDefault = image.defaultWhitelist !== undefined && !container.env[variable.name];
+  return describeVariable(variable) + (usesDefault ? ` (by default ${image.defaultWhitelist})` : '');
+}

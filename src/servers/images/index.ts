@@ -1,0 +1,12 @@
+/** Knows how the common images configure their servers. Other modules import only from this file. */
+export { describeServices, describeWhitelist, isMounted } from './describe.js';
+export {
+  describeVariable,
+  findImage,
+  findVariable,
+  IMAGES,
+  listKnownKeys,
+  MEMBERS_KEY,
+  type Variable,
+  type ServerImage,
+} from './variables.js';

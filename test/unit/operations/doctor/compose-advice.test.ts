@@ -1,0 +1,112 @@
+import { describe, expect, it } from 'vitest';
+import { nameVariables } from '../../../../src/operations/doctor/definition/name-variables.js';
+import { createReport, type ServerFacts } from '../../../../src/operations/doctor/index.js';
+import type { ContainerRun } from '../../../../src/servers/access/index.js';
+import { analyzeLog } from '../../../../src/servers/server-log/index.js';
+import { clients, DISK, DOWN, factsWith, HEALTHY, inside, RUNTIME, settings } from '../../../support/doctor-facts.js';
+
+const OFFICIAL = { ZOO_CONF_DIR: '/conf' };
+const CONFLUENT = { COMPONENT: 'zookeeper' };
+const BITNAMI = { BITNAMI_APP_NAME: 'zookeeper' };
+const UP = 'docker compose -p shop -f /srv/compose.yaml up -d --no-deps --force-recreate';
+const APPLY = `Make the change for the service zk1 of /srv/compose.yaml. Then run: ${UP} zk1`;
+
+/** Returns a server that never purges. */
+function service(env: object, facts: Partial<ServerFacts> = {}, run: Partial<ContainerRun> = {}, id = 1): ServerFacts {
+  const compose = {
+    project: 'shop',
+    service: `zk${id}`,
+    files: ['/srv/compose.yaml'],
+    workingFolder: '/srv',
+    envFiles: [],
+  };
+  const state = { startedAtMs: 0, finishedAtMs: undefined, isRestarting: false, healthCheckOutput: '' };
+  const container = { ...state, image: 'zk', compose, volumes: { '/data': 'a1' }, ...run };
+  const runtime = { ...RUNTIME, name: `shop-zk${id}-1`, env: { ...env }, anonymousVolumes: ['/data'], container };
+  return { ...HEALTHY, ...settings({ 'autopurge.purgeInterval': 0 }), ...facts, name: `zk${id}:2181`, runtime };
+}
+
+const report = (servers: ServerFacts[]) => createReport(factsWith({}, { servers, voters: servers.length }));
+const stepsOf = (...servers: ServerFacts[]) => report(servers).conclusion.nextSteps.map(String);
+const fixOf = (check: string, ...servers: ServerFacts[]) =>
+  report(servers)
+    .checks.find(({ id }) => id === check)
+    ?.cures.join('\n');
+
+describe('a fix for a compose service', () => {
+  it.each([
+    ['ZOO_AUTOPURGE_PURGEINTERVAL', OFFICIAL],
+    ['ZOOKEEPER_AUTOPURGE_PURGE_INTERVAL', CONFLUENT],
+    ['ZOO_AUTOPURGE_INTERVAL', BITNAMI],
+  ])('names %s, the file and the command', (variable, env) => {
+    expect(fixOf('disk', service(env))).toBe(`Under "environment", set ${variable}: "1". ${APPLY}`);
+  });
+
+  it.each([
+    ['set ZK_SERVER_HEAP: "', OFFICIAL],
+    ['set KAFKA_HEAP_OPTS: "-Xmx', CONFLUENT],
+    ['set ZOO_HEAP_SIZE: "', { ...BITNAMI, JVMFLAGS: '-Xmx8m' }],
+    ['m in JVMFLAGS', { ...BITNAMI, JVMFLAGS: '-Xms8m -Xmx8m' }],
+  ])('raises the heap with %s', (expected, env) => {
+    const log = analyzeLog([{ line: 'Exception in thread "main" java.lang.OutOfMemoryError: Java heap space' }], {
+      state: 'not-serving',
+    });
+    expect(stepsOf(service(env, { ...DOWN, log })).at(-1)).toContain(expected);
+  });
+
+  it('names a mounted configuration, and that of an unknown image', () => {
+    expect(fixOf('disk', service(OFFICIAL, {}, { bindMounts: ['/conf'] }))).toBe(
+      `In the file that is mounted at /conf/zoo.cfg, set autopurge.purgeInterval=1. ${APPLY}`,
+    );
+    const processFacts = { ...inside({}).processFacts, configFile: '/opt/zk.conf' };
+    for (const env of [{}, CONFLUENT])
+      expect(fixOf('disk', service(env, { processFacts }))).toMatch(/^In the container's \/opt\/zk.conf, set /);
+  });
+
+  it("uses Confluent's variable for the whitelist only if the image has applied it, and prints no other option", () => {
+    const env = { ...CONFLUENT, ZOOKEEPER_4LW_COMMANDS_WHITELIST: 'stat', KAFKA_OPTS: '-Dpassword=hunter2' };
+    const rejectedWords = ['mntr'];
+    expect(fixOf('monitoring', service(env, { rejectedWords }))).toBe(
+      `Under "environment", add -Dzookeeper.4lw.commands.whitelist=srvr,mntr,conf,cons,dump,ruok to the end of KAFKA_OPTS. ${APPLY}`,
+    );
+    const applied = service(env, { rejectedWords, ...settings({ '4lw.commands.whitelist': 'stat' }) });
+    expect(fixOf('monitoring', applied)).toContain('set ZOOKEEPER_4LW_COMMANDS_WHITELIST: "stat,mntr,');
+  });
+
+  it('recreates only the servers with the fault, one at a time', () => {
+    const servers = [1, 2, 3].map((id) => service(CONFLUENT, id === 1 ? settings() : {}, {}, id));
+    expect(fixOf('disk', ...servers)).toMatch(/^[^\n]* services zk2 and zk3 of .* --force-recreate zk2$/);
+  });
+
+  it('leaves anonymous volumes to compose', () => {
+    expect(stepsOf(service(CONFLUENT, clients(60)))).toEqual([
+      expect.stringContaining('Do not use "compose down"'),
+      expect.stringContaining(`set ZOOKEEPER_MAX_CLIENT_CNXNS: "120". ${APPLY}`),
+    ]);
+  });
+
+  it('first copies data that is in the container itself', () => {
+    const server = service(BITNAMI, { ...clients(60), disks: [{ ...DISK, mountPoint: '/' }] });
+    expect(stepsOf(server)[0]).toContain('docker compose -p shop stop zk1 && docker cp shop-zk1-1:/data/. - | ');
+    expect(fixOf('disk', server)).toContain('must be on volumes first');
+  });
+
+  it('does not stop a server whose data is in memory', () => {
+    const server = service(OFFICIAL, { disks: [{ ...DISK, device: 'tmpfs' }] });
+    expect(fixOf('persistence', server)).toContain('copy the data: docker exec shop-zk1-1 tar');
+  });
+});
+
+describe('a fix that is written for zoo.cfg', () => {
+  it.each([
+    [
+      'Raise syncLimit in zoo.cfg',
+      'Raise syncLimit in the configuration. This image takes syncLimit from ZOOKEEPER_SYNC_LIMIT',
+    ],
+    ['Set fips-mode=false', 'Set fips-mode=false. This image takes fips-mode from -Dzookeeper.fips-mode in KAFKA_OPTS'],
+    ['Raise syncLimit:', 'Raise syncLimit:'],
+    ['Use a faster disk', 'Use a faster disk'],
+  ])('gets the variables for the settings in "%s"', (fix, expected) => {
+    expect(String(nameVariables(fix, service(CONFLUENT)))).toBe(expected);
+  });
+});
