@@ -12,7 +12,15 @@ export function extendWhitelist(current: string, words: readonly string[]): stri
   return allowed.includes('*') ? '*' : [...new Set([...allowed, ...words])].join(',');
 }
 
-/** Returns advice for a server whose current whitelist is unknown. */
-export function adviseWhitelist(words: readonly string[], { isKeeper = false } = {}): string {
-  return `Add ${words.join(',')} to ${isKeeper ? KEEPER_WHITELIST_KEY : WHITELIST_KEY}`;
+interface WhitelistOwner {
+  readonly isKeeper?: boolean;
+  /** Names the variable or the file that has the whitelist, if that is known. */
+  readonly whitelistSource?: string;
 }
+
+const nameWhitelist = ({ isKeeper, whitelistSource = WHITELIST_KEY }: WhitelistOwner): string =>
+  isKeeper ? KEEPER_WHITELIST_KEY : whitelistSource;
+
+/** Returns advice for a server whose current whitelist is unknown. */
+export const adviseWhitelist = (words: readonly string[], owner: WhitelistOwner = {}): string =>
+  `Add ${words.join(',')} to ${nameWhitelist(owner)}`;

@@ -32,9 +32,16 @@ export async function readTargetAccess(
     ...(credentials.length > 0 && { auth: [...credentials, ...(access.auth ?? [])] }),
     platform: target.kind === 'ensemble' ? undefined : await createPlatform(target, context.env),
     name: discoveredRouteOf(target)?.text,
+    whitelistSource: await findWhitelistSource(target),
     chroot: connectStringOf(target)?.chroot ?? undefined,
     origin: { flagPrefix: target.side, addressFixes: suggestAddressFixes(target) },
   };
+}
+
+async function findWhitelistSource({ route }: Target): Promise<string | undefined> {
+  if (route?.kind !== 'docker') return undefined;
+  const { describeWhitelist } = await import('../../servers/images/index.js');
+  return describeWhitelist(route.found.servers.map(({ container }) => container));
 }
 
 function findServers(target: Target, options: AccessOptions, context: AccessContext): Promise<Access> {

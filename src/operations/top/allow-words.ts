@@ -17,7 +17,8 @@ async function isKeeper({ connection }: Ensemble): Promise<boolean> {
 /** Returns a suggestion for allowing these four-letter words, in addition to those that the user has allowed before. */
 export async function suggestAllowingWords(words: readonly string[], ensemble: Ensemble): Promise<Suggestion> {
   const { own } = ensemble;
-  if (!own) return adviseWhitelist(words, { isKeeper: await isKeeper(ensemble) });
+  const { whitelistSource } = ensemble.connection;
+  if (!own) return adviseWhitelist(words, { whitelistSource, isKeeper: await isKeeper(ensemble) });
   const { inspectEnsemble } = await import('../../cluster/index.js');
   const { document } = await inspectEnsemble(own.engine, own.name);
   const whitelist = extendWhitelist(document.settings.set[WHITELIST_KEY] ?? '', words);

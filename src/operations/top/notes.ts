@@ -53,7 +53,7 @@ const NOTES: readonly (readonly [Condition, (servers: string) => string])[] = [
   ],
 ];
 
-export function findNotes(measurements: readonly Measurement[]): string[] {
+export function findNotes(measurements: readonly Measurement[], whitelistSource?: string): string[] {
   const notes = NOTES.flatMap(([condition, describe]) => {
     const affected = measurements.filter(condition);
     if (affected.length === 0) return [];
@@ -64,7 +64,7 @@ export function findNotes(measurements: readonly Measurement[]): string[] {
     ...noteSeveralLeaders(measurements),
     ...noteOtherMembers(measurements),
     ...notes,
-    ...adviseOnForbiddenWords(measurements),
+    ...adviseOnForbiddenWords(measurements, whitelistSource),
   ];
 }
 
@@ -81,9 +81,9 @@ function noteSeveralLeaders(measurements: readonly Measurement[]): string[] {
  * Suggests how to allow the rejected four-letter words. This concerns only external servers, because the members of an
  * ensemble that zkd manages always allow these words.
  */
-function adviseOnForbiddenWords(measurements: readonly Measurement[]): string[] {
+function adviseOnForbiddenWords(measurements: readonly Measurement[], whitelistSource: string | undefined): string[] {
   const words = ['mntr', 'cons'].filter((word) => measurements.some((measurement) => forbids(measurement, word)));
   if (words.length === 0) return [];
   const isKeeper = measurements.some(({ sample }) => sample?.isKeeper);
-  return [`${adviseWhitelist(words, { isKeeper })}${isKeeper ? '' : ', or pass --admin-url'}.`];
+  return [`${adviseWhitelist(words, { isKeeper, whitelistSource })}${isKeeper ? '' : ', or pass --admin-url'}.`];
 }

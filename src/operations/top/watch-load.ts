@@ -98,8 +98,14 @@ async function* measureIntervals(
     // Without a minimum, a server that responded late would get a very short interval.
     await systemClock.sleep(Math.max(remainingMs, intervalMs / 2), signal);
     const measurements = await unlessAborted(series.measure(completedIntervals === count - 1), signal);
+    const { connection } = series.ensemble;
     yield await unlessAborted(
-      describeLoad(measurements, (sessions) => owners.describe(sessions, series.ensemble.connection), request.limit),
+      describeLoad(
+        measurements,
+        (sessions) => owners.describe(sessions, connection),
+        request.limit,
+        connection.whitelistSource,
+      ),
       signal,
     );
   }
@@ -113,6 +119,7 @@ async function describeLoad(
   measurements: readonly Measurement[],
   describeSessions: (sessions: readonly BusySession[]) => Promise<SessionLoad[]>,
   limit: number,
+  whitelistSource: string | undefined,
 ): Promise<LoadReport> {
   const time = new Date().toISOString();
   const sessions = rankSessions(measurements)?.slice(0, limit);
@@ -121,6 +128,6 @@ async function describeLoad(
     members: measurements.map(describeMember),
     sessions: sessions ? await describeSessions(sessions) : null,
     paths: rankPaths(measurements)?.slice(0, limit) ?? null,
-    notes: findNotes(measurements),
+    notes: findNotes(measurements, whitelistSource),
   };
 }

@@ -35,6 +35,8 @@ export interface Access extends Omit<SessionOptions, 'signal' | 'onOutage'> {
   readonly accessOptions?: AccessOptions;
   /** The name of servers whose addresses mean nothing outside their tunnel. */
   readonly name?: string;
+  /** Names the variable or the file in which the servers' containers allow four-letter words. */
+  readonly whitelistSource?: string;
 }
 
 interface Network {
@@ -86,6 +88,10 @@ export class Connection {
   /** The name of the ZooKeeper in reports. It defaults to the addresses. */
   get name(): string {
     return this.#access.name ?? this.servers.map(formatServer).join();
+  }
+
+  get whitelistSource(): string | undefined {
+    return this.#access.whitelistSource;
   }
 
   get platform(): Platform | undefined {

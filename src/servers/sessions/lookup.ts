@@ -72,7 +72,9 @@ export async function readOwners(
   if (areSeveralEnsembles(servers))
     warn('The servers are not one ensemble: run "zkd doctor" to see which belong together');
   const rejecting = view.failures.filter(({ isRejected }) => isRejected).map(({ server }) => server);
-  const remedy = view.isKeeper ? KEEPER_WHITELIST_KEY : `${WHITELIST_KEY}, or pass --admin-url`;
+  const remedy = view.isKeeper
+    ? KEEPER_WHITELIST_KEY
+    : `${connection.whitelistSource ?? WHITELIST_KEY}, or pass --admin-url`;
   if (rejecting.length > 0)
     warn(
       `The addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to ${remedy}`,
