@@ -111,8 +111,8 @@ it('with a mounted zoo.cfg, the fixes name its lines instead of variables', asyn
   const server = await runPlainServers(ensembles, 1, '--volume', `${file}:/conf/zoo.cfg`);
   expect(await readDoctorFindings(['--connect', server.connect])).toMatchObject(
     objectMatching({
-      monitoring: /In zoo.cfg, set 4lw.commands.whitelist=isro,stat,mntr/,
-      disk: /In zoo.cfg, set autopurge/,
+      monitoring: /In .*zoo.cfg, set 4lw.commands.whitelist=isro,stat,mntr/,
+      disk: /In .*zoo.cfg, set autopurge/,
     }),
   );
 });

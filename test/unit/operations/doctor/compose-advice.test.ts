@@ -105,7 +105,8 @@ describe('a fix that is written for zoo.cfg', () => {
     ],
     ['Set fips-mode=false', 'Set fips-mode=false. This image takes fips-mode from -Dzookeeper.fips-mode in KAFKA_OPTS'],
     ['Raise syncLimit:', 'Raise syncLimit:'],
-    ['Use a faster disk', 'Use a faster disk'],
+    ['Connect to its clientPort', 'Connect to its clientPort'],
+    ['Open the ports of the server.N lines', 'Open the ports of the server.N lines'],
   ])('gets the variables for the settings in "%s"', (fix, expected) => {
     expect(String(nameVariables(fix, service(CONFLUENT)))).toBe(expected);
   });
