@@ -9,7 +9,7 @@ const SESSION_LINE = /Committing global session|Established session 0x/;
 const SYNC_LINE = /Getting a (?:diff|snapshot) from|Truncating log to get in sync/;
 const ELECTION_LINE = /(?<!set to) LOOKING(?: \(org\.apache\..*)?$|Notification time out|Peer state changed: looking/;
 const EXIT_LINE =
-  /exiting abnormally|Exiting JVM with code|Severe unrecoverable error|^Exception in thread "main"|Could not create the Java Virtual Machine|-XX:OnOutOfMemoryError="|insufficient memory for the Java/;
+  /exiting abnormally|Exiting JVM with code|Severe unrecoverable error|^Exception in thread "main"|Could not create the Java Virtual Machine|# -XX:OnOutOfMemoryError="|insufficient memory for the Java/;
 
 export const showsServing = ({ text }: Pick<LogEntry, 'text'>): boolean => SERVING_LINE.test(text);
 export const showsExit = ({ text }: Pick<LogEntry, 'text'>): boolean => EXIT_LINE.test(text);

@@ -1,7 +1,10 @@
 /** The short form of test/soak/kafka-restore.test.ts. */
 // @module-tag kafka
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DAY_MS, LONG_RETENTION_MS } from '../../support/clients/kafka-client.js';
+import { listFatalMatches } from '../../support/logs/samples.js';
 import { useEnsembles } from '../../support/scenario.js';
 import { startKafkaSite } from '../../support/scenarios/kafka-site.js';
 
@@ -18,6 +21,7 @@ it("the manual's steps keep Kafka's messages after all volumes were lost", { tim
   await client.create('audit', [[2]], DAY_MS);
   await client.create('accounts', [[2]], DAY_MS);
   await page.backUp();
+  expect(listFatalMatches(await readFile(join(kafka.broker(1).folder, 'server.log'), 'utf8'))).toEqual([]);
 
   await client.send('orders');
   await client.move('orders', 1, [2]);

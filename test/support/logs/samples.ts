@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { classify } from '../../../src/servers/server-log/catalog/classify.js';
 import { splitEntries, type LogInput } from '../../../src/servers/server-log/entries.js';
+import { FATAL_PATTERNS } from '../../../src/servers/server-log/patterns/fatal-patterns.js';
 
 export const SAMPLES_FOLDER = join(import.meta.dirname, 'samples');
 
@@ -27,6 +28,12 @@ export function listAlarms(lines: readonly LogInput[]): string[] {
     .filter(({ level }) => level === 'WARN' || level === 'ERROR')
     .filter((entry) => !['harmless', 'transient'].includes(classify(entry)?.nature ?? ''))
     .map(({ text }) => text);
+}
+
+/** Returns the entries of a log that match a fatal pattern. A server may share its log with an application. */
+export function listFatalMatches(log: string): string[] {
+  const texts = splitEntries(withTimes(log)).map(({ text }) => text);
+  return texts.filter((text) => FATAL_PATTERNS.some(({ regex }) => regex.test(text)));
 }
 
 export function withTimes(log: string): LogInput[] {

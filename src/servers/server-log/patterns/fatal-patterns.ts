@@ -4,7 +4,14 @@
 import { inNewContainer, inNewContainers } from '../../../runtime/text/suggestion.js';
 import { ADDRESS_ROWS, UNREACHABLE_ROWS } from './address-patterns.js';
 import { DATA_ROWS } from './data-patterns.js';
-import { formatDetail, systemErrors, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
+import {
+  formatDetail,
+  systemErrors,
+  THROWN_OUT_OF_MEMORY,
+  type LogFix,
+  type LogPattern,
+  type PatternRow,
+} from './pattern.js';
 
 const IDENTITY_ROWS: readonly PatternRow[] = [
   {
@@ -108,7 +115,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'heap-full',
-    regex: /\bOutOfMemoryError/,
+    regex: THROWN_OUT_OF_MEMORY,
     cause: () => 'it is out of memory: the Java heap is too small (OutOfMemoryError)',
     fix: () => ({
       general: `Start Java with a larger -Xmx. ${CHECK_HEAP_USAGE}`,

@@ -120,6 +120,9 @@ export type PatternRow = Omit<LogPattern, 'scope'>;
 /** Matches an address as Java prints it, `name/1.2.3.4:5`, and captures it without the name and the port. */
 export const CLIENT_ADDRESS = String.raw`[^\s/]*/(?<client>\S+?):\d+(?![\w:.\]])`;
 
+/** Matches the error as Java reports it. Options and the messages about them only mention its name. */
+export const THROWN_OUT_OF_MEMORY = /\bOutOfMemoryError:|(?<!=)\bjava\.lang\.OutOfMemoryError(?:$| thrown)/m;
+
 /** Removes what Java adds to an address that has no name, or does not resolve. */
 export const simplifyAddress = (address = ''): string => address.replace(/^\/|\/<unresolved>/, '');
 

@@ -18,6 +18,15 @@ const linesOf = (...lines: string[]): LogInput[] => lines.map((line) => ({ line 
 const warningsOf = (name: string): LogInput[] =>
   readSample(name).filter(({ line }) => !/ - INFO |^Using config/.test(line));
 
+it.each([
+  'INFO  (main) [] o.a.s.s.CoreContainerProvider Solr started with "-XX:+CrashOnOutOfMemoryError" that will crash on any OutOfMemoryError exception.',
+  'Picked up JAVA_TOOL_OPTIONS: -XX:AbortVMOnException=java.lang.OutOfMemoryError',
+  '+ exec java -XX:+HeapDumpOnOutOfMemoryError -XX:OnOutOfMemoryError="kill -9 %p"',
+])('a line that only mentions an error is not that error: %s', (line) => {
+  for (const state of ['serving', 'stopped'] as const) expect(kindsOf(linesOf(line), { state })).toEqual([]);
+  expect(analyzeLog(linesOf(line)).state).toBeUndefined();
+});
+
 describe('the log that a real server wrote', () => {
   it.each(listSamples())('yields the finding that the sample is named after: %s', (name) => {
     expect(kindsOf(readSample(name))[0]).toBe(expectedKind(name));
