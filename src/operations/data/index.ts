@@ -77,5 +77,6 @@ export {
   type UnusedFolder,
 } from './sources/search-engine.js';
 export { readBackup } from './sources/read-backup.js';
-export { DIVERGED_HEADING, filesOf, readServers, withEmptySnapshot } from './sources/take-stock.js';
+export { DIVERGED_HEADING, filesOf, readServers } from './sources/take-stock.js';
+export { withEmptySnapshot, withOmittedSnapshot } from './sources/empty-start.js';
 export { chooseTemporaryImage } from './sources/temporary-image.js';

@@ -21,10 +21,11 @@ import { warnAboutLaterSnapshot, type ReplayedSnapshot } from './later-snapshot.
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readTransactionLogs } from './read-logs.js';
 import { takeBytes, withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
+import { withEmptySnapshot } from './sources/empty-start.js';
 import { isCommitted } from './sources/find-committed.js';
 import { readFromAnyMember } from './sources/lost-members.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
-import { startsWithFirstTransaction, withEmptySnapshot } from './sources/take-stock.js';
+import { startsWithFirstTransaction } from './sources/take-stock.js';
 import { step } from '../../runtime/step-observer.js';
 
 /**

@@ -57,7 +57,7 @@ export {
   type Source,
 } from './inventory.js';
 export { hasLaterSnapshot, isLoadable, Stock, type Copy, type LoadableCopy } from './stock.js';
-export { hasWrites, type DataState } from './replay.js';
+export { hasWrites, listBases, type DataState } from './replay.js';
 export type { Writes } from './writes.js';
 export { chooseCopy, formatBranchName, parseBranchName, type Branch, type BranchName } from './choose-copy.js';
 export { describeChoice, hasStartedEmpty, listChoices, nameInFull, warnAboutBareName } from './choices.js';

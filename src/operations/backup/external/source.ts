@@ -7,7 +7,13 @@ import { findServerFolders } from '../../../servers/copies/index.js';
 import { formatServer, type Address, type ServerStatus } from '../../../zookeeper/index.js';
 import type { DataCopy } from '../archive.js';
 import type { BackupSource, LoadResult, OpenedSource, SourceFacts } from '../copy-server.js';
-import { listServedFiles, type BestCopy, type SkippedCheck, type Unconfirmed } from '../../data/index.js';
+import {
+  listServedFiles,
+  withOmittedSnapshot,
+  type BestCopy,
+  type SkippedCheck,
+  type Unconfirmed,
+} from '../../data/index.js';
 import { findMissingSettings } from '../required-settings.js';
 import { estimateHeapOfCopy } from '../required-heap.js';
 import { unloadableError, VerificationServer } from '../verification-server.js';
@@ -62,7 +68,7 @@ async function openSource(address: Address, options: SourceOptions, scope: Scope
   // The names matter only if a temporary server finds a wrong digest.
   const check = new FileCheck(session, { readsAllChanges: !('check' in verifier) });
   return {
-    files: requireFiles(await listServedFiles(server)),
+    files: await withOmittedSnapshot(requireFiles(await listServedFiles(server)), status.version),
     // If the server has started a snapshot since the test write, only an older log has that write.
     since: status.zxid ?? undefined,
     checkCopy: (copy) => check.finish(copy),

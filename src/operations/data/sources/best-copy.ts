@@ -7,6 +7,7 @@ import { compareServers, type Comparison, type NamedServer, type ServerCopy } fr
 import { chooseCopy, describeCopy, type Copy, type LoadableCopy } from '../../../zookeeper/files/index.js';
 import { describeUnconfirmed, type Unconfirmed } from '../formats/manifest.js';
 import type { DataSource, ReadContext } from './data-source.js';
+import { withEmptySnapshot } from './empty-start.js';
 import { toDataSource } from './member-files.js';
 import { TransferCache } from './transfer-cache.js';
 
@@ -42,7 +43,8 @@ export async function findBestCopy(
 /** Opens all files of the server with the best copy. */
 export async function openBestCopy(servers: readonly NamedServer[], context: ReadContext & Scope): Promise<DataSource> {
   const { copy } = await findBestCopy(servers, undefined, context);
-  return { ...new TransferCache(context.defer).wrap(toDataSource(copy)), isUnconfirmed: true };
+  const source = new TransferCache(context.defer).wrap(toDataSource(copy));
+  return { ...(copy.state.snapshot ? source : withEmptySnapshot(source)), isUnconfirmed: true };
 }
 
 const listUnread = ({ unread }: Comparison): Unconfirmed['unread'] =>

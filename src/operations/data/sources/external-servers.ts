@@ -20,6 +20,7 @@ import { formatServer, type Address } from '../../../zookeeper/index.js';
 import { logsSince, maxZxid } from '../../../zookeeper/files/index.js';
 import { combineMembers, sortByOldestLog, type ReadableMember } from './combine-members.js';
 import type { DataSource } from './data-source.js';
+import { withOmittedSnapshot } from './empty-start.js';
 import type { SourceContext } from './engine-locations.js';
 import { findLastRecord } from './log-ends.js';
 import { openServerFiles } from './member-files.js';
@@ -71,7 +72,8 @@ export async function openExternalServers(
     const files = listed instanceof Unavailable ? listed : cache.wrap(listed);
     // A pod or a container is the server by construction, but the user's command may lead anywhere.
     const source = access.kind === 'host' ? await verifyOrigin(files, witness?.marker) : files;
-    if (!(source instanceof Unavailable)) return { source, zxid: status?.zxid ?? 0n };
+    if (!(source instanceof Unavailable))
+      return { source: await withOmittedSnapshot(source, status?.version), zxid: status?.zxid ?? 0n };
     return { name, reason: source.reason, fix: source.fix, isDenied: hasCode(source.cause, 'denied') };
   };
   const surveyed = await surveyServers({ connection, inspectorOptions, signal, servers }, async (server) => ({

@@ -7,7 +7,6 @@ import {
   describeHistory,
   describeOmission,
   FOLDERS,
-  formatEmptySnapshot,
   hasLaterSnapshot,
   isLoadable,
   listOmissions,
@@ -33,9 +32,7 @@ export interface Server {
 export const DIVERGED_HEADING =
   'The servers have different histories, and each history has writes that the others are missing:';
 
-const EMPTY_SNAPSHOT_NAME = 'snapshot.0';
-
-function inventoryOf(source: DataSource): Promise<Inventory> {
+export function inventoryOf(source: DataSource): Promise<Inventory> {
   async function* listFiles() {
     for (const folder of FOLDERS)
       for (const name of source.files[folder].keys()) yield { name, content: source.read(folder, name) };
@@ -49,18 +46,6 @@ export async function startsWithFirstTransaction(source: DataSource): Promise<bo
   const datalog = new Map([...source.files.datalog].filter(([name]) => name === oldest));
   const inventory = await inventoryOf({ ...source, files: { data: new Map(), datalog } });
   return new Stock([{ inventory }]).copies.some(isLoadable);
-}
-
-/** Adds the snapshot with which a server starts for the first time. */
-export function withEmptySnapshot(source: DataSource): DataSource {
-  const snapshot = formatEmptySnapshot();
-  return {
-    ...source,
-    files: { ...source.files, data: new Map([...source.files.data, [EMPTY_SNAPSHOT_NAME, snapshot.length]]) },
-    async *read(folder, name) {
-      yield* name === EMPTY_SNAPSHOT_NAME ? [snapshot] : source.read(folder, name);
-    },
-  };
 }
 
 /** Reads all files of the servers. Unless `needsSnapshot` is set, logs count even if no snapshot precedes them. */
