@@ -66,7 +66,9 @@ export class LogFileReader {
   /** Reads the lines that were written just before the file was renamed. */
   async *#readRotatedFile(position: FilePosition): AsyncGenerator<LogLine, void, undefined> {
     const folder = `"$(dirname ${asShellWord(position.path)})"`;
-    const [path] = (await this.shell.readText(`find ${folder} -maxdepth 1 -inum ${position.inode}`)).split('\n');
+    const lines = (await this.shell.readText(`stat -c '%i %n' ${folder}/*`)).split('\n');
+    const prefix = `${position.inode} `;
+    const path = lines.find((line) => line.startsWith(prefix))?.slice(prefix.length);
     const status = path ? await this.#readStatus(path) : undefined;
     if (path && status) yield* this.#readRange(path, position, status);
   }

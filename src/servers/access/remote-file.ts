@@ -71,10 +71,11 @@ echo $low`;
     return this.#estimatedEnd;
   }
 
-  /** Checks the rest of the file next to it, where GNU grep skips its holes. Returns false without a suitable grep. */
+  /** Checks the rest of the file next to it, where GNU grep skips its holes. Returns false with any other grep. */
   async #hasOnlyZerosFrom(offset: number): Promise<boolean> {
     const blocks = Math.floor(offset / BLOCK_BYTES);
-    const script = `(dd bs=${BLOCK_BYTES} skip=${blocks} count=0 && grep -acz -m 1 .; echo $?) 2>/dev/null <${this.#quotedPath}`;
+    // BusyBox's grep accepts these options, but takes minutes.
+    const script = `(grep --version >/dev/null && dd bs=${BLOCK_BYTES} skip=${blocks} count=0 && grep -acz -m 1 .; echo $?) 2>/dev/null <${this.#quotedPath}`;
     return (await this.#shell.readText(script)) === '0\n1\n';
   }
 

@@ -11,7 +11,7 @@ import { Unavailable } from './unavailable.js';
 const SCRIPT_TIMEOUT_MS = 10_000;
 /** Lets the step with the better explanation reach its limit first. */
 const GRACE_MS = 1000;
-const MISSING_PROGRAM = /^zkd needs (\w+)\n/;
+const WITHOUT_BASH = 'zkd needs bash';
 
 const noResponse = (limitMs: number): Unavailable =>
   new Unavailable(`its shell did not respond within ${limitMs / 1000}s`, { fix: RAISE_TIMEOUT });
@@ -23,17 +23,26 @@ const noResponse = (limitMs: number): Unavailable =>
 const FINISH_SECONDS = 5;
 
 /**
- * Ends a script and its children once zkd closes the shell. Neither ssh nor an engine passes a signal on. The second
- * `read` only waits; unlike `sleep`, it is not a process that could be left behind.
+ * Ends a script and its children after some seconds, or once zkd closes the shell. Neither ssh nor an engine passes a
+ * signal on, and BusyBox's `timeout` would leave the children and a zombie. `set -m` gives each job a process group.
+ * The second `read` only waits; unlike `sleep`, it is not a process that could be left behind.
  */
-const endWithInput = (
-  script: string,
-): string => `{ read -r <&9 || { read -rt ${FINISH_SECONDS} <> <(:); kill 0; }; } >/dev/null 2>&1 &
+const withLimit = (script: string, seconds: number): string => `set -m
 (
+set +m
 ${script}
-) 9<&-
+) 9<&- &
+script=$!
+{
+  read -rt ${seconds} <&9
+  (($? > 128)) || read -rt ${FINISH_SECONDS} <> <(:)
+  kill -- -$script
+} >/dev/null 2>&1 &
+set +m
+exec 2>/dev/null
+wait $script
 kill -KILL $!
-wait 2>/dev/null`;
+wait`;
 
 /** Runs a bash script in a new shell, like {@link runInShell}. */
 export function runScript(
@@ -53,13 +62,11 @@ export async function runInShell(
 ): Promise<string | Unavailable> {
   const limitMs = limitOf(options, SCRIPT_TIMEOUT_MS);
   const seconds = Math.ceil((limitMs + GRACE_MS) / 1000);
-  const words = [endWithInput(script), ...args].map(inShellQuotes).join(' ');
-  const command = `timeout ${seconds} bash -c ${words} 9<&0 </dev/null ||
-for program in timeout bash; do command -v $program >/dev/null || echo "zkd needs $program"; done`;
+  const words = [withLimit(script, seconds), ...args].map(inShellQuotes).join(' ');
+  const command = `bash -c ${words} 9<&0 </dev/null || command -v bash >/dev/null || echo ${WITHOUT_BASH}`;
   const output = await waitAtMost(limitMs, shell.readText(command));
   if (output === undefined) return noResponse(limitMs);
-  const [, program] = MISSING_PROGRAM.exec(output) ?? [];
-  return program === undefined ? output : new Unavailable(`the program ${program} is not installed there`);
+  return output.startsWith(WITHOUT_BASH) ? new Unavailable('the program bash is not installed there') : output;
 }
 
 /** Opens a shell for the length of `work`. Rejects only if the command is interrupted. */

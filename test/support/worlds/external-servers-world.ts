@@ -72,7 +72,7 @@ export class ExternalServers {
   async setFacts(...lines: string[]): Promise<void> {
     for (const host of HOSTS) {
       const facts = [`dataDir=${join(this.folder, host)}`, ...lines].join('\n');
-      await this.replaceProgram(host, 'timeout', `cat <<'END'\n${facts}\nEND`);
+      await this.replaceProgram(host, 'bash', `cat <<'END'\n${facts}\nEND`);
     }
   }
 

@@ -113,13 +113,13 @@ link_unchanged() {
 
 ## Copies one version-2 to this machine, without the files that are already here.
 download() {
-  local partial=$WORK/partial-$index file options=() compresses=true
+  local partial=$WORK/partial-$index file present=() compresses=true
   mkdir -p "${2%/*}/data" "${2%/*}/datalog"
   for file in "$partial"/*; do
-    if [[ -f $file ]]; then options+=("--exclude=./${file##*/}"); fi
+    if [[ -f $file ]]; then present+=("./${file##*/}"); fi
   done
   if downloads_faster_uncompressed "$1"; then compresses=false; fi
-  call "$1" pack $compresses ${options[@]+"${options[@]}"} </dev/null | gzip -dcf |
+  call "$1" pack $compresses ${present[@]+"${present[@]}"} </dev/null | gzip -dcf |
     (cd "$partial" && tar -xof - && cat >/dev/null) || fail "Cannot copy $folder of $server."
   mv "$partial" "$2/version-2" || exit
   if [[ $kind == data ]]; then copy_myid "$@"; fi

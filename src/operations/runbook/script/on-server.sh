@@ -53,12 +53,19 @@ classify_folders() {
   done
 }
 
+## Packs all files but those after $1, without the --exclude that BusyBox may lack.
 ## tar exits with 1 if a running server writes meanwhile. An archive of zeros is empty.
 pack() {
-  local compresses=$1
+  local compresses=$1 file files=()
   if [[ -e $folder/version-2 || -L $folder/version-2 ]]; then
     cd "$folder/version-2"
-    tar -chf - "${@:2}" . || (($? == 1))
+    [[ -r . ]] || fail "$folder/version-2 on $server cannot be read."
+    for file in ./* ./.[!.]*; do
+      if [[ (-e $file || -L $file) && " ${*:2} " != *" $file "* ]]; then files+=("$file"); fi
+    done
+  fi
+  if [[ ${files[0]:-} ]]; then
+    tar -chf - "${files[@]}" || (($? == 1))
   else
     head -c 10240 /dev/zero
   fi | if $compresses && command -v gzip >/dev/null; then gzip -1; else cat; fi

@@ -7,10 +7,14 @@ for host; do
   exec 3<>"/dev/tcp/${host:-$HOSTNAME}/$port" && break
 done
 [[ -e /dev/fd/3 ]] || exit 1
-cat <&3 &
+# BusyBox's cat uses sendfile, which keeps a response from its reader while it waits for more.
+copy=(dd bs=128k)
+type -P dd >/dev/null || copy=(cat)
+"${copy[@]}" <&3 2>/dev/null &
 reader=$!
-cat <&0 >&3 &
+"${copy[@]}" <&0 >&3 2>/dev/null &
 wait -n
+status=$?
 # bash cannot close half of a socket. After the end of stdin, the server has a second to finish its response.
 if kill -0 "$reader" 2>/dev/null; then
   sleep 1 &
@@ -19,3 +23,8 @@ fi
 mapfile -t children < <(jobs -pr)
 kill "${children[@]}" 2>/dev/null
 wait
+# The program also fails if the server resets the connection.
+if ((status != 0)) && [[ $(echo test | "${copy[@]}" 2>/dev/null) != test ]]; then
+  echo "${copy[0]} is missing or does not work" >&2
+  exit 2
+fi

@@ -19,7 +19,7 @@ async function loseQuorum(): Promise<void> {
   for (const host of ['zk1', 'zk2', 'zk3']) servers.withoutQuorum.add(host);
   await servers.setFiles(filesWith(creationsOf('/a')), ['zk1']);
   await servers.setFiles(filesWith(creationsOf('/a', '/b')), ['zk2']);
-  await servers.replaceProgram('zk3', 'timeout', 'echo missing=absent-config /zoo.cfg');
+  await servers.replaceProgram('zk3', 'bash', 'echo missing=absent-config /zoo.cfg');
 }
 
 describe('a backup without a quorum', () => {
@@ -94,7 +94,7 @@ it('the history without a quorum has the best logs, and says what is unconfirmed
 
 it("a remote's --server-config and the --timeout reach the script on the server", async () => {
   const record = join(servers.folder, 'arguments');
-  await servers.replaceProgram('zk1', 'timeout', `echo "$1 $7" >${record}`);
+  await servers.replaceProgram('zk1', 'bash', `printf '%s\\n' "$2" "$5" >${record}`);
   await servers.run('remote:add', [
     'prod',
     '--connect=zk1',
@@ -103,7 +103,7 @@ it("a remote's --server-config and the --timeout reach the script on the server"
     "--server-config=/it's $a/%p.cfg",
   ]);
   await servers.run('cluster:backup', ['--cluster=prod', '--dir', servers.backups, '--timeout=2m']);
-  expect(await readFile(record, 'utf8')).toBe("121 /it's $a/2181.cfg\n");
+  expect(await readFile(record, 'utf8')).toMatch(/read -rt 121 .*\n\/it's \$a\/2181\.cfg\n$/s);
 });
 
 it('the doctor does not blame the loopback address of a server that it has reached there', async () => {

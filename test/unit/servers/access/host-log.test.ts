@@ -26,7 +26,7 @@ async function createHost(content: string | undefined) {
     'zone=+0200',
     content === undefined ? '' : `log=${path}`,
   ];
-  await writeFile(join(folder, 'timeout'), `#!/bin/sh\ncat <<"EOF"\n${facts.join('\n')}\nEOF\n`, { mode: 0o755 });
+  await writeFile(join(folder, 'bash'), `#!/bin/sh\ncat <<"EOF"\n${facts.join('\n')}\nEOF\n`, { mode: 0o755 });
   await writeFile(path, content ?? '');
   const server = new HostAccess('env', { host: 'zk1', port: 2181 }, { PATH: `${folder}:/usr/bin:/bin` });
   const cursor = createLogCursor();

@@ -52,7 +52,6 @@ it('a short script may finish after zkd has stopped waiting for it', async () =>
 it('a server without bash is told apart from one whose script prints nothing', async () => {
   const folder = createFolder();
   symlinkSync('/bin/sh', join(folder, 'sh'));
-  symlinkSync('/usr/bin/timeout', join(folder, 'timeout'));
   const run = (command: string) => runScript(new HostAccess(command, SERVER, process.env), 'false');
   expect(await run(`env PATH=${folder}`)).toMatchObject({ reason: 'the program bash is not installed there' });
   expect(await run('env')).toBe('');
