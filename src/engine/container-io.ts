@@ -122,6 +122,8 @@ export interface ContainerIoCalls {
   findFolder(id: string, path: string): Promise<FileEntry | undefined>;
   /** Returns when a file or directory was last changed, in Unix milliseconds; undefined if it does not exist. */
   findChangeTime(id: string, path: string): Promise<number | undefined>;
+  /** Returns the absolute path to which a symbolic link leads in the end; undefined for anything else. */
+  findLinkTarget(id: string, path: string): Promise<string | undefined>;
   /** Reads a regular file of a container, running or not; undefined if it does not exist. */
   readFile(id: string, path: string): Promise<Buffer | undefined>;
   /** Reads a file like `readFile`, and also returns its mode and owner. */
@@ -142,6 +144,8 @@ export interface ContainerIoCalls {
    * stream's own error if reading it fails. On a swarm, the target must be a volume on this engine's host.
    */
   writeArchive(id: string, directory: string, archive: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Returns the command line of each process in a running container, without running anything in it. */
+  listProcesses(id: string): Promise<string[]>;
   /** Runs a command in a running container and waits until it exits. */
   exec(id: string, options: ExecOptions): Promise<ExecResult>;
   /**

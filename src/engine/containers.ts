@@ -195,6 +195,8 @@ export interface ContainerDetails extends ContainerSummary {
   /** The paths at which files or folders of the host are mounted. */
   readonly bindMounts?: readonly string[];
   readonly tmpfsMounts?: readonly string[];
+  /** The folder in which the command starts, unless that is the root. */
+  readonly workingFolder?: string;
   readonly entrypoint?: readonly string[];
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */

@@ -17,22 +17,12 @@ import {
   type Layout,
 } from '../support/machines/compose-project.js';
 import { isSoak, itInSoak } from '../support/run/long-forms.js';
-import { docker, IMAGE, useEnsembles, type StatusDocument } from '../support/scenario.js';
+import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { at } from '../support/scenarios/balanced-services.js';
+import { read, run, undoDelete, waitFor } from '../support/scenarios/compose-commands.js';
 import { followZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
-
-async function run(command: string, exitCode = 0): Promise<string> {
-  const result = await zkd(command.split(' '));
-  const output = `${result.stdout}\n${result.stderr}`;
-  expect(result.exitCode, `${command}: ${output}`).toBe(exitCode);
-  return command.includes('--json') ? result.stdout : output;
-}
-
-const read = async (command: string, exitCode = 0) =>
-  JSON.parse(await run(`${command} --json`, exitCode)) as StatusDocument & { sessions: unknown };
-const waitFor = ({ name }: ComposeProject) => run(`cluster wait --docker ${name} --timeout 150s`);
 
 async function temporaryFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-compose-'));
@@ -86,9 +76,7 @@ describe('a project with one server and its clients', () => {
     await run(`znode create /app/config x --parents ${target}`);
     await run(`cluster backup ${join(await temporaryFolder(), 'zk.tar.gz')} --no-verify ${target}`);
     await run(`znode rm /app --recursive --yes ${target}`);
-    const preview = await run(`znode restore /app --deleted --dry-run ${target}`);
-    const [suggested = ''] = /znode restore .*--before .*/.exec(preview) ?? [];
-    await run(suggested.includes('--yes') ? suggested : `${suggested} --yes`);
+    await undoDelete('/app', target);
     expect(await read(`znode get /config --chroot /app ${target}`)).toMatchObject({ data: 'x' });
   });
 
@@ -133,8 +121,11 @@ it('a stopped server is never read with the configuration that its image has wri
   const script = `${write}; exec zkServer.sh start-foreground /tmp/own.cfg`;
   const project = await startProject(ensembles, {
     named: { ...officialService(), command: ['bash', '-c', script] },
-    // Its command shows nothing, and it starts later than other commands than `wait` look for a server.
-    hidden: { ...officialService({ START: `sleep 14; ${script}` }), command: ['bash', '-c', 'eval "$$START"'] },
+    // Its command and log show nothing, and it starts later than other commands than `wait` look for a server.
+    hidden: {
+      ...officialService({ START: `sleep 14; ${script} &>/dev/null` }),
+      command: ['bash', '-c', 'eval "$$START"'],
+    },
   });
   onTestFinished(() => removeProject(project));
   for (const service of ['hidden', 'named']) {

@@ -488,6 +488,16 @@ export class FakeEngine implements port.Engine {
     });
   }
 
+  findLinkTarget(id: string, path: string): Promise<string | undefined> {
+    return this.#call('findLinkTarget', [id, path], `read ${path} in container "${id}"`, () => void this.#get(id));
+  }
+
+  listProcesses(id: string): Promise<string[]> {
+    return this.#call('listProcesses', [id], `list the processes of container "${id}"`, () => [
+      this.#get(id).spec.command?.join(' ') ?? '',
+    ]);
+  }
+
   findChangeTime(id: string, path: string): Promise<number | undefined> {
     return this.#call('findChangeTime', [id, path], `read ${path} in container "${id}"`, () =>
       this.#get(id).files.changeTime(path),

@@ -7,14 +7,10 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { sendFourLetterWord } from '../../src/zookeeper/index.js';
 import { freePort } from '../support/free-port.js';
 import { SAMPLES_FOLDER } from '../support/logs/samples.js';
+import { unpackPackages, ZOOKEEPER_3_4 } from '../support/machines/debian-packages.js';
 import { expectEverydayWork } from '../support/scenarios/any-server.js';
 import { zkd } from '../support/zkd.js';
 
-const UNPACK = `set -e
-. bin/lib/debian.sh
-private_apt "$0" bullseye
-download_packages "$0" libzookeeper-java libslf4j-java liblog4j1.2-java
-unpack_packages "$0" "$0"/debs/*.deb`;
 const LOG4J = `log4j.rootLogger=INFO, CONSOLE
 log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
 log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout
@@ -26,7 +22,7 @@ let folder: string;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-old-server-'));
-  await execa('bash', ['-c', UNPACK, folder], { cwd: new URL('../..', import.meta.url) });
+  await unpackPackages(folder, ZOOKEEPER_3_4);
   await writeFile(join(folder, 'log4j.properties'), LOG4J);
 });
 afterAll(() => rm(folder, { recursive: true }));

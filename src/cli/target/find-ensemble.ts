@@ -37,7 +37,10 @@ export async function identifyTarget(
     const { servers } = route.found;
     const containers = servers.map(({ container }) => container);
     // The name of a service or a container may select only one member.
-    const isComplete = servers.every(({ peers, isPortGuessed }) => !isPortGuessed && peers.length <= servers.length);
+    const isComplete = servers.every(
+      ({ peers, isPortGuessed, hasUnknownPeers }) =>
+        !isPortGuessed && !hasUnknownPeers && peers.length <= servers.length,
+    );
     return { ...identifyServers(containers, isComplete), connect: { ...connect, servers: [] } };
   }
   // A container's connection string says nothing about servers behind a tunnel, even if it has the same addresses.

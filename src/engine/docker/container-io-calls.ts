@@ -19,6 +19,8 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
   findFolder: (id, path) => link.attempt(describeRead(id, path), (docker) => files.findFolder(docker, id, path)),
   findChangeTime: (id, path) =>
     link.attempt(describeRead(id, path), (docker) => files.findChangeTime(docker, id, path)),
+  findLinkTarget: (id, path) =>
+    link.attempt(describeRead(id, path), (docker) => files.findLinkTarget(docker, id, path)),
   readFile: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFile(docker, id, path)),
   readEntry: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readEntry(docker, id, path)),
   readFiles: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFiles(docker, id, path)),
@@ -26,6 +28,11 @@ export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
     link.stream(describeRead(id, path), undefined, async (docker) => files.streamFiles(docker, id, path)),
   hasFile: (id, path, prefix) =>
     link.attempt(describeRead(id, path), (docker) => files.hasFile(docker, id, path, prefix)),
+  listProcesses: (id) =>
+    link.attempt(`list the processes of container "${id}"`, async (docker) => {
+      const { Processes } = (await docker.getContainer(id).top()) as { Processes: string[][] | null };
+      return (Processes ?? []).flatMap((columns) => columns.slice(-1));
+    }),
   exec: (id, options) => link.attempt(describeExec(id, options.command), (docker) => runExec(docker, id, options)),
   attachExec(id, options) {
     const action = describeExec(id, options.command);

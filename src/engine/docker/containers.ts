@@ -63,6 +63,7 @@ export interface InspectedContainer {
     readonly Env?: Nullable<readonly string[]>;
     readonly Hostname?: string;
     readonly User?: string;
+    readonly WorkingDir?: string;
     readonly Tty?: boolean;
     readonly StopSignal?: string;
     readonly Healthcheck?: Nullable<HealthCheckConfig>;
@@ -173,6 +174,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     autoRemove: host.AutoRemove,
     bindMounts: inspected.Mounts?.filter(({ Type }) => Type === 'bind').map(({ Destination }) => Destination),
     tmpfsMounts: listTmpfsMounts(inspected),
+    workingFolder: config.WorkingDir || undefined,
     entrypoint: config.Entrypoint ? [config.Entrypoint].flat() : undefined,
     command: config.Cmd ?? [],
     configuredPorts: toPortBindings(host.PortBindings),

@@ -119,6 +119,12 @@ export async function findChangeTime(docker: DockerClient, id: string, path: str
   return response && Date.parse(pathStat(response).mtime);
 }
 
+export async function findLinkTarget(docker: DockerClient, id: string, path: string): Promise<string | undefined> {
+  const response = await openArchive(docker, 'infoArchive', id, path);
+  response?.resume();
+  return (response && pathStat(response).linkTarget) || undefined;
+}
+
 /** Returns the content of a regular file; undefined if there is none. */
 export async function readFile(docker: DockerClient, id: string, path: string): Promise<Buffer | undefined> {
   return (await readEntry(docker, id, path))?.content;
@@ -202,6 +208,7 @@ interface PathStat {
   readonly mode: number;
   readonly size: number;
   readonly mtime: string;
+  readonly linkTarget?: string;
 }
 
 const isRegular = ({ mode }: PathStat): boolean => (mode & NON_REGULAR_TYPE_BITS) === 0;

@@ -3,6 +3,10 @@
 export interface AccessOptions {
   /** The path of the server's configuration file, if the user has named it. */
   readonly configFile?: string;
+  /** The client port as the server's container sees it. */
+  readonly containerPort?: number;
+  /** The user of the shell in a container, if that is not the container's own. */
+  readonly user?: string;
   /** The command's `--timeout`. It raises each limit that is lower. */
   readonly timeoutMs?: number;
   /** Whether the user has chosen that value. */

@@ -81,7 +81,8 @@ export class ContainerAccess implements ServerAccess {
     const state = this.#details?.state ?? 'running';
     if (state !== 'running') return new Unavailable(`its container ${describeState(state)}`);
     try {
-      const exec = await this.engine.attachExec(this.id, { command: ['sh'], env: { LC_ALL: 'C' }, hasInput: true });
+      const shell = { command: ['sh'], env: { LC_ALL: 'C' }, user: this.options.user, hasInput: true };
+      const exec = await this.engine.attachExec(this.id, shell);
       return new Shell({ ...toShellProcess(exec), options: this.options }, scope);
     } catch (error) {
       return withoutContainer(error);

@@ -3,11 +3,10 @@ import { posix } from 'node:path';
 import type { Engine } from '../../engine/index.js';
 import { TemporaryStore } from '../../runtime/streams/temporary-store.js';
 import { isAnyDataFile, VERSION_FOLDER } from '../../zookeeper/files/index.js';
+import type { ContainerSetup } from './container-config.js';
 import { cannotCopy, readContainerSetup } from './container-setup.js';
-import { NAME_CONFIG } from './find-server.js';
-import { hidesConfigFile } from './recognize-container.js';
+import { ADVISE_ABSOLUTE_PATHS, adviseConfig } from './find-server.js';
 import type { ServerFolders, DataLocation } from './server-access.js';
-import type { ServerSetup } from './server-setup.js';
 import type { Scope } from './shell.js';
 import { Unavailable } from './unavailable.js';
 
@@ -40,7 +39,7 @@ export async function copyDataFiles(
   }
 }
 
-/** Copies the folders that the named configuration file sets, or else the one in the usual place. */
+/** Copies the folders that the named configuration file sets, or else the server's own. */
 export async function copyServerFolders(
   container: SourceContainer,
   configFile: string | undefined,
@@ -54,7 +53,7 @@ export async function copyServerFolders(
   if (location instanceof Unavailable) return location;
   const emptyRoots = roots.filter((root) => !location.folders.has(posix.resolve(root)));
   const hidden = await explainHiddenFiles(container, emptyRoots).catch(cannotCopy);
-  if (hidden || configFile !== undefined) return hidden ?? { ...setup, location };
+  if (hidden) return hidden;
   const unused = await explainUnusedConfig(container, setup, emptyRoots).catch(cannotCopy);
   return unused ?? { ...setup, location };
 }
@@ -62,16 +61,20 @@ export async function copyServerFolders(
 /** A server creates both of its folders at its start. If one is missing, a guessed configuration is not its own. */
 async function explainUnusedConfig(
   { engine, id }: SourceContainer,
-  { configFile }: ServerSetup,
+  { configFile = 'its command', guess }: ContainerSetup,
   emptyRoots: readonly string[],
 ): Promise<Unavailable | undefined> {
-  if (emptyRoots.length === 0) return undefined;
+  if (emptyRoots.length === 0 || !guess) return undefined;
   const details = await engine.findContainer(id);
-  if (!details?.startedAt || 'zkd.member' in details.labels || !hidesConfigFile(details)) return undefined;
+  if (!details?.startedAt || 'zkd.member' in details.labels) return undefined;
   const times = await Promise.all(emptyRoots.map((root) => engine.findChangeTime(id, posix.resolve(root))));
   if (!times.includes(undefined)) return undefined;
+  if (guess === 'working-folder') {
+    const reason = `${configFile} has a relative folder, and the server's working directory is unknown`;
+    return new Unavailable(reason, { fix: ADVISE_ABSOLUTE_PATHS });
+  }
   const reason = `its command does not name a configuration file, and no server has used all folders of ${configFile}`;
-  return new Unavailable(reason, { fix: NAME_CONFIG });
+  return new Unavailable(reason, { fix: adviseConfig(undefined) });
 }
 
 /** To the engine, a tmpfs looks empty. It really is only after its container has stopped. */

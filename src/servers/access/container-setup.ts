@@ -1,73 +1,85 @@
-/** Reads a server's configuration through the engine, which needs neither a shell nor a running container. */
+/**
+ * Finds a server's configuration through the engine, which needs neither a shell nor a running container. It comes from
+ * the first source that has it: `--server-config`, the container's settings, its log, or one of the usual places.
+ */
 import { posix } from 'node:path';
-import { text } from 'node:stream/consumers';
-import type { Engine } from '../../engine/index.js';
-import { messageOf } from '../../errors.js';
-import { parseProperties } from '../../runtime/text/parse-properties.js';
-import { IMAGE_CONFIGS, NAME_CONFIG } from './find-server.js';
-import { findConfigFile } from './recognize-container.js';
-import { parseSetup, type ServerSetup } from './server-setup.js';
+import type { ContainerDetails, Engine } from '../../engine/index.js';
+import { hasCode, messageOf } from '../../errors.js';
+import { completeSetup, isUsedFolder, readConfig, type ConfigSource, type ContainerSetup } from './container-config.js';
+import { adviseConfig, IMAGE_CONFIGS } from './find-server.js';
+import { readLoggedStart } from './logged-start.js';
+import {
+  findArgumentSettings,
+  findConfigArgument,
+  findConfigFile,
+  findImageConfig,
+  findWorkingFolder,
+  startsServer,
+} from './recognize-container.js';
 import { Unavailable } from './unavailable.js';
 
 interface SourceContainer {
   readonly engine: Engine;
   readonly id: string;
+  /** The result of an inspection, which is then not repeated. */
+  readonly details?: ContainerDetails;
 }
 
-type SetupCheck = (setup: ServerSetup) => boolean;
+/** Where packages and archives have the configuration. An image usually starts in the folder of its archive. */
+const INSTALLED_CONFIGS = [
+  'conf/zoo.cfg',
+  'conf/zookeeper.conf',
+  'config/zookeeper.properties',
+  '/etc/zookeeper/conf/zoo.cfg',
+];
 
 export const cannotCopy = (error: unknown): Unavailable =>
   new Unavailable(`its files cannot be copied: ${messageOf(error)}`, { cause: error });
 
-/** Reads the named file, or else the one that the server uses. Each file takes time, so `needsId` can skip `myid`. */
+/** Reads the file that the user has named, or else the one that the server uses. */
 export async function readContainerSetup(
-  container: SourceContainer,
-  configFile: string | undefined,
-  needsId: SetupCheck = () => true,
-): Promise<ServerSetup | Unavailable> {
-  const paths = configFile === undefined ? await listConfigFiles(container).catch(cannotCopy) : [configFile];
-  if (paths instanceof Unavailable) return paths;
-  for (const path of paths) {
-    const setup = await readConfigFile(container, path, needsId).catch(cannotCopy);
+  { engine, id, details }: SourceContainer,
+  named: string | undefined,
+  needsId: ConfigSource['needsId'] = () => true,
+): Promise<ContainerSetup | Unavailable> {
+  const fix = adviseConfig(named);
+  try {
+    const container = details ?? (await engine.findContainer(id));
+    if (!container) return new Unavailable('its container is gone');
+    const source = { engine, id, needsId, workingFolder: findWorkingFolder(container) };
+    // The official image writes its usual file even if the command names another one.
+    const known = named ?? findConfigFile(container);
+    const setup = await (known === undefined ? searchSetup(source, container) : readConfig(source, known));
+    const reason = `its container has no configuration with a dataDir in ${known ?? 'the usual places'}`;
+    return setup ?? new Unavailable(reason, { fix });
+  } catch (error) {
+    return hasCode(error, 'usage') ? new Unavailable(messageOf(error), { fix }) : cannotCopy(error);
+  }
+}
+
+async function searchSetup(source: ConfigSource, container: ContainerDetails): Promise<ContainerSetup | undefined> {
+  const settings = findArgumentSettings(container);
+  if (settings) return completeSetup(source, settings);
+  const logged = await readLoggedStart(source.engine, container);
+  const argument = startsServer(container) ? findConfigArgument(container) : undefined;
+  for (const path of resolveAll(source, [logged.configFile, argument])) {
+    const setup = await readConfig(source, path);
     if (setup) return setup;
   }
-  const place = paths.length === 1 ? paths[0] : 'the usual places';
-  return new Unavailable(`its container has no configuration with an absolute dataDir in ${place}`, {
-    fix: NAME_CONFIG,
-  });
+  return (await completeSetup(source, logged.settings)) ?? guessSetup(source, container);
 }
 
-/** The official image writes its usual file even if the command names another one. */
-async function listConfigFiles({ engine, id }: SourceContainer): Promise<readonly string[]> {
-  const details = await engine.findContainer(id);
-  const known = details && findConfigFile(details);
-  return known === undefined ? IMAGE_CONFIGS : [known];
+/** Prefers a configuration whose folder a server has used, because images also have examples. */
+async function guessSetup(source: ConfigSource, container: ContainerDetails): Promise<ContainerSetup | undefined> {
+  let unused: ContainerSetup | undefined;
+  for (const path of resolveAll(source, [...IMAGE_CONFIGS, findImageConfig(container), ...INSTALLED_CONFIGS])) {
+    const setup = await readConfig(source, path);
+    if (!setup) continue;
+    if (await isUsedFolder(source, setup.dataFolders[0] ?? '')) return { ...setup, guess: 'file' };
+    unused ??= { ...setup, guess: 'file' };
+  }
+  return unused;
 }
 
-async function readConfigFile(
-  container: SourceContainer,
-  configFile: string,
-  needsId: SetupCheck,
-): Promise<ServerSetup | undefined> {
-  const settings = await readPairs(container, configFile);
-  const dataDir = settings.get('dataDir');
-  if (!dataDir?.startsWith('/')) return undefined;
-  const dynamicFile = settings.get('dynamicConfigFile');
-  const members = dynamicFile?.startsWith('/') ? await readPairs(container, dynamicFile) : [];
-  const pairs = [...settings, ...members];
-  const myId = needsId(parseSetup(pairs)) ? await readText(container, `${dataDir}/myid`) : '';
-  return { ...parseSetup(pairs, myId.trim()), configFile };
-}
-
-async function readPairs(container: SourceContainer, path: string): Promise<Map<string, string>> {
-  const lines = (await readText(container, path)).split(/\r?\n/);
-  const assignments = parseProperties(lines, () => undefined).flat();
-  return new Map(assignments.map(({ name, value }) => [name, value.trim()]));
-}
-
-/** A file that does not exist is empty. */
-async function readText({ engine, id }: SourceContainer, path: string): Promise<string> {
-  for await (const file of engine.streamFiles(id, path))
-    return file.path === posix.normalize(path) ? await text(file.content) : '';
-  return '';
-}
+const resolveAll = ({ workingFolder }: ConfigSource, paths: readonly (string | undefined)[]): Set<string> =>
+  new Set(paths.flatMap((path) => (path === undefined ? [] : posix.resolve(workingFolder, path))));

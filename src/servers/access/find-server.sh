@@ -15,6 +15,9 @@ reported_datalog=$5
 shift 5
 process='' config='' data='' datalog='' missing=''
 
+# Succeeds if the file $1 is far larger than any configuration. server-setup.ts has the same limit.
+is_too_large() { [[ $(stat -Lc %s "$1" 2>/dev/null) -gt 1048576 ]]; }
+
 # Prints the value of the key $1 in the file $2.
 setting() {
   sed -nE "s/\\\\(.)/\\1/g; s/^\s*$1\s*[=: ]\s*(.*\S)\s*$/\1/p" "$2" 2>/dev/null | tail -n 1
@@ -53,6 +56,7 @@ find_other_ip() {
 
 # Succeeds if a configuration file gives its server the address that zkd is looking for.
 has_address() {
+  is_too_large "$1" && return 1
   find_other_ip "$@" >/dev/null && return 1
   grep -qsE "^\s*(secureC|c)lientPort\s*[=: ]\s*$port\s*$" "$1" && return
   list_member_addresses "$@" | grep -qE "(^|:)$port$"
@@ -96,7 +100,7 @@ examine_java() {
     [[ -d $file || ${words[-1]} =~ ^[0-9]+$ ]] || config_of[$1]=$file
   elif [[ ${open_log[$1]} == */version-2 || " ${listening[*]} " == *" $1 "* ]]; then
     servers+=("$1")
-    if [[ -f $file && $file != *.jar && $(setting dataDir "$file") ]]; then config_of[$1]=$file; fi
+    if [[ -f $file && $file != *.jar ]] && ! is_too_large "$file" && [[ $(setting dataDir "$file") ]]; then config_of[$1]=$file; fi
   fi
 }
 
@@ -134,6 +138,10 @@ resolve() {
 use_config() {
   local snapshots logs
   config=$1
+  if is_too_large "$1"; then
+    missing="large-config $1" config=''
+    return
+  fi
   snapshots=$(setting dataDir "$1")
   logs=$(setting dataLogDir "$1")
   if [[ ! -f $1 || ! -r $1 ]]; then
@@ -155,12 +163,20 @@ use_open_log() {
   if [[ $1 == */version-2 && ${snapshots[0]} ]]; then data=${1%/*} datalog=${1%/*}; fi
 }
 
+# A standalone server can get its port and its only folder as arguments.
+use_arguments() {
+  read_words "$process"
+  [[ ${words[*]} =~ \.server\.[A-Za-z.]*Main\ [0-9]+\ (/[^ ]*) && -d ${BASH_REMATCH[1]}/version-2 ]] || return
+  data=${BASH_REMATCH[1]} datalog=${BASH_REMATCH[1]}
+}
+
 use_usual_config() {
   local file folder server
   local -A all=() used=()
   # shellcheck disable=SC2068 # the arguments are patterns
   for file in ${ZOOCFGDIR:+"$ZOOCFGDIR/zoo.cfg"} ~/*zookeeper*/conf/zoo.cfg $@; do
     [[ -r $file && $file != *sample* ]] || continue
+    is_too_large "$file" && continue
     [[ ! $host ]] || has_address "$file" || continue
     for server in "${servers[@]}"; do [[ $file -ef ${config_of[$server]} ]] && continue 2; done
     folder=$(resolve "$(setting dataDir "$file")" "$file")
@@ -181,6 +197,7 @@ find_folders() {
     return
   fi
   if [[ $process && ${config_of[$process]} ]]; then use_config "${config_of[$process]}"; fi
+  if [[ ! $data && $process ]]; then use_arguments; fi
   if [[ ! $data && $process ]]; then use_open_log "${open_log[$process]}"; fi
   if [[ ! $data && -d $reported_data ]]; then data=$reported_data datalog=$reported_datalog; fi
   if [[ ! $data && ! $process && $state && ! $reported_data ]]; then use_usual_config "$@"; fi

@@ -12,7 +12,14 @@ import { Unavailable } from './unavailable.js';
 type Pairs = ReadonlyMap<string, string>;
 
 export const RUN_AS_OWNER = "Let the shell run as ZooKeeper's user, as in --exec-via 'ssh %h sudo -n -u zookeeper'";
-export const NAME_CONFIG = "Name the server's configuration file with --server-config PATH";
+
+/** Returns the advice for a configuration that cannot be used. `named` is the value of `--server-config`. */
+export const adviseConfig = (named: string | undefined): string =>
+  named === undefined
+    ? "Name the server's configuration file with --server-config PATH"
+    : `Check that ${named} is the server's configuration file, at the path that the server sees`;
+
+export const ADVISE_ABSOLUTE_PATHS = 'Pass a copy of that file with absolute paths to --server-config';
 
 /** Where the common images have the configuration. A generated file precedes the example that its image also has. */
 export const IMAGE_CONFIGS = [
@@ -52,7 +59,9 @@ export async function runNextToServer(
       .map((key) => Number(conf.get(key)))
       .find((port) => port > 0);
     const folders = ['dataDir', 'dataLogDir'].map((key) => conf.get(key)?.replace(/\/version-2$/, '') ?? '');
-    const args = [String(reportedPort ?? clientPort), host ?? '', options?.configFile ?? '', state, ...folders];
+    // The port in a container is needed only to choose among several servers.
+    const port = reportedPort ?? (state === 'up' ? options?.containerPort : undefined) ?? clientPort;
+    const args = [String(port), host ?? '', options?.configFile ?? '', state, ...folders];
     const output = await runInShell(shell, FIND_SERVER_SCRIPT + script, [...args, ...usualConfigs], options);
     return output instanceof Unavailable ? output : parsePairs(output);
   };
@@ -64,20 +73,23 @@ export async function runNextToServer(
 }
 
 /** Names the one thing that has kept `find-server.sh` from finding the folders. */
-export function explainMissingFolders(found: Pairs, { kind, clientPort }: ServerAccess): Unavailable {
+export function explainMissingFolders(found: Pairs, { kind, clientPort, options }: ServerAccess): Unavailable {
   const [, cause, detail] = /^(\S+) ?(.*)/.exec(found.get('missing') ?? '') ?? [];
-  const because = (reason: string, fix = NAME_CONFIG): Unavailable => new Unavailable(reason, { fix });
+  const because = (reason: string, fix = adviseConfig(options?.configFile)): Unavailable =>
+    new Unavailable(reason, { fix });
   switch (cause) {
     case 'absent-config':
       return because(`it has no file ${detail}`);
     case 'denied-config':
       return new Unavailable(`its shell may not read ${detail}`, { fix: kind === 'host' ? RUN_AS_OWNER : undefined });
+    case 'large-config':
+      return because(`${detail} is too large for a configuration file`);
     case 'no-data-dir':
       return because(`${detail} does not set dataDir`);
     case 'relative-folder':
       return because(
         `${detail} has a relative folder, and the server's working directory is unknown`,
-        'Pass a copy of that file with absolute paths to --server-config',
+        ADVISE_ABSOLUTE_PATHS,
       );
     case 'several-configs':
       return because(`several configuration files could be its own: ${detail}`);

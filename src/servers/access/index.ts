@@ -5,6 +5,8 @@
 export { limitOf, RAISE_TIMEOUT, type AccessOptions } from './access-options.js';
 export { composeCommand, isAnonymousVolume, type ComposeService } from '../../engine/index.js';
 export { ContainerAccess } from './container-access.js';
+export { findClientPorts, type PortSearch } from './client-ports.js';
+export { isUsedFolder } from './container-config.js';
 export { readContainerSetup } from './container-setup.js';
 export {
   findContainerAccess,
@@ -29,7 +31,9 @@ export {
   DEFAULT_CLIENT_PORT,
   findConfigFile,
   hasServerImage,
+  isServerCommand,
   mentionsZooKeeper,
+  startsOtherServer,
   startsServer,
 } from './recognize-container.js';
 export { RemoteFile } from './remote-file.js';

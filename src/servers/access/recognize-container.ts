@@ -14,7 +14,17 @@ const LAUNCHERS = [
   /zookeeper\.server\.[\w.]*Main\b/,
   /\bpulsar zookeeper\b/,
   /\bstart-zk\.sh/,
+  /(?:^| )StartZookeeper\b/,
 ];
+/** The commands and options of a server that is part of another program. A client has the same libraries. */
+const OTHER_SERVERS = [
+  /(?:^|bin\/)clickhouse[- ]keeper(?: |$)/,
+  / -DzkRun(?!=false)/,
+  / -Dsolr\.zookeeper\.server\.enabled=true/,
+];
+const KEEPER_PORT = 9181;
+/** A standalone server takes a port and a folder instead of a file. */
+const PORT_AND_FOLDER = /zookeeper\.server\.[\w.]*Main (\d+) ['"]?([^\s'";]+)/;
 /** The images of Confluent and Debezium start each of their programs with the same command. */
 const VENDOR_LAUNCHER = /\/etc\/confluent\/docker\/(?:run|launch)\b|^\S*entrypoint\S* start$/;
 const BITNAMI_LAUNCHER = /(?:^| |\/zookeeper)\/run\.sh\b/;
@@ -40,23 +50,50 @@ export function startsServer(container: ContainerDetails): boolean {
   return LAUNCHERS.some((launcher) => launcher.test(line)) || (hasServerImage(container) && VENDOR_LAUNCHER.test(line));
 }
 
+/** Whether the command line of a process is that of any kind of server. */
+export const isServerCommand = (line: string): boolean =>
+  [...LAUNCHERS, ...OTHER_SERVERS].some((sign) => sign.test(line));
+
+/** Whether a container starts a server that is part of another program. Keeper's image does without a command. */
+export function startsOtherServer(container: ContainerDetails): boolean {
+  const { image, declaredPorts, command } = container;
+  const line = commandLineOf(container);
+  const isForKeeper = /clickhouse-keeper/.test(image) || declaredPorts.some(({ port }) => port === KEEPER_PORT);
+  if (isForKeeper && /^\S*entrypoint\S*(?: --.*)?$/.test(line) && /keeper|clickhouse/.test(image)) return true;
+  return OTHER_SERVERS.some((sign) => sign.test(line) || sign.test(command.join(' ')));
+}
+
 /** Returns the path of the configuration file, if the container's settings leave no doubt about it. */
 export function findConfigFile(container: ContainerDetails): string | undefined {
   if (!startsServer(container)) return undefined;
   const line = commandLineOf(container);
-  // A script may write or copy other files before it starts the server.
-  const start = Math.max(0, ...LAUNCHERS.map((launcher) => line.search(launcher)));
-  const argument = CONFIG_ARGUMENT.exec(line.slice(start))?.[1];
-  if (argument !== undefined) return posix.isAbsolute(argument) ? argument : undefined;
-  return INDIRECT_CONFIG.test(line) ? undefined : findImageConfig(container);
+  const argument = findConfigArgument(container);
+  if (argument !== undefined) return posix.isAbsolute(argument) && !argument.includes('$') ? argument : undefined;
+  return INDIRECT_CONFIG.test(line) || PORT_AND_FOLDER.test(line) ? undefined : findImageConfig(container);
 }
 
-/** Whether the container has a command that could start its server with any configuration file. */
-export const hidesConfigFile = (container: ContainerDetails): boolean =>
-  commandLineOf(container) !== '' && findConfigFile(container) === undefined;
+/** Returns the file that the command passes to its server. The path may be relative. */
+export function findConfigArgument(container: ContainerDetails): string | undefined {
+  const line = commandLineOf(container);
+  // A script may write or copy other files before it starts the server.
+  const start = Math.max(0, ...LAUNCHERS.map((launcher) => line.search(launcher)));
+  return CONFIG_ARGUMENT.exec(line.slice(start))?.[1];
+}
+
+/** Returns the settings of a server that gets them as arguments. */
+export function findArgumentSettings(container: ContainerDetails): Map<string, string> | undefined {
+  const [, clientPort, dataDir] = PORT_AND_FOLDER.exec(commandLineOf(container)) ?? [];
+  return clientPort && dataDir ? new Map(Object.entries({ clientPort, dataDir })) : undefined;
+}
+
+/** Returns the folder in which the command starts its server. A start script may change it again. */
+export function findWorkingFolder(container: ContainerDetails): string {
+  const changes = commandLineOf(container).matchAll(/\bcd ['"]?([^\s'";&$]+)/g);
+  return posix.resolve('/', container.workingFolder ?? '', ...Array.from(changes, ([, folder = '']) => folder));
+}
 
 /** Derived images inherit these variables, whatever their name. */
-function findImageConfig({ env }: ContainerDetails): string | undefined {
+export function findImageConfig({ env }: ContainerDetails): string | undefined {
   if (env['BITNAMI_APP_NAME'] === 'zookeeper') return '/opt/bitnami/zookeeper/conf/zoo.cfg';
   if (env['COMPONENT'] === 'zookeeper') return '/etc/kafka/zookeeper.properties';
   return env['ZOOCFGDIR'] ? posix.join(env['ZOOCFGDIR'], env['ZOOCFG'] ?? 'zoo.cfg') : undefined;

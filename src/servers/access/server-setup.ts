@@ -31,6 +31,9 @@ export interface Disk {
   readonly freeBytes: number;
 }
 
+/** A real configuration has a few kilobytes. `find-server.sh` has the same limit. */
+export const MAX_CONFIG_KILOBYTES = 1024;
+
 const MEMBER_KEY = /^(?:server|group|weight)\.\d+$/;
 
 /** Separates the members from the other settings. */

@@ -120,6 +120,7 @@ export class ServerInspector {
     return {
       ...options,
       configFile,
+      containerPort: this.connection.tunnel?.leadsTo === 'containers' ? server.port : undefined,
       interruption,
       readConf: () => this.#readConf(server, interruption?.()),
       isPortSilent: () => this.connection.isSilent(server),

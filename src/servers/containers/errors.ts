@@ -2,10 +2,11 @@
 import { COMPOSE_LABEL, type ContainerDetails, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { ContainerServer } from './container-server.js';
 import { listServerGroups } from './list-groups.js';
 import { namesThisFolder } from './match-folder.js';
 import { serviceOf, type NameMatch } from './match-name.js';
-import type { ContainerServer } from './read-server.js';
+import type { Selection } from './select-servers.js';
 
 interface Request {
   readonly name: string;
@@ -16,7 +17,7 @@ type Choice = Pick<NameMatch, 'name' | 'description'>;
 
 export async function notFoundError(
   engine: Engine,
-  match: NameMatch | undefined,
+  match: (NameMatch & Selection) | undefined,
   all: readonly ContainerSummary[],
   request: Request,
 ): Promise<ZkdError> {
@@ -29,11 +30,42 @@ export async function notFoundError(
     const message = `"${name}" is a compose service, which requires the name of its project`;
     return new ZkdError('not-found', message, { suggestions, details });
   }
-  const message = match ? `No ZooKeeper server was found in ${match.description}` : describeUnknownName(name);
+  const stopped = match && stoppedError(match, request);
+  if (stopped) return stopped;
+  const message = match ? describeAbsence(match) : describeUnknownName(name);
   const groups = await listServerGroups(engine);
   const choices = groups.map((group) => suggestChoice(group.containers.join(', '), group.name, request));
   const suggestions = choices.length > 0 ? choices : [cmd`docker ps --all`];
   return new ZkdError('not-found', message, { suggestions, details });
+}
+
+const describeAbsence = ({ description }: Choice): string => `No ZooKeeper server was found in ${description}`;
+
+/** A container that has exited may have run a server, of which only its process showed a sign. */
+function stoppedError(match: NameMatch & Selection, request: Request): ZkdError | undefined {
+  const stopped = match.containers.filter(({ state }) => state === 'exited');
+  if (stopped.length < match.containers.length) return undefined;
+  const names = stopped.map(({ name }) => name);
+  const problem = match.kind === 'project' ? undefined : match.candidates[0]?.configProblem;
+  const choices =
+    match.kind === 'project' ? names.map((name) => suggestChoice(`the files of ${name}`, name, request)) : [];
+  const message = `${describeAbsence(match)}, which is stopped${problem ? `: ${problem.reason}` : ''}`;
+  return new ZkdError('not-found', message, {
+    suggestions: [
+      ...choices,
+      ...(problem?.fix ? [problem.fix] : []),
+      'zkd also finds a server by its process, once that runs',
+    ],
+    details: { docker: request.name },
+  });
+}
+
+export function severalPortsError({ container, clientPorts = [] }: ContainerServer, request: Request): ZkdError {
+  const name = serviceOf(container) ?? container.name;
+  return new ZkdError('usage', `Container "${container.name}" runs several servers: choose one`, {
+    suggestions: clientPorts.map((port) => suggestChoice(`port ${port}`, `${name}:${port}`, request)),
+    details: { docker: request.name },
+  });
 }
 
 function describeUnknownName(name: string): string {

@@ -1,5 +1,4 @@
 /** Reads the client port and the members from the configuration in a container, whether it runs or not. */
-import { posix } from 'node:path';
 import { COMPOSE_LABEL, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { isWildcardHost } from '../../zookeeper/index.js';
 import {
@@ -7,48 +6,44 @@ import {
   DEFAULT_CLIENT_PORT,
   findConfigFile,
   ifAvailable,
+  isUsedFolder,
   readContainerSetup,
   readProcessFacts,
   selectClientPort,
   startsServer,
   toNetworkSettings,
-  type AccessOptions,
+  Unavailable,
   type ServerSetup,
 } from '../access/index.js';
-
-export interface ReadOptions extends AccessOptions {
-  readonly usesTls: boolean;
-}
-
-export interface ContainerServer {
-  readonly container: ContainerDetails;
-  /** The names and addresses by which other containers reach it. The first is the likeliest in a certificate. */
-  readonly hostNames: readonly string[];
-  readonly port: number;
-  /** Whether the configuration could not be read, so that `port` is only ZooKeeper's default. */
-  readonly isPortGuessed: boolean;
-  /** The only address at which the server accepts clients, if it has one. */
-  readonly clientHost: string | undefined;
-  /** The `host:port` of each member that it lists. */
-  readonly peers: readonly string[];
-  /** Whether its command, its process or its data shows that the container is a server. */
-  readonly isConfirmed: boolean;
-}
+import type { ContainerServer, ReadOptions } from './container-server.js';
+import { withSocketPort } from './socket-port.js';
 
 const PEER = /[\w.-]+:\d+(?=:\d+)/g;
 
+/** Reads a container that is known to be a server. */
 export async function readServer(
   engine: Engine,
   container: ContainerDetails,
   options: ReadOptions,
 ): Promise<ContainerServer> {
-  const setup = await readSetup(engine, container, options);
+  return withSocketPort(engine, await readCandidate(engine, container, options), options);
+}
+
+/** Reads a container that may be a server, and sends nothing to its ports. */
+export async function readCandidate(
+  engine: Engine,
+  container: ContainerDetails,
+  options: ReadOptions,
+): Promise<ContainerServer> {
+  const reading = await readSetup(engine, container, options);
+  const setup = ifAvailable(reading);
   const port = setup && selectClientPort(toNetworkSettings(setup), options.usesTls);
   return {
     container,
     hostNames: listHostNames(container),
     port: port ?? DEFAULT_CLIENT_PORT,
     isPortGuessed: port === undefined,
+    configProblem: reading instanceof Unavailable ? reading : undefined,
     clientHost: setup && findClientHost(setup),
     peers: listPeers(container, setup),
     isConfirmed: startsServer(container) || (await hasRun(engine, container, setup)),
@@ -60,14 +55,14 @@ async function readSetup(
   engine: Engine,
   container: ContainerDetails,
   options: ReadOptions,
-): Promise<ServerSetup | undefined> {
-  const source = { engine, id: container.id };
+): Promise<ServerSetup | Unavailable> {
+  const source = { engine, id: container.id, details: container };
   const configFile = options.configFile?.replaceAll('%h', container.name);
   const knownFile = configFile ?? findConfigFile(container);
-  if (container.state !== 'running') return ifAvailable(await readContainerSetup(source, knownFile, needsId));
-  const copied = knownFile === undefined ? undefined : await readContainerSetup(source, knownFile, needsId);
+  if (container.state !== 'running') return readContainerSetup(source, configFile, needsId);
+  const copied = knownFile === undefined ? undefined : await readContainerSetup(source, configFile, needsId);
   const access = new ContainerAccess(engine, container, { ...options, configFile });
-  return ifAvailable(copied) ?? ifAvailable(await readProcessFacts(access));
+  return ifAvailable(copied) ?? readProcessFacts(access);
 }
 
 /** The id is needed only to find the server's own line, if that has the client port. */
@@ -90,12 +85,13 @@ function listHostNames({ id, name, hostname, labels, networkAliases, networks }:
 function listPeers({ env }: ContainerDetails, setup: ServerSetup | undefined): string[] {
   const configured = Array.from(setup?.members.values() ?? [], ({ peerPart }) => peerPart).join(' ');
   const text = configured || (env['ZOO_SERVERS'] ?? env['ZOOKEEPER_SERVERS'] ?? '');
-  return text.match(PEER) ?? [];
+  // A name may end with the dot of the root domain.
+  return (text.match(PEER) ?? []).map((peer) => peer.replace('.:', ':'));
 }
 
 async function hasRun(engine: Engine, { id }: ContainerDetails, setup: ServerSetup | undefined): Promise<boolean> {
   const [folder] = setup?.dataFolders ?? [];
   if (folder === undefined) return false;
   if (setup?.process) return true;
-  return (await engine.findChangeTime(id, posix.join(folder, 'version-2'))) !== undefined;
+  return isUsedFolder({ engine, id }, folder);
 }

@@ -1,5 +1,12 @@
-/** Replaces a guessed client port with the one in the servers' configuration. */
-import { readProcessFacts, selectClientPort, toNetworkSettings, Unavailable } from '../access/index.js';
+/** Replaces a guessed client port with the one in the servers' configuration, or among their sockets. */
+import {
+  findClientPorts,
+  ifAvailable,
+  readProcessFacts,
+  selectClientPort,
+  toNetworkSettings,
+  Unavailable,
+} from '../access/index.js';
 import { Kubectl, type KubectlEnvironment } from './kubectl.js';
 import type { LayoutChoice } from './layout.js';
 import { createKubePlatform } from './platform.js';
@@ -22,8 +29,13 @@ export async function withConfiguredPort(
       timeoutMs: environment.timeoutMs,
       interruption: () => signal,
     };
-    const facts = await readProcessFacts(platform.accessTo(addressOfPod(pod), options));
-    return facts instanceof Unavailable ? facts : (selectClientPort(toNetworkSettings(facts), usesTls) ?? NO_PORT);
+    const access = platform.accessTo(addressOfPod(pod), options);
+    const facts = await readProcessFacts(access);
+    const configured = facts instanceof Unavailable ? facts : selectClientPort(toNetworkSettings(facts), usesTls);
+    // If the shell has failed, a second one would only take as long again.
+    if (typeof configured === 'number' || configured?.cause || usesTls) return configured ?? NO_PORT;
+    const [only, other] = ifAvailable(await findClientPorts(access))?.ports ?? [];
+    return only && !other ? only.port : (configured ?? NO_PORT);
   };
   const guessed = workload.pods.filter(({ isPortGuessed }) => isPortGuessed);
   const port = await findFirstPort(guessed.map(readPort)).finally(() => finished.abort());

@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { docker, IMAGE, type Ensembles } from '../scenario.js';
 import { COMPOSE } from './machine.js';
 
-type Service = Record<string, unknown> & { readonly environment?: Record<string, string> };
+export type Service = Record<string, unknown> & { readonly environment?: Record<string, string> };
 
 export interface ComposeProject {
   readonly name: string;
@@ -12,7 +12,7 @@ export interface ComposeProject {
   compose(...args: string[]): Promise<unknown>;
 }
 
-const SMALL_JVM =
+export const SMALL_JVM =
   '-Xmx64m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dzookeeper.preAllocSize=64 -Dzookeeper.forceSync=no';
 
 /** The paths, users and variables of the vendors' images. The models run the ZooKeeper under test. */

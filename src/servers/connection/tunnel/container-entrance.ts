@@ -5,10 +5,12 @@
 import { createConnection } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { describeState, type ContainerDetails } from '../../../engine/index.js';
+import { pause } from '../../../runtime/async/pause.js';
 import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
 import { readServer, type ContainerServer } from '../../containers/index.js';
 import type { Channel } from './carrier.js';
-import { openRelay } from './exec-relay.js';
+import { openRelay, RelayError } from './exec-relay.js';
+import { tunnelError } from './failures.js';
 import { findPublishedAddress, isSameServer } from './published-port.js';
 import { OWN_HOSTS } from './relay.js';
 import type { DockerRoute } from './route.js';
@@ -24,6 +26,7 @@ interface Path {
 export const RELAY_SETUP_MS = 3000;
 /** A server that cannot be reached may still be writing its configuration, which is read again after this time. */
 const REREAD_INTERVAL_MS = 2000;
+const EXIT_NOTICE_MS = 500;
 
 const runOf = ({ id, startedAt }: ContainerDetails): string => `${id} ${startedAt}`;
 const toChannel = (stream: Duplex): Channel => ({ stream, explainEnd: async (error) => error });
@@ -41,9 +44,12 @@ export class ContainerEntrance {
   async openChannel(port: number): Promise<Channel> {
     if (port !== this.discovered.port) return this.openChannelTo(port, OWN_HOSTS);
     const { server, published } = await this.#findPath(await this.#findRunning());
+    this.#hasFailed ||= server.hasNoClientPort === true;
+    if (server.hasNoClientPort) throw new ServerDownError('its process has no port that responds like a client port');
     const stream = published ? createConnection({ ...published, noDelay: true }) : await this.#relayTo(server);
     const explainEnd = async (error: Error | undefined): Promise<Error | undefined> => {
       this.#hasFailed ||= error !== undefined;
+      if (error instanceof RelayError) return this.#explainRelayError(error, server.container);
       if (!error || !server.isPortGuessed) return error;
       return new ServerDownError(
         `its configuration was not found, and the usual port ${server.port} failed: ${error.message}`,
@@ -54,8 +60,22 @@ export class ContainerEntrance {
 
   /** Opens a connection from this container to the first of the hosts that accepts it. */
   async openChannelTo(port: number, hosts: readonly string[]): Promise<Channel> {
-    const { id } = await this.#findRunning();
-    return toChannel(await openRelay(this.route.engine, id, port, hosts));
+    const container = await this.#findRunning();
+    return {
+      stream: await openRelay(this.route.engine, container.id, port, hosts),
+      explainEnd: async (error) => (error instanceof RelayError ? this.#explainRelayError(error, container) : error),
+    };
+  }
+
+  /** A relay also fails to start in a container that is exiting, which the engine reports a moment later. */
+  async #explainRelayError({ message }: RelayError, container: ContainerDetails): Promise<Error> {
+    await pause(EXIT_NOTICE_MS, this.route.request.interruption());
+    const current = await this.route.engine.findContainer(container.id);
+    const isSameRun = current?.state === 'running' && runOf(current) === runOf(container);
+    if (!isSameRun) return new ServerDownError('its container has exited');
+    return tunnelError(this.route, `zkd cannot run its relay in ${container.name}: ${message}`, [
+      'The relay requires bash and dd. Without them, publish the client port, and pass its address to --connect',
+    ]);
   }
 
   async #findRunning(): Promise<ContainerDetails> {
@@ -81,8 +101,9 @@ export class ContainerEntrance {
   }
 
   async #readPath(container: ContainerDetails, isAsDiscovered: boolean): Promise<Path> {
-    const { engine, request } = this.route;
-    const server = isAsDiscovered ? this.discovered : await readServer(engine, container, request);
+    const { engine, request, found } = this.route;
+    const options = { ...request, port: found.port };
+    const server = isAsDiscovered ? this.discovered : await readServer(engine, container, options);
     // A port for TLS does not respond to the plain query that would verify it.
     const published = request.usesTls ? undefined : findPublishedAddress(engine, server);
     if (!published) return { server, published };

@@ -1,5 +1,5 @@
 /** Carries the connections to the containers that `--docker` selects. Each has its own way in, so any may be down. */
-import { hasCode, hasSystemCode, messageOf, ZkdError } from '../../../errors.js';
+import { hasCode, hasReason, hasSystemCode, messageOf, ZkdError } from '../../../errors.js';
 import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
 import type { Carrier, Channel } from './carrier.js';
 import { ContainerEntrance, RELAY_SETUP_MS } from './container-entrance.js';
@@ -52,6 +52,7 @@ export class DockerCarrier implements Carrier {
   /** Without the engine, the state of the servers is unknown. Its other errors are about one container. */
   #attributeFailure(error: Error): Error {
     if (hasCode(error, 'engine-unavailable')) return tunnelError(this.route, messageOf(error));
+    if (hasReason(error, 'tunnel-failed')) return error;
     return error instanceof ZkdError ? new ServerDownError(error.message) : error;
   }
 

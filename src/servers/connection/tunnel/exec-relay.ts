@@ -1,8 +1,14 @@
 /** Runs the relay in a container of the engine, and presents it as a socket. */
 import { Duplex, Readable } from 'node:stream';
 import type { AttachedExec, Engine } from '../../../engine/index.js';
+import { summarizeErrorOutput } from '../../../runtime/text/error-output.js';
 import { ServerDownError } from '../../../zookeeper/index.js';
 import { findRelayError, relayCommand } from './relay.js';
+
+const SIGNAL_EXIT_CODES = 128;
+
+/** A failure of the relay itself, which says nothing about the server. */
+export class RelayError extends Error {}
 
 export async function openRelay(engine: Engine, id: string, port: number, hosts: readonly string[]): Promise<Duplex> {
   const exec = await engine.attachExec(id, {
@@ -43,8 +49,8 @@ async function* readResponse(exec: AttachedExec): AsyncGenerator<Buffer, void, u
   if (hasResponded) return;
   const { exitCode, startError } = await exec.end();
   if (exitCode === 0) return;
-  const cause = startError ?? `exit code ${exitCode}`;
-  throw (
-    findRelayError(stderr) ?? new ServerDownError(`the relay in its container, which requires bash, failed: ${cause}`)
-  );
+  const cause = startError ?? summarizeErrorOutput(stderr) ?? `exit code ${exitCode}`;
+  // The end of a container kills its relays.
+  if (exitCode > SIGNAL_EXIT_CODES) throw new ServerDownError('the relay in its container was ended by a signal');
+  throw findRelayError(stderr) ?? new RelayError(cause);
 }
