@@ -9,10 +9,11 @@ import FUNCTIONS from './script/hosts.sh';
 import { assign, type Site } from './site.js';
 import type { Survey, SurveyedServer } from './survey.js';
 
+const COMMAND_NAMES = ['STOP_COMMAND', 'START_COMMAND'];
 const COMMAND_VARIABLES = [
   '# SET THESE: the commands that stop and start one server. They run on this machine, with its host in place of %h',
   "# and its client port in place of %p. For example: STOP_COMMAND='ssh %h sudo -n systemctl stop zookeeper'",
-  ...['STOP_COMMAND', 'START_COMMAND'].map((name) => `${name}=\${${name}-}`),
+  ...COMMAND_NAMES.map((name) => `${name}=\${${name}-}`),
 ];
 
 /** Throws if a host cannot be reached. Its server may be serving, or may return with its old data. */
@@ -54,7 +55,8 @@ export function describeHosts({ servers }: Survey, execVia: string): Site {
   return {
     names: sharesHosts ? servers.map(({ address }) => `${address.host}-${address.port}`) : hosts,
     volumes: ['/'],
-    preparations: ['Set STOP_COMMAND and START_COMMAND at the top of the script'],
+    preparations: [],
+    requiredVariables: COMMAND_NAMES,
     commands: {
       rehearse: [],
       stop: ['STOP_COMMAND for SERVER'],

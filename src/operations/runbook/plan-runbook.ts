@@ -65,7 +65,7 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
     name: site.names[index] ?? name,
     content: copy ? describeCopy(copy) : null,
   }));
-  const result = { runbook: file, servers, preparations };
+  const result = { runbook: file, servers, preparations: [...listVariableSteps(site), ...preparations] };
   return {
     preview() {
       for (const warning of applicationSteps) context.observer.warn(warning);
@@ -77,6 +77,11 @@ export async function planRunbook(request: RunbookRequest, context: SourceContex
       return { ...result, dryRun: false };
     },
   };
+}
+
+function listVariableSteps({ requiredVariables = [] }: Site): string[] {
+  const unset = requiredVariables.filter((name) => !process.env[name]);
+  return unset.length > 0 ? [`Set ${unset.join(' and ')} at the top of the script`] : [];
 }
 
 function listFolderSteps(survey: Survey): string[] {

@@ -12,6 +12,8 @@ export interface Site {
   readonly volumes: readonly string[];
   /** What the user has to do before running the script. */
   readonly preparations: readonly Suggestion[];
+  /** The variables that the user sets in the script or in the environment. The script checks them itself. */
+  readonly requiredVariables?: readonly string[];
   /** What the user has to do after the script, to undo the preparations. */
   readonly resumptions?: readonly Suggestion[];
   /** The reasons for which the servers might not come back after a stop, or might lose the data again. */
