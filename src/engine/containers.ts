@@ -1,4 +1,5 @@
 /** The part of the engine interface that describes containers: their desired settings and their current state. */
+import type { EngineErrorReason } from '../reasons.js';
 import type { SwarmPlacement } from './swarm/placement.js';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -163,6 +164,7 @@ export interface ContainerDetails extends ContainerSummary {
   readonly outOfMemory: boolean;
   /** The engine's error message if the last start failed; otherwise empty. */
   readonly startError: string;
+  readonly startErrorReason?: EngineErrorReason;
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
   readonly restartPolicy: string;

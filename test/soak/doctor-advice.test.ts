@@ -15,6 +15,7 @@ import { FAILED_STARTS } from '../support/scenarios/advice/failed-starts.js';
 import { INCIDENTS, type Incident } from '../support/scenarios/advice/incidents.js';
 import { followConclusion } from '../support/scenarios/advice/operator.js';
 import { Project, type Service } from '../support/scenarios/advice/project.js';
+import { UNSAFE_STARTS } from '../support/scenarios/advice/unsafe-starts.js';
 import { Client, readTree } from '../support/scenarios/ledger/client.js';
 import type { Diagnosis } from '../support/scenarios/ledger/operator.js';
 import { socketOf, waitForLeader } from '../support/scenarios/ledger/servers.js';
@@ -24,18 +25,37 @@ const RECOVERY_TIMEOUT_MS = 45_000;
 /** An election interrupts the writes, but not for this long. */
 const MAX_WRITE_PAUSE_MS = 20_000;
 
-const CASES = [...INCIDENTS, ...ENGINE_INCIDENTS, ...FAILED_STARTS].map(
+const CASES = [...INCIDENTS, ...ENGINE_INCIDENTS, ...FAILED_STARTS, ...UNSAFE_STARTS].map(
   (incident) => [incident.title, incident] as const,
 );
 
 const ensembles = useEnsembles();
 
-async function diagnose(incident: Incident, { services, connect }: Project): Promise<Conclusion<string>> {
-  const target = (await incident.target?.(services[0])) ?? ['--connect', connect];
+const findTarget = async (incident: Incident, { services, connect }: Project): Promise<string[]> =>
+  (await incident.target?.(services[0])) ?? ['--connect', connect];
+
+async function diagnose(incident: Incident, project: Project): Promise<Conclusion<string>> {
+  const target = await findTarget(incident, project);
   const { document } = await run(['doctor', ...target]);
   const { conclusion } = document as Diagnosis;
   onTestFailed(() => void process.stderr.write(`${incident.title}: ${JSON.stringify(conclusion, undefined, 2)}\n`));
   return conclusion;
+}
+
+/** The names of files that are set aside have the time of the diagnosis. */
+const listTimelessSteps = ({ nextSteps }: Conclusion<string>): string[] =>
+  nextSteps.map((step) => step.replaceAll(/\d{8}T\d{6}Z/g, 'TIME'));
+
+/** Returns the conclusion after the doctor, `status` and `wait` have run. Their sessions must not change the advice. */
+async function diagnoseAfterProbes(incident: Incident, project: Project): Promise<Conclusion<string>> {
+  const first = await diagnose(incident, project);
+  const target = await findTarget(incident, project);
+  const status = await run(['cluster', 'status', ...target]);
+  const wait = await run(['cluster', 'wait', ...target, '--timeout', '2s']);
+  expect([status.exitCode, wait.exitCode], 'the exit codes of the probes').not.toContain(2);
+  const second = await diagnose(incident, project);
+  expect(listTimelessSteps(second), "the advice after zkd's own probes").toEqual(listTimelessSteps(first));
+  return second;
 }
 
 /** Returns whether a server's process responds, even if that is only to say that it is in an election. */
@@ -107,7 +127,7 @@ describe("the doctor's advice", () => {
     await writeLedger(project, client);
 
     await incident.strike(project.services[0], project, () => writeLedger(project, client));
-    const conclusion = await diagnose(incident, project);
+    const conclusion = await diagnoseAfterProbes(incident, project);
     const named = incident.repair ? [...conclusion.causes, ...conclusion.evidence] : conclusion.causes;
     expect(named).toContainEqual(expect.stringMatching(incident.cause));
     if (incident.summary) expect(conclusion.summary).toMatch(incident.summary);

@@ -77,6 +77,24 @@ describe('an ensemble on hosts', { tags: ['sshd', 'root'], ...REPEATED_RUNBOOK }
     await site.waitUntilServing(members);
   });
 
+  it('starts servers whose logs end with failed connections, once their user can write its files', async () => {
+    const [first, ...others] = members;
+    for (const host of others) await host.stopServer();
+    await expect.poll(() => readStatus(first), { timeout: 60_000 }).toContain('no quorum');
+    await first.stopServer();
+    expect(await diagnose()).toMatchObject({ causes: [expect.stringMatching(/is not running$/)], evidence: [] });
+
+    const runAsRoot = (script: string): Promise<string> =>
+      docker('exec', '--user=0', first.container, 'sh', '-c', script);
+    await runAsRoot(`chown -R root:root ${site.dataFolder}/version-2`);
+    const { causes, nextSteps } = await diagnose();
+    expect(causes.join()).toContain('its user zookeeper cannot read and write');
+    await runAsRoot(/chown .*/.exec(nextSteps.join('\n'))?.[0] ?? 'false');
+    for (const host of members) await host.startServer();
+    await site.waitUntilServing(members);
+    await ledger.check();
+  });
+
   it('keeps the later writes of two silent hosts that return', async () => {
     const [first, second, third] = members;
     await first.stopServer();

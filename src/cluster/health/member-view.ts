@@ -15,6 +15,8 @@ export interface Evidence {
   readonly myid: string | null;
   /** Whether the data volumes have free space again after a full disk. */
   readonly hasFreeSpace?: boolean;
+  /** Whether the engine had no space to mount the container, which it also needs for a start. */
+  readonly isEngineDiskFull?: boolean;
   /** Whether the member's data files are missing. */
   readonly isEmptied?: boolean;
   /** What the server is doing, if it is still on its way to serving clients. */

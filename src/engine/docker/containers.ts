@@ -2,6 +2,7 @@
  * Converts the containers in a Docker engine's list and inspect responses to zkd's types (Docker Engine API 1.41).
  * Pure. The types for the JSON are defined here, and every field that some engine version omits is optional.
  */
+import { reasonOf } from './errors.js';
 import type {
   ContainerDetails,
   ContainerHealth,
@@ -156,6 +157,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     exitCode: status === 'running' || status === 'paused' || status === 'created' ? null : state.ExitCode,
     outOfMemory: state.OOMKilled ?? false,
     startError: state.Error ?? '',
+    startErrorReason: state.Error ? reasonOf(state.Error) : undefined,
     startedAt,
     finishedAt: parseTimestamp(state.FinishedAt),
     restartPolicy: host.RestartPolicy?.Name || 'no',

@@ -6,6 +6,7 @@ import type {
   ProcessFacts,
   ServerAccess,
   ServerRuntime,
+  StartFacts,
   Unavailable,
 } from '../../servers/access/index.js';
 import type { ServerCopy } from '../../servers/copies/index.js';
@@ -96,6 +97,8 @@ export interface ServerFacts extends Activity {
   readonly settings: ReadonlyMap<string, string>;
   /** What a shell next to the server has found. `setupOf` also covers a server without one. */
   readonly processFacts?: ProcessFacts;
+  /** Only read for a server on a host that has no process. */
+  readonly startFacts?: StartFacts;
   /** Only read if the member lists differ. */
   readonly network?: NetworkView;
   readonly runsIn?: ServerAccess['kind'];

@@ -105,7 +105,7 @@ function sharedNetworkOf({ networkMode }: ContainerDetails): ServerRuntime['shar
 }
 
 function toRuntime(container: ContainerDetails): ServerRuntime {
-  const { name, state, ports, volumes } = container;
+  const { name, state, ports, volumes, startError, startErrorReason = 'other' } = container;
   const anonymousVolumes = Object.entries(volumes).filter(([, volume]) => isAnonymousVolume(volume));
   return {
     name,
@@ -131,6 +131,7 @@ function toRuntime(container: ContainerDetails): ServerRuntime {
       finishedAtMs: parseTime(container.finishedAt),
       createdAtMs: Date.parse(container.createdAt),
       isRestarting: state === 'restarting',
+      startError: startError === '' ? undefined : { message: startError, reason: startErrorReason },
       hostNames: [
         container.hostname,
         ...Object.values(container.networkAliases).flat(),

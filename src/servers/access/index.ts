@@ -55,6 +55,7 @@ export type {
 } from './server-access.js';
 export { openFilesThroughShell } from './shell-files.js';
 export type { Scope, Shell } from './shell.js';
+export { readStartFacts, type StartFacts } from './start-facts.js';
 export { ifAvailable, isNodeUnavailable, requireAvailable, Unavailable, type Machine } from './unavailable.js';
 
 /** Loads the access that copies a container's files, which only commands with --from-container need. */

@@ -1,5 +1,6 @@
 /** The interface to what lies beyond the client port of a server, wherever that server runs. */
 import type { ComposeService, LogLine } from '../../engine/index.js';
+import type { EngineErrorReason } from '../../reasons.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import type { LogPosition } from '../../runtime/text/log-position.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -98,6 +99,8 @@ export interface ContainerRun {
   readonly finishedAtMs: number | undefined;
   /** Whether the engine is about to restart the container. */
   readonly isRestarting: boolean;
+  /** Why the engine has refused the last start. It keeps this until a start succeeds. */
+  readonly startError?: { readonly message: string; readonly reason: EngineErrorReason };
   /** What the last health check has printed. It may contain secrets. */
   readonly healthCheckOutput: string;
   /** The names and addresses under which other containers reach it. */

@@ -11,7 +11,8 @@ import type { Evidence, MemberView } from '../member-view.js';
 import { hasRoundTrip } from '../../../servers/health/index.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
-import { ignoreError } from '../../../runtime/ignore-error.js';
+import { hasReason } from '../../../errors.js';
+import { ignoreError, logIgnoredError } from '../../../runtime/ignore-error.js';
 
 const LOG_TAIL_LINES = 60;
 const MAX_LOG_LINES = 20_000;
@@ -51,9 +52,9 @@ async function readEvidence(
   member: ObservedMember,
 ): Promise<Pick<MemberView, 'evidence' | 'hasRejectedConnection'>> {
   const { container, details } = member;
-  const [lines, myid] = await Promise.all([
+  const [lines, fromFiles] = await Promise.all([
     readLog(engine, member).catch(ignoreError('A cause can be reported without the log', { fallback: [] })),
-    engine.readFile(container.id, MYID_FILE).catch(ignoreError('A cause can be reported without the myid')),
+    readMyId(engine, container.id),
   ]);
   const takeTail = (logLines: readonly LogLine[]): string[] => logLines.slice(-LOG_TAIL_LINES).map(({ line }) => line);
   const startedAt = Date.parse(details?.startedAt ?? '');
@@ -73,11 +74,21 @@ async function readEvidence(
     logTail: takeTail(lines),
     lastCrash,
     findings,
-    myid: myid?.toString('utf8').trim() ?? null,
+    ...fromFiles,
     hasFreeSpace,
     startPhase: readStartPhase(lines, nowMs),
   };
   return { evidence, hasRejectedConnection };
+}
+
+async function readMyId(engine: Engine, container: string): Promise<Pick<Evidence, 'myid' | 'isEngineDiskFull'>> {
+  try {
+    const content = await engine.readFile(container, MYID_FILE);
+    return { myid: content?.toString('utf8').trim() ?? null };
+  } catch (error) {
+    logIgnoredError('A cause can be reported without the myid', error);
+    return { myid: null, isEngineDiskFull: hasReason(error, 'disk-full') };
+  }
 }
 
 function readStartPhase(lines: readonly LogLine[], nowMs = Date.now()): StartPhase | undefined {

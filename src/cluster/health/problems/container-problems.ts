@@ -140,7 +140,8 @@ function describeNotRunning(exitCode: number | null): string {
 /** Returns the problem of a member that has exited: the summary, followed by the reason if that is known. */
 function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 'logs'): Problem {
   const log = selectRelevantLog(member);
-  const knownProblem = findProblemInEvidence(member) ?? findLogProblem(log) ?? findExitCodeProblem(member);
+  const knownProblem =
+    findProblemInEvidence(member) ?? findLogProblem(log) ?? findExitCodeProblem(member) ?? findEngineProblem(member);
   if (knownProblem) return { cause: `${summary}: ${knownProblem.cause}`, remedy: knownProblem.remedy };
   return createProblem(`${summary}${describeLoggedReason(log)}`, defaultAction);
 }
@@ -151,4 +152,13 @@ function explainExit(member: MemberView, summary: string, defaultAction: 'up' | 
 function findExitCodeProblem({ id, observed }: MemberView): Problem | undefined {
   if (observed?.details?.exitCode !== DATA_ELSEWHERE_EXIT_CODE) return undefined;
   return createProblem(`the data of member ${id} is not on this host`, 'logs');
+}
+
+/** Returns why the engine cannot start a member. On a full disk, it may not have stored the server's last log lines. */
+function findEngineProblem({ evidence, observed }: MemberView): Problem | undefined {
+  if (evidence?.isEngineDiskFull) return createProblem("there is no space left on the engine's disk", 'free-space');
+  const { startError, startErrorReason } = observed?.details ?? {};
+  if (!startError) return undefined;
+  const action = startErrorReason === 'disk-full' ? 'free-space' : 'up';
+  return createProblem(`the engine has refused its last start: ${startError}`, action);
 }

@@ -11,6 +11,7 @@ import type { Facts } from '../facts.js';
 import { suggestConnecting } from '../listening.js';
 import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { explainRefusedStart } from './refused-start.js';
 
 const KILL_CODE = 137;
 const ROOT_USER = /^(?:root|0)?(?::|$)/;
@@ -62,7 +63,7 @@ export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined 
 function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stopped' | 'killed' | undefined {
   const { runtime } = server;
   if (!runtime?.container || runtime.state === 'running') return undefined;
-  if (mustStayStopped(server, facts)) return undefined;
+  if (mustStayStopped(server, facts) || explainRefusedStart(server)) return undefined;
   if (runtime.state === 'paused') return 'paused';
   if (runtime.container.isRestarting || runtime.isOutOfMemory || explainOutage(server, facts)) return undefined;
   if (runtime.exitCode === KILL_CODE) return 'killed';

@@ -24,6 +24,8 @@ import {
 } from './container.js';
 import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { explainUnreachablePort } from './network.js';
+import { listObstacles } from './obstacles.js';
+import { explainRefusedStart } from './refused-start.js';
 import { hasNoProcess, reportStoppedProcess } from './stopped-process.js';
 import { explainWrongFolder } from './storage.js';
 
@@ -51,6 +53,7 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
     report(explainUnreachableMachine(server, facts), { ...FACT, isUnreachable: true, namesServers: true }) ??
     report(explainEmptyServer(server, facts), FACT) ??
+    report(withStart(explainRefusedStart(server), server), FACT) ??
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
@@ -79,8 +82,16 @@ function explainEmptyServer(server: ServerFacts, facts: Facts): Explanation | un
   return { cause: `${cause}; ${logged.cause}`, fixes: [KEEP_EMPTY_STOPPED, ...logged.fixes] };
 }
 
-const withStart = (explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined =>
-  explanation && { ...explanation, fixes: [...explanation.fixes, ...suggestStartAfter(explanation.fixes, server)] };
+/** Adds the start of a server to its repair, and before that the fixes for whatever else would prevent it. */
+function withStart(explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined {
+  if (!explanation) return undefined;
+  const logged = findOutageFault(server)?.kind;
+  const obstacles = hasNoProcess(server) ? listObstacles(server).filter(({ kind }) => !kind || kind !== logged) : [];
+  return {
+    cause: [explanation, ...obstacles].map(({ cause }) => cause).join(', and '),
+    fixes: [...explanation.fixes, ...obstacles.map(({ fix }) => fix), ...suggestStartAfter(explanation.fixes, server)],
+  };
+}
 
 function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | undefined {
   const fault = findOutageFault(server);

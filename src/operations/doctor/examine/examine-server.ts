@@ -4,6 +4,7 @@ import { type ServerInspector, type Connection, type InspectorOptions } from '..
 import { hasCode } from '../../../errors.js';
 import {
   ifAvailable,
+  readStartFacts,
   Unavailable,
   type Disk,
   type ProcessFacts,
@@ -58,10 +59,12 @@ export async function examineServer(
   const { access, runtimePart } = await findAccess(address, member, view, context);
   const runtime = ifAvailable(runtimePart);
   const isExposed = isPortExposed(address, runtime);
-  const [{ settings, ...responses }, processPart, logPart] = await Promise.all([
+  const stopped = findStoppedSetup(address, access, view, context);
+  const [{ settings, ...responses }, processPart, logPart, startFacts] = await Promise.all([
     queryServer(address, view, isExposed, context),
     inspector.readProcessFacts(address),
-    examineLog(access, runtime, view.health, signal),
+    examineLog(access, { runtime, health: view.health, stopped }, signal),
+    stopped.then((setup) => setup && readStartFacts(access)),
   ]);
   const processFacts = ifAvailable(processPart);
   const listensOnLoopback =
@@ -90,12 +93,25 @@ export async function examineServer(
     runsIn: access.kind,
     runtime,
     processFacts,
+    startFacts: ifAvailable(startFacts),
     disks: findAllDisks(processFacts),
     log: ifAvailable(logPart),
     unavailable: { runtime: reasonOf(runtimePart), process: reasonOf(processPart), log: reasonOf(logPart) },
     listensOnLoopback: listensOnLoopback && !reachesLoopback,
     isExposed: isPod || runtime?.sharedNetwork === 'host' ? !listensOnLoopback : isExposed,
   };
+}
+
+/** Returns the facts of a server on a host if it does not respond, and has a configuration but no process. */
+async function findStoppedSetup(
+  address: Address,
+  { kind }: ServerAccess,
+  { health }: ServerView,
+  { inspector }: ExaminationContext,
+): Promise<ProcessFacts | undefined> {
+  if (kind !== 'host' || health.status?.mode || health.probeFailure === 'not-serving') return undefined;
+  const facts = ifAvailable(await inspector.readProcessFacts(address));
+  return facts?.configFile && !facts.process ? facts : undefined;
 }
 
 function findAllDisks(facts: ProcessFacts | undefined): readonly Disk[] | undefined {

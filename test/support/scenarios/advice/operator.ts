@@ -53,6 +53,18 @@ async function editFile(file: string, settings: readonly string[]): Promise<void
 const STAND_INS: readonly StandIn[] = [
   // None of these applications uses the servers of the test.
   { pattern: /^If Kafka, Solr or ClickHouse uses this ensemble, stop it first, .*$/, action: () => Promise.resolve() },
+  {
+    pattern: /^(zkd cluster rescue --runbook recover\.sh .*)$/,
+    action: (step, command) => execute(step, `${command} && yes yes | bash recover.sh`),
+  },
+  { pattern: /^Save the files that zkd can reach: (zkd .*)$/, action: execute },
+  {
+    pattern: /^Create its network if it is missing, and recreate the container with the same volumes$/,
+    async action(step) {
+      await execute(step, `docker network create ${step.project.name}`);
+      await step.project.recreate(step.services);
+    },
+  },
   { pattern: /^((?:docker|zkd) .*)$/, action: execute },
   { pattern: /^Do not prune volumes\. Bring the znodes back, [^:]*: ((?:mkdir|zkd) .*)$/, action: execute },
   { pattern: /^Do the same with the logs of the next container: (zkd .*)$/, action: execute },
