@@ -1,6 +1,6 @@
 /** Checks the current performance of the servers. Pure. */
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { cmd } from '../../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { MetricsInterval } from '../../../zookeeper/index.js';
 import {
   checkEachServer,
@@ -82,19 +82,22 @@ export const checkLoad = checkEachServer((server) => {
   return starvation ? combineFindings([starvation, requests]) : requests;
 });
 
+const warnAboutDelay = (message: string, ...fixes: readonly Suggestion[]): Finding =>
+  ranked(warn(message, ...fixes), { explains: ['writes'] });
+
 function checkRequests(server: ServerFacts): Finding {
   if (!server.status || server.samples.length === 0) return NO_RESPONSE;
   const client = describeBusiestClient(server);
   const overload = describeOverload(server);
   if (overload !== undefined)
-    return warn(
+    return warnAboutDelay(
       `${overload}${client}`,
       'Give the server more CPU, or slow down its busiest clients:',
       cmd`zkd cluster top`,
     );
   const pauseMs = findRecentPeak(server, 'jvm_pause_time_ms') ?? 0;
   if (pauseMs >= LONG_STALL_MS)
-    return warn(
+    return warnAboutDelay(
       `Java recently paused for ${formatDurationMs(pauseMs)}`,
       'Look for swapping, a CPU limit, or a heap that is too small',
     );

@@ -10,6 +10,8 @@ import type { ServerFacts } from '../server-facts.js';
 export interface Outage {
   readonly serving: readonly string[];
   readonly unresponsive: readonly string[];
+  /** The servers that are too slow to respond or to commit a write. */
+  readonly stalled: readonly string[];
   /** The servers whose process is known to have ended. */
   readonly exited: readonly string[];
   /** Returns whether there is no quorum, although there could be one without these servers. */
@@ -17,7 +19,7 @@ export interface Outage {
 }
 
 /** Saved logs show neither the processes nor the size of a quorum. */
-export const LOGGED_OUTAGE: Outage = { serving: [], unresponsive: [], exited: [], exceeds: () => false };
+export const LOGGED_OUTAGE: Outage = { serving: [], unresponsive: [], stalled: [], exited: [], exceeds: () => false };
 
 export function measureOutage(facts: Facts): Outage {
   const { servers } = facts;
@@ -25,6 +27,7 @@ export function measureOutage(facts: Facts): Outage {
   return {
     serving: listNames(isAvailable),
     unresponsive: listNames((server) => !isResponding(server)),
+    stalled: listNames((server) => isStalled(server) && !hasExited(server, facts)),
     exited: listNames((server) => hasExited(server, facts)),
     exceeds(names) {
       const lost = servers.filter(({ name }) => names.includes(name));
@@ -32,6 +35,9 @@ export function measureOutage(facts: Facts): Outage {
     },
   };
 }
+
+const isStalled = (server: ServerFacts): boolean =>
+  !isAvailable(server) && (server.hasTimedOut || Boolean(server.status?.mode));
 
 const hasExited = (server: ServerFacts, facts: Facts): boolean =>
   server.runtime?.state === 'stopped' || keepsCrashing(server, facts) || hasNoProcess(server);

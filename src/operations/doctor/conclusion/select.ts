@@ -44,7 +44,7 @@ function listCandidates(problems: readonly Problem[], outage: Outage): Problem[]
   const open = problems.filter(isOpen);
   const certain = open.filter((problem) => problem.rank === 'data' || causesOutage(problem));
   const symptoms = open.filter((problem) => problem.check === 'quorum' && !isCause(problem));
-  const failures = problems.filter((problem) => mayStopServer(problem, outage));
+  const failures = problems.filter((problem) => mayStopServer(problem, outage) || mayStallServer(problem, outage));
   const likely = open
     .filter((problem) => !certain.includes(problem) && canStopServers(problem))
     // A warning stands in for the failure that it explains, as a slow disk does for a timeout.
@@ -64,6 +64,10 @@ function mayStopServer(problem: Problem, { serving, exited }: Outage): boolean {
   const isCurrent = hasFailed || rank === 'fact' || (rank === 'log' && exited.includes(server));
   return isCurrent && !serving.includes(server) && canStopServers(problem);
 }
+
+/** Even a warning can produce a timeout, if it is known to delay the writes. */
+const mayStallServer = (problem: Problem, { stalled }: Outage): boolean =>
+  isOpen(problem) && stalled.includes(problem.server ?? '') && problem.explains?.includes('writes') === true;
 
 function accountsFor({ server }: Problem, symptom: Problem, { unresponsive }: Outage): boolean {
   if (server === undefined || server === symptom.server) return true;
