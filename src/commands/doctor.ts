@@ -12,6 +12,7 @@ import {
   examineSavedLogs,
   createReport,
   parseSince,
+  reportEngineFailure,
   mapAdvice,
   type Conclusion,
   type Report,
@@ -35,12 +36,16 @@ interface DoctorResult {
 
 /** The result of examining the running servers. */
 interface Examination {
-  readonly facts: Facts;
+  readonly facts?: Facts;
+  /** The report if the engine has failed before the servers were found. */
+  readonly failure?: Report;
   /** The name of the ensemble, or its connection string. */
-  readonly ensemble: string;
+  readonly ensemble?: string;
 }
 
 const CLEAN_UP_MS = 5000;
+
+const toFailedExamination = (error: unknown): Examination => ({ failure: reportEngineFailure(error) });
 
 type DoctorFlags = InferredFlags<typeof Doctor.flags & typeof Doctor.baseFlags>;
 
@@ -101,8 +106,14 @@ A check that needs more access is reported as "unknown", with a way to enable it
     const queriesServers =
       flags.log === undefined || args.name !== undefined || TARGET_FLAGS.some(this.invocation.isExplicit);
     if (!queriesServers) this.#rejectServerFlags();
-    const { facts, ensemble = '' } = queriesServers ? await this.#examineServers(flags, savedLogs) : {};
-    const report = mapAdvice(createReport(facts, savedLogs), (fixes) => this.output.suggestions.render(fixes));
+    const {
+      facts,
+      failure,
+      ensemble = '',
+    } = queriesServers ? await this.#examineServers(flags, savedLogs).catch(toFailedExamination) : {};
+    const report = mapAdvice(failure ?? createReport(facts, savedLogs), (fixes) =>
+      this.output.suggestions.render(fixes),
+    );
     const { conclusion, checks, notes } = report;
     // Servers that zkd could not query must not appear as down in the metrics.
     const servers = facts && !facts.portDenial ? facts.servers : [];

@@ -10,6 +10,7 @@ import type {
 } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
+import { requireFact, type ReadFact } from '../../runtime/failed-reads.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ADOPTED_LABEL, adoptionVolumeName, isUnlabelled, unfinishedAdoptionError } from '../model/adoption.js';
 import { ignoredByFirstRelease, listNewerSettings } from '../model/ignored-settings.js';
@@ -120,6 +121,8 @@ export interface ObserveOptions {
   readonly readsVolumes?: boolean;
   /** Whether the caller can finish an adoption. Other callers get `refused` while one is unfinished. */
   readonly isAdopting?: boolean;
+  /** Lets a diagnosis do without everything except the list of containers. */
+  readonly readFact?: ReadFact;
 }
 
 export type ObservedRecord = Pick<ObservedEnsemble, 'name' | 'record' | 'ownContainer'>;
@@ -136,21 +139,22 @@ export function setRecordListener(engine: Engine, listener: (observed: ObservedR
  * with them.
  */
 export async function observe(engine: Engine, name: string, options: ObserveOptions = {}): Promise<ObservedEnsemble> {
+  const { readFact = requireFact } = options;
   const labelFilter = { [LABEL.cluster]: name };
   const [containers, networks, volumes, ownContainer] = await Promise.all([
     engine.listContainers(labelFilter),
-    engine.listNetworks({}),
-    engine.listVolumes({}),
-    engine.findOwnContainer(),
+    readFact(engine.listNetworks({}), []),
+    readFact(engine.listVolumes({}), []),
+    readFact(engine.findOwnContainer(), undefined),
   ]);
   checkSchemas(name, containers, [...networks, ...volumes]);
   const isBeingAdopted = volumes.some((volume) => volume.name === adoptionVolumeName(name));
   if (isBeingAdopted && !options.isAdopting) throw unfinishedAdoptionError(name);
-  const { members, orphans } = await observeMembers(engine, name, containers, options.details ?? false);
+  const { members, orphans } = await observeMembers(engine, name, containers, options);
   const labelled = recordOf(members, volumes, name);
   const memberContainers = Array.from(members.values(), ({ container }) => container);
-  const newest =
-    labelled && (await findNewestRecord(engine, { record: labelled, containers: memberContainers, volumes }, options));
+  const ensemble = labelled && { record: labelled, containers: memberContainers, volumes };
+  const newest = ensemble && (await readFact(findNewestRecord(engine, ensemble, options), { record: ensemble.record }));
   const record = newest?.record;
   listeners.get(engine)?.({ name, record, ownContainer });
   if (!record) await assertNotHidden(engine, name, networks, volumes);
@@ -263,10 +267,14 @@ const isEphemeral = (labels: Labels): boolean => readRecord(labels)?.settings.ep
 const mayHaveOldDefect = (settings: Settings): boolean =>
   ignoredByFirstRelease(settings).length > 0 || listNewerSettings(settings).length > 0 || mayHaveOpenJmx(settings);
 
-async function observeMember(engine: Engine, container: ContainerSummary, details: boolean): Promise<ObservedMember> {
+async function observeMember(
+  engine: Engine,
+  container: ContainerSummary,
+  { details = false, readFact = requireFact }: ObserveOptions,
+): Promise<ObservedMember> {
   const settings = readRecord(container.labels)?.settings;
   const needsDetails = details || (settings && mayHaveOldDefect(settings)) || container.state !== 'running';
-  const inspected = needsDetails ? await engine.findContainer(container.id) : undefined;
+  const inspected = needsDetails ? await readFact(engine.findContainer(container.id), undefined) : undefined;
   return {
     id: Number(container.labels[LABEL.member]),
     role: container.labels[LABEL.role] === 'observer' ? 'observer' : 'participant',
@@ -279,10 +287,10 @@ async function observeMembers(
   engine: Engine,
   name: string,
   containers: readonly ContainerSummary[],
-  details: boolean,
+  options: ObserveOptions,
 ): Promise<Pick<ObservedEnsemble, 'members' | 'orphans'>> {
   const memberContainers = containers.filter(({ labels }) => labels[LABEL.member] !== undefined);
-  const candidates = await Promise.all(memberContainers.map((container) => observeMember(engine, container, details)));
+  const candidates = await Promise.all(memberContainers.map((container) => observeMember(engine, container, options)));
   const hasFinalName = ({ id, container }: ObservedMember): boolean =>
     container.name !== rollContainerName(name) &&
     !container.name.startsWith(replacementName(containerName(name, id), ''));

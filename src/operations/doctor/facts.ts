@@ -61,6 +61,8 @@ export interface Facts {
   readonly servers: readonly ServerFacts[];
   /** Why zkd may not connect to the servers. Only what their platform knows was read then. */
   readonly portDenial?: Unavailable;
+  /** The errors of the engine that have left a fact unknown. */
+  readonly failedReads?: readonly string[];
   /** Which servers belong together. Undefined if zkd manages the ensemble, because its members are then known. */
   readonly identity?: IdentityFacts;
   /** The chroot of the connection. Paths in the facts include it, and paths in suggested commands do not. */

@@ -10,3 +10,4 @@ export { STATUSES } from './finding.js';
 export { parseSince } from './read-saved-log.js';
 export { affectsExitCode } from './diagnose.js';
 export { examineProject } from './project/examine-project.js';
+export { reportEngineFailure } from './engine-failure.js';

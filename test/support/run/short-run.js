@@ -41,6 +41,7 @@ const SLOW = [
   'commands/config/sync-bad-values',
   'commands/containers/rollout-repair',
   'commands/containers/shared/service-drill',
+  'commands/failed-engine-calls',
   'commands/released-runbook',
   'commands/target-precedence',
   'commands/variable-errors',

@@ -1,6 +1,8 @@
 /** Collects all available facts about the members, for a report or for a decision about their data. */
 import type { Engine } from '../../../engine/index.js';
 import { findProblemInEvidence } from '../problems/container-problems.js';
+import { requireFact, type ReadFact } from '../../../runtime/failed-reads.js';
+import { NONE_EMPTIED } from './emptied.js';
 import { gatherEvidence } from './evidence.js';
 import { isHostGone } from '../../topology/lost-hosts.js';
 import { findEmptiedMembers, hasVolumes } from './member-files.js';
@@ -8,11 +10,15 @@ import type { MemberView } from '../member-view.js';
 import { isVoter } from '../../../servers/health/index.js';
 import type { EnsembleView } from '../view.js';
 
-/** Adds evidence from the logs and files of unhealthy members. For `mayCreate`, see {@link findEmptiedMembers}. */
-export async function diagnoseMembers(engine: Engine, view: EnsembleView, mayCreate = false): Promise<EnsembleView> {
+/** Adds evidence from the logs and files of unhealthy members. */
+export async function diagnoseMembers(
+  engine: Engine,
+  view: EnsembleView,
+  readFact: ReadFact = requireFact,
+): Promise<EnsembleView> {
   const [{ members }, emptied] = await Promise.all([
     gatherEvidence(engine, view),
-    findEmptiedMembers(engine, view, mayCreate),
+    readFact(findEmptiedMembers(engine, view, false), NONE_EMPTIED),
   ]);
   const marked = members.map((member) =>
     emptied.members.some(({ id }) => id === member.id)

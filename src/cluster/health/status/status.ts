@@ -4,6 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import type { ZkdError } from '../../../errors.js';
+import { FailedReads } from '../../../runtime/failed-reads.js';
 import type { ServerProbe } from '../../../zookeeper/index.js';
 import type { Partition } from '../../model/fault.js';
 import { checkProgress, checkProgressIfDue, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
@@ -29,7 +30,7 @@ import { listProgressCauses, suggestProgressFixes } from '../problems/progress-p
 import { verifyMembers } from '../checks/verify.js';
 import { evaluateReadiness } from '../readiness.js';
 import { withComparison } from '../checks/record-comparison.js';
-import { checkSecurity } from './security.js';
+import { checkSecurity, type SecurityCheck } from './security.js';
 import {
   findUnfinishedChanges,
   findUnfinishedRecovery,
@@ -76,6 +77,8 @@ export function withRenderedSuggestions(
 /** The note for an unfinished restore, during which no other command can start the members. */
 const UNFINISHED_RESTORE = 'a restore from a backup is not finished';
 
+const UNKNOWN_SECURITY: SecurityCheck = { unfinished: [], warnings: [advice`The keys and users could not be checked`] };
+
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
 export const readStatus = async (engine: Engine, name: string, serverProbe: ServerProbe): Promise<StatusResult> =>
   (await checkStatus(engine, name, serverProbe)).status;
@@ -109,6 +112,8 @@ export interface StatusOptions {
   readonly isRepeated?: boolean;
   /** Whether a recent check of the files is enough, if they have not changed and all members are healthy. */
   readonly maySkipFiles?: boolean;
+  /** Collects the failures to read a fact, which are also among the warnings. */
+  readonly failedReads?: FailedReads;
 }
 
 async function checkFiles(engine: Engine, view: EnsembleView, options: StatusOptions = {}): Promise<FilesCheck> {
@@ -126,15 +131,17 @@ export async function checkStatus(
   options: StatusOptions = {},
 ): Promise<StatusCheck> {
   const { after, isRepeated = after !== undefined } = options;
-  const observed = await observe(engine, name, { details: true, readsVolumes: !isRepeated });
-  if (!observed.record) throw missingEnsembleError(observed);
+  const { failedReads = new FailedReads() } = options;
+  const readFact = failedReads.tolerate;
+  const observed = await observe(engine, name, { details: true, readsVolumes: !isRepeated, readFact });
+  if (!observed.record) throw failedReads.errors[0] ?? missingEnsembleError(observed);
   const probe = { probe: serverProbe, timeoutMs: PROBE_TIMEOUT_MS, after };
   const queried = await viewMembers(engine, observed, probe);
   const [verified, firstFiles] = await Promise.all([
     verifyMembers(engine, queried, probe),
     checkFiles(engine, queried, options),
   ]);
-  const view = await diagnoseMembers(engine, verified);
+  const view = await diagnoseMembers(engine, verified, readFact);
   const readiness = evaluateReadiness(view.members);
   const files = firstFiles.isSkipped && !readiness.ready ? await checkFiles(engine, queried) : firstFiles;
   // While the members' data differs, unsaved data is not reported, because zkd cannot know which member's in-memory
@@ -144,10 +151,12 @@ export async function checkStatus(
   const fault = activePartition(observed);
   const causes = withRestoreNote(withFault(mergeCauses(fileCauses, readiness.causes), fault), observed);
   const cluster = describeCluster(view, engine.endpoint, causes);
-  if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
+  // Incomplete facts must not become the baseline of later checks.
+  if (files !== after?.files && failedReads.errors.length === 0)
+    await refreshProgress(engine, withComparison(files, cluster.members));
   const [nonMembers, tls] = await Promise.all([
-    findNonMembers(engine, view, probe, after?.nonMembers),
-    checkSecurity(engine, view),
+    readFact(findNonMembers(engine, view, probe, after?.nonMembers), undefined),
+    readFact(checkSecurity(engine, view), UNKNOWN_SECURITY),
   ]);
   const jmxWarnings = openJmxWarnings(observed.record, [...observed.members.values()]);
   const security = [...jmxWarnings, ...tls.unfinished.map(formatUnfinished), ...tls.warnings];
@@ -155,7 +164,8 @@ export async function checkStatus(
   const unfinished = [...findUnfinishedRecovery(name, progress), ...findUnfinishedChanges(observed)];
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
   const nonMemberWarnings = nonMembers && lockOut ? [advice`${formatNonMemberWarning(nonMembers)} ${lockOut}`] : [];
-  const warnings = [...unfinished.map(formatUnfinished), ...nonMemberWarnings, ...security];
+  const gaps = failedReads.messages.map((message) => `The status is incomplete. ${message}`);
+  const warnings = [...unfinished.map(formatUnfinished), ...nonMemberWarnings, ...security, ...gaps];
   const progressFixes = fault ? undefined : suggestProgressFixes(name, { ...findings, progress });
   return {
     view: { ...view, files, nonMembers },

@@ -4,6 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
+import { FailedReads } from '../../../runtime/failed-reads.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { TlsOptions } from '../../../zookeeper/index.js';
 import { parseKeys, trustedCaCertificate, type Keys } from '../../model/keys.js';
@@ -24,12 +25,16 @@ export async function findKeys(
 ): Promise<Keys | undefined> {
   const { generation } = keyStateOf(record.security);
   const paths = generation > FIRST_GENERATION ? [TLS_FILE.keys, TLS_FILE.nextKeys] : [TLS_FILE.keys];
+  // All members have the same keys, so one that the engine can open is enough.
+  const failedReads = new FailedReads();
   for (const id of containers) {
     for (const path of paths) {
-      const keys = await readKeys(engine, id, path);
+      const keys = await failedReads.tolerate(readKeys(engine, id, path), undefined);
       if (keys && keys.generation >= generation) return keys;
     }
   }
+  const [failure] = failedReads.errors;
+  if (failure) throw failure;
   return topologyOf(record.settings).readStoredKeys(engine, record, generation);
 }
 

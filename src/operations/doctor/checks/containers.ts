@@ -1,6 +1,7 @@
 /** Checks what the engine knows about the containers of the servers. Pure. */
 import { CRASH_LOOP_RULES, isInCrashLoop } from '../../../runtime/crash-loop.js';
 import { formatCount } from '../../../runtime/text/plural.js';
+import { inNewContainer } from '../../../runtime/text/suggestion.js';
 import type { ContainerRun, ServerRuntime } from '../../../servers/access/index.js';
 import { quoteLog, RECENT_LOG_MS } from '../../../servers/server-log/index.js';
 import type { Facts } from '../facts.js';
@@ -9,6 +10,8 @@ import {
   combineFindings,
   fail,
   pass,
+  ranked,
+  unknown,
   unknownWithoutAccess,
   warn,
   type Finding,
@@ -22,8 +25,20 @@ import { SEE_MEMORY } from './pods.js';
 const CHECK_HEALTH_CHECK =
   'The server works, so check that the health check uses an installed program, the right port and an allowed four-letter word';
 
-export const checkContainers: OptionalCheck = (facts) =>
-  facts.servers.some(({ runtime }) => runtime?.container) ? checkEachServer(checkContainer)(facts) : undefined;
+/** What a shell or the engine prints if the program of a health check is not in the image. */
+const MISSING_PROGRAM = /: (?:command |executable file )?not found/;
+const USE_INSTALLED_PROGRAM = inNewContainer(
+  'Use a program that the image has in the health check, such as "zkServer.sh status", and recreate the container with the same volumes',
+);
+
+export const checkContainers: OptionalCheck = (facts) => {
+  const { servers, failedReads = [] } = facts;
+  const states = servers.some(({ runtime }) => runtime?.container) ? [checkEachServer(checkContainer)(facts)] : [];
+  if (failedReads.length === 0) return states[0];
+  const gap = unknown(`some facts could not be read: ${failedReads.join('; ')}`);
+  const findings = [...states.filter(({ status }) => status !== 'pass'), gap];
+  return { ...combineFindings(findings), message: findings.map(({ message }) => message).join('; ') };
+};
 
 function checkContainer(server: ServerFacts, facts: Facts): Finding {
   const { runtime, log, hasCommitted } = server;
@@ -68,6 +83,8 @@ function explain(finding: Finding, server: ServerFacts, runtime: ServerRuntime, 
 function reportUnhealthy({ healthCheckOutput }: ContainerRun, isServing: boolean): Finding {
   const output = quoteLog(healthCheckOutput).replace(/\s+/g, ' ').trim();
   const detail = output === '' ? 'fails without output' : `fails with "${output}"`;
-  const fix = isServing ? CHECK_HEALTH_CHECK : 'See the check "quorum"';
-  return warn(`its container is unhealthy: its health check ${detail}`, fix);
+  const message = `its container is unhealthy: its health check ${detail}`;
+  if (!isServing) return warn(message, 'See the check "quorum"');
+  if (MISSING_PROGRAM.test(output)) return ranked(warn(message, USE_INSTALLED_PROGRAM), { rank: 'log' });
+  return warn(message, CHECK_HEALTH_CHECK);
 }

@@ -5,6 +5,7 @@ import { checkStatus, isInRecord, listUsers, type StatusCheck } from '../../../c
 import { checkExternalServers, unprobedHealth, type Member } from '../../../servers/health/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../../../servers/connection/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
+import { FailedReads } from '../../../runtime/failed-reads.js';
 import { findPemBlocks } from '../../../runtime/text/pem.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { Unavailable } from '../../../servers/access/index.js';
@@ -51,10 +52,14 @@ type ServerCheck = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typ
 export async function examine(request: DoctorRequest): Promise<Facts> {
   const { connection, signal } = request;
   const { ServerInspector } = await loadServerInspector();
-  const inspector = new ServerInspector(connection, request);
-  const context = { ...request, inspector, probeSessions: new ProbeSessions(connection, signal) };
+  const failedReads = new FailedReads();
+  const queryEngine: DoctorRequest['queryEngine'] = (query) =>
+    failedReads.tolerate(request.queryEngine(query), undefined);
+  const inspector = new ServerInspector(connection, { ...request, queryEngine });
+  const context = { ...request, queryEngine, inspector, probeSessions: new ProbeSessions(connection, signal) };
   try {
-    return await examineEnsemble(request, context);
+    const facts = await examineEnsemble(request, context, failedReads);
+    return { ...facts, failedReads: failedReads.messages };
   } catch (error) {
     const permission = error instanceof ZkdError ? error.details['permission'] : undefined;
     if (typeof permission !== 'string' || !hasReason(error, 'tunnel-failed')) throw error;
@@ -91,11 +96,15 @@ async function examineWithoutPorts(portDenial: Unavailable, context: Examination
   };
 }
 
-async function examineEnsemble(request: DoctorRequest, context: ExaminationContext): Promise<Facts> {
+async function examineEnsemble(
+  request: DoctorRequest,
+  context: ExaminationContext,
+  failedReads: FailedReads,
+): Promise<Facts> {
   const { connection, own, probe, signal } = request;
   const { inspector } = context;
   const check: ServerCheck = await (own
-    ? checkStatus(own.engine, own.name, probe)
+    ? checkStatus(own.engine, own.name, probe, { failedReads })
     : checkExternalServers(connection, { probe, signal, inspector }));
   const { cluster, suggestions } = check.status;
   const addressOf = (name: string): Address => findAddress(name, check, connection);
@@ -136,7 +145,7 @@ async function examineEnsemble(request: DoctorRequest, context: ExaminationConte
     nonMembers: await examineNonMembers(check, servers, addressOf, context),
     security: check.security,
     replacedClaims: await examineClaims(servers, context),
-    certificates: await readCertificates(check, request),
+    certificates: await readCertificates(check, request, failedReads),
   };
   return addCpuFacts(facts, addressOf, context);
 }
@@ -195,6 +204,7 @@ function identityOf({ view }: ServerCheck, balancers: readonly Member[]): Identi
 async function readCertificates(
   { view }: StatusCheck,
   { connection, own }: DoctorRequest,
+  failedReads: FailedReads,
 ): Promise<Certificate[] | undefined> {
   const tls = connection.addresses[0]?.tls;
   if (!tls) return undefined;
@@ -203,7 +213,7 @@ async function readCertificates(
     expiresAt ? [{ subject: `member ${id}`, expiresAt, fix }] : [],
   );
   if (own) {
-    const users = (await listUsers(own.engine, own.name)).filter(isInRecord);
+    const users = (await failedReads.tolerate(listUsers(own.engine, own.name), [])).filter(isInRecord);
     const newest = new Map(users.map(({ name, expiresAt }) => [name, expiresAt]));
     return [
       ...memberCertificates,

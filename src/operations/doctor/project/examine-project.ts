@@ -1,4 +1,5 @@
 /** Collects the facts around the servers: the logs of their project's applications, and the data of earlier servers. */
+import { FailedReads } from '../../../runtime/failed-reads.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import { limitOf } from '../../../servers/access/index.js';
 import {
@@ -38,7 +39,9 @@ const MAX_CANDIDATES = { withClues: 12, withoutClues: 3 };
 const MAX_COMPARED_ZNODES = 20;
 
 export async function examineProject(servers: Facts, request: ProjectRequest): Promise<Facts> {
-  const facts = { ...servers, project: await readApplications(servers, request) };
+  const reads = new FailedReads();
+  const project = await reads.tolerate(readApplications(servers, request), undefined);
+  const facts = { ...servers, project, failedReads: [...(servers.failedReads ?? []), ...reads.messages] };
   const reports = [
     ...listProjectClients(facts).flatMap((client) =>
       listLossReports(client, facts).map((problem) => ({ problem, reporter: `the service ${client.compose.service}` })),

@@ -138,7 +138,10 @@ describe('a watched status', () => {
   it('continues after errors of an engine that is shutting down', async () => {
     const world = await upWorld();
     const refuse = () =>
-      world.engine.failNext('listVolumes', new ZkdError('failure', 'shutting down', { details: { reason: 'other' } }));
+      world.engine.failNext(
+        'listContainers',
+        new ZkdError('failure', 'shutting down', { details: { reason: 'other' } }),
+      );
     expect((await watched(world, [refuse, () => undefined])).seen).toEqual([
       'new healthy',
       'lost',

@@ -12,7 +12,7 @@ import { Unavailable } from '../../../../src/servers/access/index.js';
 import { analyzeLog } from '../../../../src/servers/server-log/index.js';
 import { REPLACE_DATA } from '../../../../src/servers/server-log/patterns/pattern.js';
 import { readInventory } from '../../../../src/zookeeper/files/index.js';
-import { DISK, DOWN, factsWith, HEALTHY, inside } from '../../../support/doctor-facts.js';
+import { DISK, DOWN, factsWith, HEALTHY, inside, metricsWith, RUNTIME } from '../../../support/doctor-facts.js';
 import { listSamples, readSample } from '../../../support/logs/samples.js';
 
 interface Host {
@@ -25,6 +25,9 @@ interface Host {
 
 const FULL = [{ ...DISK, freeBytes: 0 }];
 const NO_JAVA = 'Error: JAVA_HOME is not set and java could not be found in PATH.';
+
+const CAN_START = { user: 'zk', deniedFolders: [], denials: [], isMyIdMissing: false, seesAllProcesses: true };
+const REMOVED_JAVA = { ...CAN_START, removedJava: '/opt/jdk' };
 
 const stopped = (pairs: object = {}, lines = readSample('healthy.probes')): ServerFacts => ({
   ...DOWN,
@@ -48,7 +51,11 @@ const HOSTS = {
   stopped: { facts: stopped(), cause: /not running/ },
   stoppedOnFullDisk: { facts: { ...stopped(), disks: FULL }, cause: /100 % full/, repair: /^Free up/ },
   stalePidFile: { facts: stopped({ 'stale pid file': '/data/zk.pid' }), cause: /pid file/, repair: /rm \/data\/zk/ },
-  withoutJava: { facts: stopped({ 'missing java': 'yes' }), cause: /Java is likely/, repair: /install Java/ },
+  withoutJava: {
+    facts: { ...stopped({ 'missing java': 'yes' }), startFacts: REMOVED_JAVA },
+    cause: /Java is likely/,
+    repair: /install Java/,
+  },
   failedScript: { facts: stopped({}, [{ line: NO_JAVA }]), cause: /does not find Java/, repair: /JAVA_HOME/ },
   fullHeap: { facts: stopped({}, readSample('heap-full')), cause: /heap/, repair: /Xmx/ },
 } satisfies Record<string, Host>;
@@ -126,7 +133,7 @@ it.each(listSamples().filter((name) => name.startsWith('healthy')))('the log %s 
 });
 
 it('a missing Java that the log reports too is named once', () => {
-  const facts = stopped({ 'missing java': 'yes' }, [{ line: NO_JAVA }]);
+  const facts = { ...stopped({ 'missing java': 'yes' }, [{ line: NO_JAVA }]), startFacts: REMOVED_JAVA };
   const { causes } = createReport(factsOf([{ facts }, HOSTS.serving, HOSTS.serving])).conclusion;
   expect(causes.filter((cause) => cause.includes('Java'))).toHaveLength(1);
 });
@@ -204,5 +211,64 @@ describe('without a quorum', () => {
     const steps = concludeWith([HOSTS.silent, HOSTS.waiting, lost], []).nextSteps.join();
     expect(steps).toContain('Do not start empty servers');
     expect(steps).not.toMatch(/start the server/i);
+  });
+});
+
+describe('a stopped server on a host', () => {
+  const member = { myid: 1, 'configured server.1': '10.0.0.1:2888:3888', 'configured server.2': 'b:2888:3888' };
+  const takenPort = { ...member, 'listening sockets': '00000000:0F30' };
+  const causesOf = (pairs: object, start: object): readonly string[] => {
+    const facts = { ...stopped(pairs), startFacts: { ...CAN_START, ...start } };
+    return createReport(factsOf([{ facts }, HOSTS.serving, HOSTS.serving])).conclusion.causes;
+  };
+
+  it.each([
+    ['its port 3888', takenPort, {}],
+    [
+      'its port 2181',
+      { clientPort: 2181, 'listening sockets': '00000000:0885', 'listening addresses': '00000000' },
+      {},
+    ],
+    ['no file myid', member, { isMyIdMissing: true }],
+    ['its user zk cannot read and write', {}, { deniedFolders: ['/data/version-2'] }],
+  ])('has the obstacle "%s"', (text, pairs, start) => {
+    expect(causesOf(pairs, start)).toEqual([expect.stringContaining(text)]);
+  });
+
+  it.each([
+    ['only the shell has no Java', { 'missing java': 'yes' }, {}],
+    ['it is standalone, and has no myid', {}, { isMyIdMissing: true }],
+    ['its port is taken on another address', { ...member, 'listening sockets': '0200000A:0F30' }, {}],
+    ['the listener may be its own hidden process', takenPort, { seesAllProcesses: false }],
+  ])('has no obstacle if %s', (_, pairs, start) => {
+    expect(causesOf(pairs, start)).toEqual(['zk0:2181: its process is not running']);
+  });
+});
+
+describe('the conclusion for a single container', () => {
+  const container = { image: 'zookeeper', startedAtMs: 0, finishedAtMs: 0, isRestarting: false, healthCheckOutput: '' };
+  const concludeFor = (server: ServerFacts) => createReport(factsWith({}, { servers: [server], voters: 1 })).conclusion;
+
+  it('blames a timeout on a slow fsync, but not on a disk that is only filling up', () => {
+    const stalled = { ...HEALTHY, hasCommitted: false, hasTimedOut: true, disks: [{ ...DISK, usedBytes: 2 ** 33 }] };
+    expect(concludeFor(stalled).causes).toEqual([]);
+    expect(concludeFor({ ...stalled, ...metricsWith({}, { max_fsynctime: 3000 }) })).toMatchObject({
+      causes: [expect.stringMatching(/fsync took 3 s \(a likely cause\)/)],
+      evidence: [],
+    });
+  });
+
+  it('knows why a health check without its program fails', () => {
+    const checked = { ...container, healthCheckOutput: '/bin/sh: 1: nc: not found\n' };
+    const { causes } = concludeFor({ ...HEALTHY, runtime: { ...RUNTIME, health: 'unhealthy', container: checked } });
+    expect(causes).toEqual([expect.stringContaining('nc: not found')]);
+  });
+
+  it('does not repeat a start that the engine has refused', () => {
+    const startError = { message: 'network app not found', reason: 'no-such-network' } as const;
+    const runtime = { ...RUNTIME, state: 'stopped', exitCode: 143, container: { ...container, startError } } as const;
+    const { causes, nextSteps } = concludeFor({ ...DOWN, runtime });
+    expect(causes).toEqual([expect.stringContaining(startError.message)]);
+    expect(nextSteps.join()).not.toContain('docker start');
   });
 });
