@@ -86,7 +86,7 @@ describe('the doctor', () => {
   });
 
   it.each([
-    ['all hosts respond', [], NO_ROUTE, /^zkd cluster rescue/],
+    ['all hosts respond', [], NO_ROUTE, /^Save the files.*\nzkd cluster rescue/],
     ['the other lost host is not yet replaced', ['zk3'], NO_ROUTE, /Do not start [^]*cluster rescue/],
     ['the survivor cannot be reached', ['zk1'], NO_ROUTE, /^Do not start /],
     ['the survivor denies the login', ['zk1'], DENIED, /do not start /],
