@@ -24,6 +24,7 @@ const VENDORS = {
     config: '/etc/kafka/zookeeper.properties',
     data: '/var/lib/zookeeper/data',
     variables: { id: 'ZOOKEEPER_SERVER_ID', port: 'ZOOKEEPER_CLIENT_PORT', servers: 'ZOOKEEPER_SERVERS' },
+    purge: 'ZOOKEEPER_AUTOPURGE_PURGE_INTERVAL',
     separator: ';',
   },
   bitnami: {
@@ -33,6 +34,7 @@ const VENDORS = {
     config: '/opt/bitnami/zookeeper/conf/zoo.cfg',
     data: '/bitnami/zookeeper/data',
     variables: { id: 'ZOO_SERVER_ID', port: 'ZOO_PORT_NUMBER', servers: 'ZOO_SERVERS' },
+    purge: 'ZOO_AUTOPURGE_INTERVAL',
     separator: ',',
   },
 };
@@ -41,10 +43,11 @@ export type Layout = 'official' | keyof typeof VENDORS;
 
 /** Like the real images, a model takes a while to replace its example of a configuration. */
 async function buildModel(ensembles: Ensembles, vendor: keyof typeof VENDORS): Promise<string> {
-  const { marker, user, script, config, data, variables, separator } = VENDORS[vendor];
+  const { marker, user, script, config, data, variables, purge, separator } = VENDORS[vendor];
   const start = `#!/bin/bash
 sleep 2
 printf '%s\\n' dataDir=${data} clientPort=$${variables.port} initLimit=10 syncLimit=5 admin.enableServer=false >${config}
+echo autopurge.purgeInterval=\${${purge}:-0} >>${config}
 for server in \${${variables.servers}//${separator}/ }; do echo "server.$((++id))=$server" >>${config}; done
 echo $${variables.id} >${data}/myid
 ZOOCFGDIR=/conf ZOO_LOG_DIR=/tmp exec zkServer.sh start-foreground ${config}`;
