@@ -10,8 +10,9 @@ import { formatVolume } from '../causes/storage.js';
 import type { Facts } from '../facts.js';
 import { labelOf, setupOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { quoteForCompose } from '../suggest-change.js';
 import type { Candidate } from './tree-outline.js';
-import { describeFiles, serviceOf } from './wrong-address.js';
+import { describeFiles, serviceNameOf } from './wrong-address.js';
 
 interface Mount {
   readonly volume: string;
@@ -93,14 +94,13 @@ function suggestCopy({ snapshots, logs }: Candidate, members: readonly Member[],
 
 /** Compose adds no prefix to the name of an external volume, and never removes it. */
 function suggestComposeChange(compose: ComposeService, members: readonly Member[]): Suggestion {
-  const quote = (text: string): string => JSON.stringify(text.split('$').join('$$'));
   const services = members.map((member) => {
-    const mounts = listMounts(member).map(formatMount).map(quote);
-    return `${quote(serviceOf(member.server))}: {volumes: [${mounts.join(', ')}]}`;
+    const mounts = listMounts(member).map(formatMount).map(quoteForCompose);
+    return `${quoteForCompose(serviceNameOf(member.server))}: {volumes: [${mounts.join(', ')}]}`;
   });
   const volumes = members.flatMap(listMounts).map(({ volume }) => `${volume}: {external: true}`);
   const lines = `{services: {${services.join(', ')}}, volumes: {${volumes.join(', ')}}}`;
-  const up = composeCommand(compose, 'up', '-d', '--no-deps', ...members.map(({ server }) => serviceOf(server)));
+  const up = composeCommand(compose, 'up', '-d', '--no-deps', ...members.map(({ server }) => serviceNameOf(server)));
   return advice`Add these volumes to ${describeFiles(compose)}, in place of any at the same paths: ${lines}. Then recreate only ZooKeeper: ${up}`;
 }
 

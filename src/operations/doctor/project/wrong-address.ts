@@ -15,7 +15,7 @@ interface Mistake {
 
 export const describeFiles = ({ files }: ComposeService): string => files.join(' or ') || 'the compose file';
 
-export const serviceOf = (server: ServerFacts): string =>
+export const serviceNameOf = (server: ServerFacts): string =>
   server.runtime?.container?.compose?.service ?? labelOf(server);
 
 export function explainWrongAddress(client: ProjectClient, facts: Facts): Mistake | undefined {
@@ -50,7 +50,7 @@ const listensOn = (server: ServerFacts, port: number): boolean =>
   );
 
 function suggestAddress({ runtime, compose }: ProjectClient, dialled: DialledServer, facts: Facts): Suggestion {
-  const servers = facts.servers.map((server) => `${serviceOf(server)}:${clientPortOf(server)}`).join(',');
+  const servers = facts.servers.map((server) => `${serviceNameOf(server)}:${clientPortOf(server)}`).join(',');
   const address = `${dialled.host}:${dialled.port}`;
   const [variable, current = ''] =
     Object.entries(runtime.env).find(([, value]) => value.split(/[,/]/)[0] === address) ?? [];
