@@ -13,7 +13,7 @@ const MAX_LINES = 1000;
 const TIMEOUT_MS = 3000;
 const START_LINES = [
   /(?:Reading configuration from|^Using config): (?<configFile>[^\s"]+)/,
-  /Created server with .* datadir (?<dataLogDir>\S+)\/version-2 snapdir (?<dataDir>\S+)\/version-2/,
+  /Created server with .* data(?:Log)?dir (?<dataLogDir>\S+)\/version-2 snapdir (?<dataDir>\S+)\/version-2/,
   /binding to port \S*:(?<clientPort>\d+)/,
 ];
 
