@@ -8,7 +8,9 @@ import type { Explanation } from '../checks/log.js';
 import type { Facts } from '../facts.js';
 import { isEmpty, labelOf, setupOf } from '../members.js';
 import { findSupersededSnapshot } from '../replaced-logs.js';
+import { serviceOf } from '../definition/config-source.js';
 import type { ServerFacts } from '../server-facts.js';
+import { quoteForCompose } from '../suggest-change.js';
 import { findDataStorage, findStorage } from '../storage.js';
 import { suggestStart } from './container.js';
 
@@ -87,7 +89,9 @@ export function suggestNewVolume(server: ServerFacts, { name, source, volume, mo
   const copy = cmd`docker run --rm --user 0 ${mounts} --entrypoint cp ${image} -a ${source.path}/. /copy`;
   // Compose adds a prefix to the name of any other volume, and would mount an empty one.
   const recreate = inNewContainer(
-    advice`recreate it with ${cmd`--volume ${volume}:${mountPoint}`} (an external volume in Compose)`,
+    serviceOf(server)
+      ? `add ${quoteForCompose(`${volume}:${mountPoint}`)} to its "volumes", and "${volume}: {external: true}" to the top-level "volumes"`
+      : advice`recreate it with ${cmd`--volume ${volume}:${mountPoint}`} (an external volume in Compose)`,
   );
   return advice`Stop the container ${name}, run "${copy}", and ${recreate}`;
 }

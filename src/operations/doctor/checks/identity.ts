@@ -19,7 +19,7 @@ import { describeCauses } from './ensemble.js';
 import { formatCount } from '../../../runtime/text/plural.js';
 
 const USE_SAME_SERVER_LINES = inNewContainers(
-  'Use the same server.N lines (ZOO_SERVERS) on all members, or pass only the servers of one ensemble',
+  'Use the same server.N lines on all members, or pass only the servers of one ensemble',
 );
 
 const SAVE_EACH_SIDE =

@@ -26,7 +26,8 @@ import {
 } from '../missing-data.js';
 import type { ServerFacts } from '../server-facts.js';
 import { findDataStorage } from '../storage.js';
-import { appliesVariables } from '../suggest-change.js';
+import { serviceOf } from '../definition/config-source.js';
+import { appliesVariables, quoteForCompose } from '../suggest-change.js';
 
 type Folder = MountedFolder | UnusedFolder;
 
@@ -141,8 +142,12 @@ function findOwnData(server: ServerFacts, voters: number): DataSet<MountedFolder
 function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string): Suggestion[] {
   const name = labelOf(server);
   const variables = cmd`-e ZOO_DATA_DIR=${dataDir} -e ZOO_DATA_LOG_DIR=${dataLogDir}`;
+  const lines = [`ZOO_DATA_DIR=${dataDir}`, `ZOO_DATA_LOG_DIR=${dataLogDir}`].map(quoteForCompose);
+  const setting = serviceOf(server)
+    ? `Set the variables ${formatList(lines)}`
+    : advice`Recreate ${name} with the same volumes and options, and with ${variables}`;
   const change = appliesVariables(server, 'ZOO_DATA_DIR')
-    ? inNewContainer(advice`Recreate ${name} with the same volumes and options, and with ${variables}`)
+    ? inNewContainer(setting)
     : `In the zoo.cfg of ${name}, set dataDir=${dataDir} and dataLogDir=${dataLogDir}`;
   return [change, ...suggestStartAfter([change], server)];
 }

@@ -211,7 +211,7 @@ const RESOURCE_ROWS: readonly PatternRow[] = [
     fix: () => ({
       general: 'Raise the limit (ulimit -n, or LimitNOFILE for systemd), and look for a client that leaks connections',
       image: inNewContainer(
-        'Create the container with --ulimit nofile=65536, and look for a client that leaks connections',
+        'Create the container with --ulimit nofile=65536 ("ulimits: {nofile: 65536}" in Compose), and look for a client that leaks connections',
       ),
     }),
     whileServing: 'this-run',

@@ -76,7 +76,7 @@ export const LAUNCHER_ROWS: readonly MessageRow[] = [
     nature: 'cause',
     messages: ['library initialization failed - unable to allocate file descriptor table...'],
     explanation: 'Java cannot allocate its table of file descriptors, because the limit of open files is too high',
-    fix: inNewContainer('Create the container with --ulimit nofile=65536'),
+    fix: inNewContainer('Create the container with --ulimit nofile=65536 ("ulimits: {nofile: 65536}" in Compose)'),
   },
   {
     family: 'java-crash',
