@@ -1,6 +1,7 @@
 /** The facts that the doctor collects about one server. A value is undefined if it could not be read. */
 import type { ProbeFailure } from '../../reasons.js';
 import type {
+  ContainerStartFacts,
   CpuFacts,
   Disk,
   ProcessFacts,
@@ -99,6 +100,8 @@ export interface ServerFacts extends Activity {
   readonly processFacts?: ProcessFacts;
   /** Only read for a server on a host that has no process. */
   readonly startFacts?: StartFacts;
+  /** Only read for a stopped container that zkd does not manage. */
+  readonly containerStart?: ContainerStartFacts;
   /** Only read if the member lists differ. */
   readonly network?: NetworkView;
   readonly runsIn?: ServerAccess['kind'];

@@ -7,6 +7,7 @@ export { composeCommand, isAnonymousVolume, type ComposeService } from '../../en
 export { ContainerAccess } from './container-access.js';
 export { findClientPorts, type PortSearch } from './client-ports.js';
 export { isUsedFolder } from './container-config.js';
+export { readContainerStartFacts, type ContainerStartFacts } from './container-start.js';
 export { readContainerSetup } from './container-setup.js';
 export {
   findContainerAccess,

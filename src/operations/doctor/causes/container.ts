@@ -1,21 +1,18 @@
 /** Explains an outage with what the engine knows about a server's container. Pure. */
 import { pluralize } from '../../../runtime/text/plural.js';
-import { advice, cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
-import type { ServerRuntime } from '../../../servers/access/index.js';
+import { cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
 import { listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
-import { findDataFolders } from '../checks/set-aside.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { suggestConnecting } from '../listening.js';
 import { findActualId, isResponding, labelOf, readMemberLines } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { listContainerObstacles } from './obstacles.js';
 import { explainRefusedStart } from './refused-start.js';
 
 const KILL_CODE = 137;
-const ROOT_USER = /^(?:root|0)?(?::|$)/;
-const OFFICIAL_IMAGE_USER = 'zookeeper';
 /** The engine resolves no container names on these networks. */
 const BUILT_IN_NETWORKS = ['bridge', 'host', 'none'];
 
@@ -41,24 +38,6 @@ export function suggestStart(server: ServerFacts): Suggestion[] {
 export const suggestStartAfter = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
   server.runtime?.container && fixes.some(effectOf) ? [] : suggestStart(server);
 
-/** Returns the user as which a container runs its server. An image that starts as root may switch to any user. */
-function findServerUser({ container, env }: ServerRuntime): string | undefined {
-  const user = container?.user ?? '';
-  if (!ROOT_USER.test(user)) return user;
-  return env['ZOO_CONF_DIR'] ? OFFICIAL_IMAGE_USER : undefined;
-}
-
-/** Suggests giving the data to the user of a container. Returns undefined if that user or the folders are unknown. */
-export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined {
-  const { runtime } = server;
-  const folders = findDataFolders(server);
-  const user = runtime && findServerUser(runtime);
-  if (!runtime?.container || !folders || user === undefined) return undefined;
-  const options = ['--volumes-from', runtime.name, '--entrypoint', 'chown', runtime.container.image];
-  const chown = cmd`docker run --rm --user 0 ${options} -R ${user} ${folders}`;
-  return [advice`Unless a volume is mounted read-only, give the data to the server's user: ${chown}`];
-}
-
 /** Returns what was done to a container from outside. A server that has failed by itself would only fail again. */
 function findIntervention(server: ServerFacts, facts: Facts): 'paused' | 'stopped' | 'killed' | undefined {
   const { runtime } = server;
@@ -79,7 +58,11 @@ export function explainIntervention(server: ServerFacts, facts: Facts): Explanat
   const subject = `the ${pluralize(names.length, 'container')} ${new Intl.ListFormat('en-GB').format(names)}`;
   const cause = `${subject} ${pluralize(names.length, 'was', 'were')} ${action}`;
   if (action === 'paused') return { cause, fixes: [cmd`docker unpause ${names}`] };
-  return { cause: cause + describeExitTimes(affected, facts), fixes: [cmd`docker start ${names}`] };
+  const obstacles = affected.flatMap(listContainerObstacles);
+  return {
+    cause: [cause + describeExitTimes(affected, facts), ...obstacles.map((each) => each.cause)].join(', and '),
+    fixes: [...obstacles.map(({ fix }) => fix), cmd`docker start ${names}`],
+  };
 }
 
 function describeExitTimes(servers: readonly ServerFacts[], facts: Facts): string {

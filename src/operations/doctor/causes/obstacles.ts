@@ -1,11 +1,13 @@
-/** Finds what would keep a stopped server on a host from starting. What zkd could not check is not blamed. Pure. */
+/** Finds what would keep a stopped server from starting. What zkd could not check is not blamed. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import type { ProcessFacts } from '../../../servers/access/index.js';
 import { groupServerMessages } from '../../../servers/server-log/catalog/index.js';
 import { quoteLog, type LogFinding } from '../../../servers/server-log/index.js';
 import { hostOf } from '../../../servers/sessions/index.js';
 import { isWildcardHost, type ServerAddress } from '../../../zookeeper/index.js';
+import { labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
+import { suggestOwnership } from './ownership.js';
 
 interface Obstacle {
   readonly cause: string;
@@ -16,6 +18,19 @@ interface Obstacle {
 
 const ANY_HOST = '0.0.0.0';
 
+export function listContainerObstacles(server: ServerFacts): Obstacle[] {
+  const { takenPorts = [], deniedFolders = [] } = server.containerStart ?? {};
+  const name = labelOf(server);
+  const ports = takenPorts.map(({ port, holder }) => ({
+    cause: `the container ${holder} now has the port ${port} of ${name}`,
+    fix: `Stop ${holder} if you do not need it, or give it another port`,
+  }));
+  const cause = `the user of ${name} cannot write to ${deniedFolders.join(' and ')}`;
+  const fixes = deniedFolders.length > 0 ? (suggestOwnership(server) ?? []) : [];
+  return [...ports, ...fixes.map((fix): Obstacle => ({ kind: 'permissions', cause, fix }))];
+}
+
+/** Lists the obstacles on a host. */
 export const listObstacles = (server: ServerFacts): Obstacle[] =>
   [findStalePidFile, findMissingJava, findDeniedPaths, findDeniedData, findMissingId, findTakenPorts].flatMap((find) =>
     find(server),

@@ -15,16 +15,11 @@ import type { ServerFacts } from '../server-facts.js';
 import { suggestProtectingSurvivor } from '../unreachable.js';
 import { explainMovedAddresses } from './addresses.js';
 import { explainConfiguration } from './configuration.js';
-import {
-  explainDisconnection,
-  explainIntervention,
-  explainSuspension,
-  suggestOwnership,
-  suggestStartAfter,
-} from './container.js';
+import { explainDisconnection, explainIntervention, explainSuspension, suggestStartAfter } from './container.js';
 import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { explainUnreachablePort } from './network.js';
-import { listObstacles } from './obstacles.js';
+import { listContainerObstacles, listObstacles } from './obstacles.js';
+import { suggestOwnership } from './ownership.js';
 import { explainRefusedStart } from './refused-start.js';
 import { hasNoProcess, reportStoppedProcess } from './stopped-process.js';
 import { explainWrongFolder } from './storage.js';
@@ -86,7 +81,8 @@ function explainEmptyServer(server: ServerFacts, facts: Facts): Explanation | un
 function withStart(explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined {
   if (!explanation) return undefined;
   const logged = findOutageFault(server)?.kind;
-  const obstacles = hasNoProcess(server) ? listObstacles(server).filter(({ kind }) => !kind || kind !== logged) : [];
+  const all = hasNoProcess(server) ? listObstacles(server) : listContainerObstacles(server);
+  const obstacles = all.filter(({ kind }) => !kind || kind !== logged);
   return {
     cause: [explanation, ...obstacles].map(({ cause }) => cause).join(', and '),
     fixes: [...explanation.fixes, ...obstacles.map(({ fix }) => fix), ...suggestStartAfter(explanation.fixes, server)],

@@ -12,14 +12,16 @@ export const FULL_ENGINE_DISK: Explanation = {
 };
 
 /** The fixes do not include the start itself. */
-export function explainRefusedStart({ runtime, files }: ServerFacts): Explanation | undefined {
+export function explainRefusedStart({ runtime, files, containerStart }: ServerFacts): Explanation | undefined {
   if (runtime?.state !== 'stopped' || !runtime.container) return undefined;
   // The engine mounts a container to read its files, as it does to start it. On a full disk, it may log nothing.
   if (files?.copy instanceof Unavailable && hasReason(files.copy.cause, 'disk-full')) return FULL_ENGINE_DISK;
   const { startError } = runtime.container;
   if (!startError) return undefined;
   const cause = `the engine has refused its last start: "${quoteLog(shorten(startError.message))}"`;
-  return { cause, fixes: suggestRepair(runtime.container) };
+  // The obstacles have a fix that names the holder of the port.
+  const hasHolder = startError.reason === 'port-taken' && Boolean(containerStart?.takenPorts.length);
+  return { cause, fixes: hasHolder ? [] : suggestRepair(runtime.container) };
 }
 
 /** Each layer of the engine adds a prefix, which would push the reason out of the quote. */

@@ -29,6 +29,7 @@ import { examineNonMembers } from './examine-non-members.js';
 import { examinePort } from './examine-port.js';
 import { examineServer, type ExaminationContext } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
+import { examineStart } from './examine-start.js';
 import { examineVolumes } from './examine-volumes.js';
 import type { Certificate, Facts, IdentityFacts, TreeFacts } from '../facts.js';
 import { isLeader } from '../finding.js';
@@ -118,7 +119,8 @@ async function examineEnsemble(
   const withFiles = (await examineFiles(examined, addressOf, context)).map(overruleLog);
   const withVolumes = await examineVolumes(withFiles, addressOf, context);
   const withNetworks = await examineNetworks(withVolumes, addressOf, context);
-  const servers = await Promise.all(withNetworks.map((server) => examinePort(server, addressOf(server.name), context)));
+  const withStarts = await Promise.all(withNetworks.map((server) => examineStart(server, context)));
+  const servers = await Promise.all(withStarts.map((server) => examinePort(server, addressOf(server.name), context)));
 
   // The leader is sorted last. The sessions are read from the last server, because only the leader knows all of them.
   // The tree is read from the first, because a follower is less busy.
