@@ -161,6 +161,11 @@ describe('a project with three servers', () => {
     expect(await read(`znode get /kept ${target}`)).toMatchObject({ data: 'x' });
   });
 
+  it('is healthy although the relay of one server cannot run', async () => {
+    await docker('exec', `${project.name}-zk1-1`, 'rm', '/usr/bin/bash');
+    expect((await read(`cluster status ${target}`)).cluster.members).toHaveLength(3);
+  });
+
   it('is not healthy while a server is stopped or removed, but still serves', async () => {
     await project.compose('stop', '--timeout', '0', 'zk1');
     await run(`znode create /with-two --timeout 60s ${target}`);

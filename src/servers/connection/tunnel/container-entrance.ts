@@ -6,6 +6,7 @@ import { createConnection } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { describeState, type ContainerDetails } from '../../../engine/index.js';
 import { pause } from '../../../runtime/async/pause.js';
+import { ignoreError } from '../../../runtime/ignore-error.js';
 import { ServerDownError, type ServerAddress } from '../../../zookeeper/index.js';
 import { readServer, type ContainerServer } from '../../containers/index.js';
 import type { Channel } from './carrier.js';
@@ -64,6 +65,29 @@ export class ContainerEntrance {
     return {
       stream: await openRelay(this.route.engine, container.id, port, hosts),
       explainEnd: async (error) => (error instanceof RelayError ? this.#explainRelayError(error, container) : error),
+    };
+  }
+
+  /**
+   * Reaches this container from another one, if its own relay has failed. A failure of that way says nothing about the
+   * server either, so the first error remains.
+   */
+  async openDetour(
+    failed: Channel,
+    port: number,
+    neighbors: readonly ContainerEntrance[],
+  ): Promise<Channel | undefined> {
+    const relayError = failed.stream.errored;
+    const [neighbor, ...others] = neighbors;
+    if (!(relayError instanceof RelayError) || !neighbor) return undefined;
+    const tryNext = (): Promise<Channel | undefined> => this.openDetour(failed, port, others);
+    const opening = neighbor.openChannelTo(port, [this.discovered.container.name]);
+    const channel = await opening.catch(ignoreError('Another member may be running'));
+    if (!channel) return tryNext();
+    return {
+      stream: channel.stream,
+      reopen: async () => (channel.stream.errored ? tryNext() : undefined),
+      explainEnd: async (error) => error && failed.explainEnd(relayError),
     };
   }
 

@@ -46,7 +46,8 @@ export class DockerCarrier implements Carrier {
     }
     const channel = await entrance.openChannel(port);
     this.#running = entrance;
-    return channel;
+    const neighbors = [...this.#entrances.values()].filter((other) => other !== entrance);
+    return { ...channel, reopen: () => entrance.openDetour(channel, port, neighbors) };
   }
 
   /** Without the engine, the state of the servers is unknown. Its other errors are about one container. */
