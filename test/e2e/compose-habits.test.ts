@@ -74,7 +74,7 @@ it('lb rm finds the balancer of the remote by its servers', async () => {
 });
 
 it('cluster fault suggests commands of docker that work', async () => {
-  const { stderr } = await run('cluster fault pause leader --docker .', 2);
+  const { stderr } = await run('cluster fault --docker . pause leader', 2);
   const commands = Array.from(stderr.matchAll(/ docker (.*pause .*)/g), ([, words = '']) => words.split(' '));
   expect(commands).toHaveLength(2);
   for (const words of commands) await docker(...words);

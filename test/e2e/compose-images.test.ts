@@ -1,9 +1,11 @@
 /** `--docker` on containers whose layout zkd does not know. test/soak/image-layouts.test.ts has more of them. */
 // @module-tag compose
 import { expect, it } from 'vitest';
+import { officialService } from '../support/machines/compose-project.js';
 import { defineModel, JAVA, MODELS, script } from '../support/machines/image-models.js';
 import { docker, IMAGE, useEnsembles } from '../support/scenario.js';
 import { read, run, useProject, waitFor } from '../support/scenarios/compose-commands.js';
+import { followZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 
@@ -16,6 +18,7 @@ it("finds the port of another user's process, and sends nothing to any other pro
   await waitFor(project);
   const { cluster } = await read(`cluster status ${project.target}`);
   expect(cluster.members.map(({ address }) => address)).toEqual([`${project.name}-store-1:9181`]);
+  expect(await run(`znode history / ${project.target}`, 2)).toContain('runs ClickHouse Keeper');
   await run(`znode ls / ${project.target}/client`, 3);
   expect(await docker('logs', `${project.name}-client-1`)).toBe('');
   expect(await docker('top', `${project.name}-client-1`)).toContain('nc -lk');
@@ -54,4 +57,12 @@ it('reads a stopped server with relative paths and a linked configuration, but n
   const rejection = await run(`${history} --server-config /huge`, 6);
   expect(rejection).toContain('size limit');
   expect(rejection).not.toContain('--server-config PATH');
+});
+
+it('names the cause of a crash loop while it waits', async () => {
+  const { target } = await useProject(ensembles, {
+    zk: { ...officialService({ ZOO_TICK_TIME: 'abc' }), restart: 'always' },
+  });
+  const wait = followZkd(`cluster wait ${target} --timeout 150s`.split(' '));
+  await wait.waitForOutput('and is restarting: its configuration is not valid');
 });

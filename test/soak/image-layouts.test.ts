@@ -125,9 +125,11 @@ it("the server inside a real Solr is found by its project's name, and is healthy
   const project = await useProject(ensembles, { search: solr });
   await waitFor(project);
   await expectEverydayWork(project);
+  expect(await run(`cluster env ${project.target}`, 6)).toMatch(/only on its own loopback(?![^]*connect to)/);
   const log = await docker('logs', `${project.name}-search-1`);
   expect(log).toContain('CrashOnOutOfMemoryError');
   expect(listFatalMatches(log)).toEqual([]);
   await project.compose('stop', '--timeout', '0');
-  expect(await run(`znode ls / ${project.target}/search`, 3)).toContain('which is stopped');
+  const [named] = /--docker \S+/.exec(await run(`znode ls / ${project.target}`, 3)) ?? [];
+  expect(await run(`znode history /app/config ${named}`, 9)).toContain('deleted');
 });

@@ -24,14 +24,17 @@ interface FailedCall {
 }
 
 export async function explainManagedOnly(error: Error, call: FailedCall): Promise<Error> {
-  if (unknownFlagsOf(error).includes('--docker')) return explainFlag(call);
+  // Before the arguments, the flag's value is taken for one of them.
+  const isParseError = !(error instanceof ZkdError);
+  if (unknownFlagsOf(error).includes('--docker') || (isParseError && call.argv[0] === '--docker'))
+    return explainFlag(call);
   if (!(error instanceof ZkdError) || typeof error.details['remote'] !== 'string') return error;
   const { invocation, argv, context, suggestions } = call;
   const remote = findRemote(error.details['remote'], context.env);
   if (!remote?.docker) return error;
   suggestions.useRemote(FIRST_SIDE, remote);
   // A command of docker would change the servers without a confirmation.
-  if (remote.isProtected) return error.suggesting([USE_COPY, ...error.suggestions]);
+  if (remote.isProtected) return error.suggesting([USE_COPY]);
   const containers = await findContainers(remote.docker.name, engineOfRemote(remote) ?? {}, context);
   return error.suggesting([...suggestDockerJob(invocation.command, argv, containers), ...error.suggestions]);
 }

@@ -2,6 +2,7 @@
 import type { Environment } from '../../cluster/index.js';
 import { describeState } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { isLoopback } from '../../runtime/loopback.js';
 import { advice, cmd, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { loadPublishedPort, type Connection, type DockerRoute } from '../../servers/connection/index.js';
 import type { ContainerServer } from '../../servers/containers/index.js';
@@ -24,7 +25,8 @@ export async function readDockerEnvironment(
   const published = results.filter((result) => 'host' in result);
   const format = (addresses: ServerAddress[]): string =>
     addresses.length > 0 ? formatConnectString({ servers: addresses, chroot: connection.chroot ?? null }) : '';
-  const internalConnect = format(servers.flatMap((server) => internalAddressOf(server) ?? []));
+  const reachable = servers.filter((server) => !listensOnLoopback(server));
+  const internalConnect = format(reachable.flatMap((server) => internalAddressOf(server) ?? []));
   if (published.length === 0) throw noAddressError(route, obstacles, internalConnect);
   for (const { cause } of obstacles) warn(`ZKD_CONNECT leaves out a server: ${cause}`);
   // The empty values replace those of a managed ensemble, in every format.
@@ -46,6 +48,11 @@ async function findAddress(
   const { container, port, clientHost } = server;
   const { name, state, networkMode } = container;
   if (state !== 'running') return { cause: `${name} ${describeState(state)}`, fix: cmd`zkd doctor` };
+  if (listensOnLoopback(server))
+    return {
+      cause: `${name} accepts clients only on its own loopback address`,
+      fix: 'Let the server listen on 0.0.0.0, with clientPortAddress or the option of its program, and publish its port',
+    };
   const onHost = { host: clientHost ?? engine.endpoint.remoteHost ?? '127.0.0.1', port };
   const address = networkMode === 'host' ? onHost : findPublishedAddress(engine, server);
   if (!address) return describeUnpublished(server);
@@ -56,6 +63,9 @@ async function findAddress(
     fix: advice`If the servers are still starting: ${cmd`zkd cluster wait`}`,
   };
 }
+
+const listensOnLoopback = ({ container, clientHost = '' }: ContainerServer): boolean =>
+  container.networkMode !== 'host' && (clientHost === 'localhost' || isLoopback(clientHost));
 
 function describeUnpublished({ container: { name, ports }, port }: ContainerServer): Obstacle {
   if (ports.some(({ containerPort }) => containerPort === port))

@@ -9,6 +9,7 @@ export interface ConfigSource {
   readonly engine: Engine;
   readonly id: string;
   readonly workingFolder: string;
+  readonly env: Readonly<Record<string, string>>;
   /** Returns whether to read `myid`. Each file takes time. */
   readonly needsId: (setup: ServerSetup) => boolean;
 }
@@ -20,9 +21,15 @@ export interface ContainerSetup extends ServerSetup {
 
 const PATH_KEYS = ['dataDir', 'dataLogDir', 'dynamicConfigFile'];
 
-/** Returns undefined if the file does not exist, or does not set `dataDir`. */
+/** Returns undefined if the file does not exist, or if its `dataDir` is unknown. */
 export async function readConfig(source: ConfigSource, configFile: string): Promise<ContainerSetup | undefined> {
-  return completeSetup(source, await readPairs(source, configFile), configFile);
+  const settings = await readPairs(source, configFile);
+  if (settings.size > 0 && !settings.has('dataDir')) {
+    // Solr's file leaves out dataDir, which then is in Solr's home.
+    const folder = posix.join(source.env['SOLR_HOME'] ?? posix.dirname(configFile), 'zoo_data');
+    if (await isUsedFolder(source, folder)) settings.set('dataDir', folder);
+  }
+  return completeSetup(source, settings, configFile);
 }
 
 /** Resolves the paths in these settings, and adds the members and the id. */

@@ -6,7 +6,7 @@ import { posix } from 'node:path';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { completeSetup, isUsedFolder, readConfig, type ConfigSource, type ContainerSetup } from './container-config.js';
-import { adviseConfig, IMAGE_CONFIGS } from './find-server.js';
+import { adviseConfig, IMAGE_CONFIGS, KEEPER_FILES } from './find-server.js';
 import { readLoggedStart } from './logged-start.js';
 import {
   findArgumentSettings,
@@ -14,6 +14,7 @@ import {
   findConfigFile,
   findImageConfig,
   findWorkingFolder,
+  startsKeeper,
   startsServer,
 } from './recognize-container.js';
 import { Unavailable } from './unavailable.js';
@@ -46,7 +47,8 @@ export async function readContainerSetup(
   try {
     const container = details ?? (await engine.findContainer(id));
     if (!container) return new Unavailable('its container is gone');
-    const source = { engine, id, needsId, workingFolder: findWorkingFolder(container) };
+    if (named === undefined && startsKeeper(container)) return new Unavailable(KEEPER_FILES);
+    const source = { engine, id, needsId, env: container.env, workingFolder: findWorkingFolder(container) };
     // The official image writes its usual file even if the command names another one.
     const known = named ?? findConfigFile(container);
     const setup = await (known === undefined ? searchSetup(source, container) : readConfig(source, known));

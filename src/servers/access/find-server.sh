@@ -214,10 +214,11 @@ check_folders() {
 }
 
 declare -A config_of open_log
-servers=() listening=() javas=0
+servers=() listening=() javas=0 keeper=''
 sockets=$(list_sockets)
 for candidate in /proc/[0-9]*; do
   IFS= read -r -d '' program 2>/dev/null <"$candidate/cmdline" || continue
+  if [[ $program == *clickhouse-keeper && ! $host ]]; then keeper=keeper; fi
   [[ $program == *java ]] || continue
   javas=$((javas + 1))
   examine_java "$candidate"
@@ -233,4 +234,4 @@ else
   words=()
 fi
 [[ $config ]] && echo "config=$config"
-[[ $data ]] || echo "missing=${missing:-config}"
+[[ $data ]] || echo "missing=${missing:-${keeper:-config}}"

@@ -19,6 +19,7 @@ export const adviseConfig = (named: string | undefined): string =>
     ? "Name the server's configuration file with --server-config PATH"
     : `Check that ${named} is the server's configuration file, at the path that the server sees`;
 
+export const KEEPER_FILES = 'it runs ClickHouse Keeper, whose files zkd cannot read';
 export const ADVISE_ABSOLUTE_PATHS = 'Pass a copy of that file with absolute paths to --server-config';
 
 /** Where the common images have the configuration. A generated file precedes the example that its image also has. */
@@ -82,6 +83,8 @@ export function explainMissingFolders(found: Pairs, { kind, clientPort, options 
       return because(`it has no file ${detail}`);
     case 'denied-config':
       return new Unavailable(`its shell may not read ${detail}`, { fix: kind === 'host' ? RUN_AS_OWNER : undefined });
+    case 'keeper':
+      return new Unavailable(KEEPER_FILES);
     case 'large-config':
       return because(`${detail} is too large for a configuration file`);
     case 'no-data-dir':

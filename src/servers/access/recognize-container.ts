@@ -16,12 +16,9 @@ const LAUNCHERS = [
   /\bstart-zk\.sh/,
   /(?:^| )StartZookeeper\b/,
 ];
+const KEEPER_COMMAND = /(?:^|bin\/)clickhouse[- ]keeper(?: |$)/;
 /** The commands and options of a server that is part of another program. A client has the same libraries. */
-const OTHER_SERVERS = [
-  /(?:^|bin\/)clickhouse[- ]keeper(?: |$)/,
-  / -DzkRun(?!=false)/,
-  / -Dsolr\.zookeeper\.server\.enabled=true/,
-];
+const OTHER_SERVERS = [KEEPER_COMMAND, / -DzkRun(?!=false)/, / -Dsolr\.zookeeper\.server\.enabled=true/];
 const KEEPER_PORT = 9181;
 /** A standalone server takes a port and a folder instead of a file. */
 const PORT_AND_FOLDER = /zookeeper\.server\.[\w.]*Main (\d+) ['"]?([^\s'";]+)/;
@@ -54,14 +51,18 @@ export function startsServer(container: ContainerDetails): boolean {
 export const isServerCommand = (line: string): boolean =>
   [...LAUNCHERS, ...OTHER_SERVERS].some((sign) => sign.test(line));
 
-/** Whether a container starts a server that is part of another program. Keeper's image does without a command. */
-export function startsOtherServer(container: ContainerDetails): boolean {
+/** Keeper's image has an entrypoint, but no command. */
+export function startsKeeper(container: ContainerDetails): boolean {
   const { image, declaredPorts, command } = container;
   const line = commandLineOf(container);
-  const isForKeeper = /clickhouse-keeper/.test(image) || declaredPorts.some(({ port }) => port === KEEPER_PORT);
-  if (isForKeeper && /^\S*entrypoint\S*(?: --.*)?$/.test(line) && /keeper|clickhouse/.test(image)) return true;
-  return OTHER_SERVERS.some((sign) => sign.test(line) || sign.test(command.join(' ')));
+  if (KEEPER_COMMAND.test(line) || KEEPER_COMMAND.test(command.join(' '))) return true;
+  const hasPort = /keeper|clickhouse/.test(image) && declaredPorts.some(({ port }) => port === KEEPER_PORT);
+  return (hasPort || image.includes('clickhouse-keeper')) && /^\S*entrypoint\S*(?: --.*)?$/.test(line);
 }
+
+/** Whether a container starts a server that is part of another program. */
+export const startsOtherServer = (container: ContainerDetails): boolean =>
+  startsKeeper(container) || OTHER_SERVERS.some((sign) => sign.test(commandLineOf(container)));
 
 /** Returns the path of the configuration file, if the container's settings leave no doubt about it. */
 export function findConfigFile(container: ContainerDetails): string | undefined {

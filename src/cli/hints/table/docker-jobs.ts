@@ -19,7 +19,13 @@ export const USE_COPY = advice`To work on a copy that zkd manages: ${cmd`zkd clu
 
 const copy: Job = () => [USE_COPY];
 
-const start: Job = ({ all }) => [advice`${cmd`docker start ${all}`} && ${cmd`zkd cluster wait`}`];
+const unpause: Job = ({ containers }) =>
+  containers.filter(({ state }) => state === 'paused').map(({ name }) => cmd`docker unpause ${name}`);
+
+const start: Job = (servers) => [
+  ...unpause(servers),
+  advice`${cmd`docker start ${servers.all}`} && ${cmd`zkd cluster wait`}`,
+];
 
 const remove: Job = ({ all, containers: [first] }) => {
   const project = first?.labels[COMPOSE_LABEL.project];
@@ -42,9 +48,9 @@ const fault: Job = (servers) => {
   return [cmd`docker ${verb} ${one}`, advice`To end the fault: ${cmd`docker ${undo} ${one}`}`];
 };
 
-const heal: Job = ({ containers }) => [
-  ...containers.filter(({ state }) => state === 'paused').map(({ name }) => cmd`docker unpause ${name}`),
-  ...containers.filter(({ state }) => state === 'exited').map(({ name }) => cmd`docker start ${name}`),
+const heal: Job = (servers) => [
+  ...unpause(servers),
+  ...servers.containers.filter(({ state }) => state === 'exited').map(({ name }) => cmd`docker start ${name}`),
   cmd`zkd doctor`,
 ];
 
@@ -72,7 +78,7 @@ export function suggestDockerJob(
 ): Suggestion[] {
   const names = containers.map(({ name }) => name);
   const [one = PLACEHOLDER] = names.length === 1 ? names : [];
-  const meansAll = names.length > 0 && !argv.some((word) => word.startsWith('--member'));
+  const meansAll = names.length > 0 && !argv.some((word) => /^(?:--member|\d+$)/.test(word));
   const suggestions = (JOBS[command] ?? copy)({ containers, all: meansAll ? names : [one], one, argv });
   if (!suggestions.join().includes(PLACEHOLDER)) return suggestions;
   return [...suggestions, advice`To see the container and the role of each server: ${cmd`zkd cluster status`}`];

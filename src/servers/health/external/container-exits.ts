@@ -9,9 +9,10 @@ const LOG_LINES = 300;
 const SIGNALS: Readonly<Record<number, string>> = { 137: 'SIGKILL', 143: 'SIGTERM' };
 
 export class ContainerExits {
-  /** The containers that were down at the latest check, by their names. */
+  /** The containers that were down at the latest check, or have been restarted, by their names. */
   readonly #exits = new Map<string, { readonly startedAt: string | null; readonly finding: string }>();
   readonly #reported = new Set<string>();
+  readonly #initialRestarts = new Map<string, number>();
   #checkedAt = -Infinity;
 
   constructor(
@@ -34,26 +35,33 @@ export class ContainerExits {
 
   async #checkContainer(name: string): Promise<void> {
     const container = await this.engine.findContainer(name);
-    if (container?.state !== 'exited' && container?.state !== 'restarting') {
+    if (!container || !this.#hasExited(container)) {
       this.#exits.delete(name);
       return;
     }
-    const { id, startedAt, exitCode } = container;
+    const { id, startedAt, exitCode, state } = container;
     if (this.#exits.get(name)?.startedAt === startedAt) return;
     const finding = await explainExit(this.engine, container);
     this.#exits.set(name, { startedAt, finding });
     // A crash loop is reported only once.
-    const key = `${id} ${exitCode}`;
+    const key = state === 'exited' ? `${id} ${exitCode}` : id;
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
     this.warn(advice`${finding}\nzkd keeps waiting. For a diagnosis: ${cmd`zkd doctor`}`);
+  }
+
+  /** The first restarts follow an exit too soon for a check to see it. */
+  #hasExited({ id, state, restarts }: ContainerDetails): boolean {
+    const initial = this.#initialRestarts.get(id) ?? restarts;
+    this.#initialRestarts.set(id, initial);
+    return state === 'exited' || state === 'restarting' || restarts > initial;
   }
 }
 
 async function explainExit(engine: Engine, container: ContainerDetails): Promise<string> {
   const { name, state, exitCode } = container;
   const code = exitCode === null ? '' : ` with code ${exitCode}`;
-  const restart = state === 'restarting' ? ', and is restarting' : '';
+  const restart = state === 'exited' ? '' : ', and is restarting';
   return `Container "${name}" has exited${code}${restart}: ${await findCause(engine, container)}`;
 }
 
