@@ -77,7 +77,7 @@ const UNDO: UndoRules = {
       subject: collection,
       applies: ({ kinds }) => kinds.includes('created'),
       describe: (collections) =>
-        `Each Solr node that was running has deleted the documents of ${collections}. No undo brings them back`,
+        `Each Solr node that saw the znodes disappear has deleted the documents of ${collections}. No undo brings them back`,
     },
     {
       path: /\/configs\/([^/]+)\/.+$/,

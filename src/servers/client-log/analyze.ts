@@ -160,6 +160,8 @@ function isExplained(problem: ClientProblem, problems: readonly ClientProblem[])
   const hasFamily = (families: readonly string[] = []): boolean =>
     others.some((other) => families.includes(other.row.family));
   if (hasFamily(MORE_PRECISE[row.family])) return true;
+  // A client tries both addresses of localhost, and a container may have none for IPv6.
+  if (problem.quote.includes('Cannot assign requested address') && hasFamily(['refused'])) return true;
   // Many applications have a JAAS file for other purposes, so this matters only if the servers need SASL.
   if (isAboutJaasSection(problem)) return (recovery !== undefined || others.length > 0) && !hasFamily(DENIALS);
   if (row.nature === 'cause' || row.family === 'expired') return false;

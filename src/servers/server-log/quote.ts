@@ -8,6 +8,8 @@ const RAW_REQUEST = /(?<=not an SSL\/TLS record): [\da-f]+/g;
 const PASSWORD_IN_SCHEME = /(?<=for scheme: [^\s:]{1,100}:).*/g;
 /** An HTTP header has the credentials after the name of their scheme. */
 const AUTHORIZATION = /(?<=\bAuthorization["']?[:=] ?["']?\w{1,20} )\S+/gi;
+/** An application may log its command line, or a connection string with a short key. */
+const PASSWORD_OPTION = /(?<=--(?:[a-z]{1,20}-)?(?:password|secret|token) |\b(?:pwd|pass)=)[^\s,;]+/gi;
 /** Clients can write into a server's log, and a control character could change the user's terminal. */
 const CONTROL_CHARACTERS = /\p{Cc}/gu;
 
@@ -18,6 +20,7 @@ export function quoteLog(text: string): string {
     .replace(RAW_REQUEST, '')
     .replace(PASSWORD_IN_SCHEME, REDACTED)
     .replace(AUTHORIZATION, REDACTED)
+    .replace(PASSWORD_OPTION, REDACTED)
     .replace(CONTROL_CHARACTERS, ' ');
   return redacted.length > MAX_QUOTE_LENGTH ? `${redacted.slice(0, MAX_QUOTE_LENGTH)}...` : redacted;
 }

@@ -12,7 +12,7 @@ import { serviceOf } from '../definition/config-source.js';
 import type { ServerFacts } from '../server-facts.js';
 import { quoteForCompose } from '../suggest-change.js';
 import { findDataStorage, findStorage } from '../storage.js';
-import { suggestStart } from './container.js';
+import { suggestStartAfter } from './container.js';
 
 const MAX_NAMED_VOLUMES = 3;
 /** More steps would not fit into the conclusion. */
@@ -29,12 +29,12 @@ export function explainWrongFolder(server: ServerFacts): Explanation | undefined
   if (ifAvailable(server.files?.copy) && !isEmpty(server)) return undefined;
   if (prepared === undefined || findStorage(server, prepared).mountPoint === undefined) return undefined;
   const settings = [`dataDir=${prepared}`, ...(preparedLogs === undefined ? [] : [`dataLogDir=${preparedLogs}`])];
+  const change = server.runtime?.env['ZOO_CFG_EXTRA']?.includes('dataDir=')
+    ? inNewContainer('Remove dataDir and dataLogDir from ZOO_CFG_EXTRA, and recreate the container')
+    : `In the file that is mounted at ${setup.configFile} of ${labelOf(server)}, set ${settings.join(' and ')}`;
   return {
     cause: `its zoo.cfg has dataDir=${data.folder}, which is on no volume, but the image writes myid to the volume ${prepared}`,
-    fixes: [
-      `In the file that is mounted at ${setup.configFile} of ${labelOf(server)}, set ${settings.join(' and ')}`,
-      ...suggestStart(server),
-    ],
+    fixes: [change, ...suggestStartAfter([change], server)],
   };
 }
 

@@ -15,7 +15,8 @@ const needsNewContainer = (problem: Problem, server: ServerFacts): boolean =>
 
 /** Returns the precautions for the fixes of these problems. */
 export function suggestKeepingData(problems: readonly Problem[], servers: readonly ServerFacts[]): Suggestion[] {
-  const urgent = problems.filter(({ rank, isExplained }) => rank !== 'hygiene' && !isExplained);
+  const ofServers = problems.filter(({ check }) => check !== 'applications');
+  const urgent = ofServers.filter(({ rank, isExplained }) => rank !== 'hygiene' && !isExplained);
   const containers = servers.filter(({ runtime }) => runtime?.container && runtime.ensemble === undefined);
   const recreated = containers.filter((server) => urgent.some((problem) => needsNewContainer(problem, server)));
   const plain = recreated.filter((server) => !serviceOf(server));

@@ -20,7 +20,8 @@ export function applyWithCompose(fix: Suggestion, servers: readonly ServerFacts[
   const [first] = services;
   if (!first || servers.some((server) => serviceOf(server)?.project !== first.project)) return undefined;
   const unsaved = formatList(servers.filter(losesDataWithContainer).map(labelOf));
-  const precaution = unsaved && ` The data of ${unsaved} must be on volumes first, or it will be lost.`;
+  const precaution =
+    unsaved && ` The data of ${unsaved} must be on volumes first, or it will be lost: see the check "persistence".`;
   const change = advice`${fix}. Make the change for ${describeServices(services)}.${precaution}`;
   if (servers.length === 1 || !servers.some(isAvailable))
     return advice`${change} Then run: ${recreate(first, services)}`;

@@ -7,7 +7,7 @@ import { evaluateProblems, listLiveLogs } from '../checks/client-logs.js';
 import type { Facts } from '../facts.js';
 import { combineFindings, pass, ranked, unknown, warn, type Finding, type OptionalCheck } from '../finding.js';
 import { listProjectClients, type ProjectClient } from './clients.js';
-import { findLastingFailure, type LastingFailure } from './lasting-failures.js';
+import { findLastingFailure, isStillConnecting, type LastingFailure } from './lasting-failures.js';
 import { explainWrongAddress } from './wrong-address.js';
 
 type FailingClient = ProjectClient & LastingFailure;
@@ -22,7 +22,12 @@ export const checkApplications: OptionalCheck = (facts) => {
   const unread = containers.flatMap(({ runtime, log }) =>
     log instanceof Unavailable ? unknown(`${runtime.name}: ${log.reason}`, ...(log.fix ? [log.fix] : [])) : [],
   );
-  const findings = [...failures, ...unread];
+  const undecided = listProjectClients(facts)
+    .filter((client) => isStillConnecting(client, facts) && !findLastingFailure(client, facts))
+    .map(({ runtime }) =>
+      unknown(`${runtime.name} has not logged a connection yet`, 'Run the doctor again in a minute'),
+    );
+  const findings = [...failures, ...unread, ...undecided];
   if (findings.length > 0)
     return { ...combineFindings(findings), message: findings.map(({ message }) => message).join('; ') };
   return pass(

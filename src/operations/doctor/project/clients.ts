@@ -15,6 +15,7 @@ export interface ProjectClient {
   readonly runtime: ServerRuntime;
   readonly compose: ComposeService;
   readonly analysis: ClientAnalysis;
+  readonly start: ClientAnalysis | undefined;
   readonly destination: Destination;
 }
 
@@ -22,11 +23,12 @@ const SESSION_ELSEWHERE = /complete on server (?!\S*(?:localhost|127\.0\.|::1))/
 const ENGINE_HOST = /^(?:host\.(?:docker|containers)\.internal|172\.\d+\.0\.1)$/;
 
 export function listProjectClients(facts: Facts): ProjectClient[] {
-  return (facts.project?.containers ?? []).flatMap(({ runtime, log }) => {
-    const analysis = ifAvailable(log);
+  return (facts.project?.containers ?? []).flatMap(({ runtime, log, start }) => {
+    // Without a recent line about ZooKeeper, the failures of the start are over.
+    const analysis = ifAvailable(log) ?? (start && { ...start, problems: [] });
     const compose = runtime.container?.compose;
     if (!analysis || !compose) return [];
-    const client = { runtime, compose, analysis, destination: findDestination(analysis, runtime.env) };
+    const client = { runtime, compose, analysis, start, destination: findDestination(analysis, runtime.env) };
     return usesOtherZooKeeper(client, facts) ? [] : client;
   });
 }
@@ -47,25 +49,31 @@ export const dialsItself = ({ runtime, destination: { servers } }: ProjectClient
 /** With `--docker`, the address of a server has the port in its container. */
 export const clientPortOf = ({ name }: ServerFacts): number => Number(name.split(':').at(-1));
 
+export const listConnects = ({ start, analysis }: ProjectClient): ClientAnalysis['connects'] => [
+  ...(start?.connects ?? []),
+  ...analysis.connects,
+];
+
 /** A session elsewhere would show that the address was changed instead. */
-const hasEmbeddedServer = ({ connects }: ClientAnalysis): boolean =>
+const hasEmbeddedServer = (connects: ClientAnalysis['connects']): boolean =>
   connects.length > 0 && !connects.some(({ entry }) => SESSION_ELSEWHERE.test(entry.message));
 
 function usesOtherZooKeeper(client: ProjectClient, facts: Facts): boolean {
-  if (dialsItself(client)) return hasEmbeddedServer(client.analysis);
+  if (dialsItself(client)) return hasEmbeddedServer(listConnects(client));
   const { servers } = client.destination;
   return servers.length > 0 && !servers.some((dialled) => mayMeanServers(dialled, client, facts));
 }
 
-function mayMeanServers(dialled: DialledServer, { analysis }: ProjectClient, facts: Facts): boolean {
+function mayMeanServers(dialled: DialledServer, client: ProjectClient, facts: Facts): boolean {
   const { host, port } = dialled;
   if (isLoopback(host) || ENGINE_HOST.test(host)) return facts.servers.some((server) => hasPort(server, port));
   if (findDialledServer(dialled, facts)) return true;
   if (facts.servers.flatMap(readMemberLines).some((line) => line.host === host)) return true;
   // A short name that nothing has is a mistake.
-  const isUnresolved = analysis.problems.some(({ row }) => row.family === 'unresolved-name');
-  const isTaken = facts.project?.containers.some(({ runtime }) => hasHost(runtime, dialled));
-  return isUnresolved && !isTaken && !host.includes('.') && analysis.connects.length === 0;
+  const isUnresolved = client.analysis.problems.some(({ row }) => row.family === 'unresolved-name');
+  const { containers = [], otherNames = [] } = facts.project ?? {};
+  const isTaken = otherNames.includes(host) || containers.some(({ runtime }) => hasHost(runtime, dialled));
+  return isUnresolved && !isTaken && !host.includes('.') && listConnects(client).length === 0;
 }
 
 const hasPort = (server: ServerFacts, port: number): boolean =>

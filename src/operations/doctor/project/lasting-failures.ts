@@ -37,10 +37,17 @@ export function findLastingFailure(client: ProjectClient, facts: Facts): Lasting
   return select('keeps restarting', keepsRestartingWith) ?? select('is disconnected', isDisconnectedBy);
 }
 
+/** Returns whether a client has just failed to connect, although that may still be part of a common start. */
+export const isStillConnecting = (client: ProjectClient, facts: Facts): boolean =>
+  client.runtime.state === 'running' &&
+  client.analysis.problems.some(
+    ({ row, last, recovery }) => row.scope === 'connection' && !recovery && nowOf(facts) - last.timeMs < RECONNECT_MS,
+  );
+
 /** Lists the reports of lost data that are current. Kafka and Solr keep running after some of them. */
 export function listLossReports(client: ProjectClient, facts: Facts): ClientProblem[] {
   const lasting = findLastingFailure(client, facts)?.problems ?? [];
-  const reports = client.analysis.problems.filter(reportsLostData);
+  const reports = [...(client.start?.problems ?? []), ...client.analysis.problems].filter(reportsLostData);
   return reports.filter((problem) => lasting.includes(problem) || isInLastRun(problem, client));
 }
 

@@ -78,18 +78,17 @@ function suggestCopy({ snapshots, logs }: Candidate, members: readonly Member[],
   ];
   const oldData = asShellWord(posix.join('/old/data', snapshots.subfolder, VERSION_FOLDER));
   const oldLogs = asShellWord(posix.join('/old/logs', logs.subfolder, VERSION_FOLDER));
-  const script = [
-    'for id in $(ls /new); do cd /new/$id',
+  const steps = [
+    'cd "$member"',
     'mkdir data/version-2',
     'mkdir -p logs/version-2',
     `cp -p ${oldData}/snapshot.* data/version-2`,
     `cp -p ${oldLogs}/log.* logs/version-2`,
-    'echo $id >data/myid',
-    'done',
-    `chown -R $(stat -c %u:%g ${oldData}) /new`,
+    'basename "$member" >data/myid',
   ];
+  const script = `for member in /new/*; do ${steps.join('; ')}; done; chown -R "$(stat -c %u:%g ${oldData})" /new`;
   const flags = mounts.flatMap((mount) => ['-v', mount]);
-  return cmd`docker run --rm --user 0 ${flags} --entrypoint sh ${image} -ec ${script.join('; ')}`;
+  return cmd`docker run --rm --user 0 ${flags} --entrypoint sh ${image} -ec ${script}`;
 }
 
 /** Compose adds no prefix to the name of an external volume, and never removes it. */

@@ -6,7 +6,7 @@ import type { Facts } from '../facts.js';
 import { numericSetting } from '../finding.js';
 import { isAvailable, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
-import { clientPortOf, dialsItself, findDialledServer, type ProjectClient } from './clients.js';
+import { clientPortOf, dialsItself, findDialledServer, listConnects, type ProjectClient } from './clients.js';
 
 interface Mistake {
   readonly cause: string;
@@ -23,8 +23,13 @@ export function explainWrongAddress(client: ProjectClient, facts: Facts): Mistak
   const [dialled] = destination.servers;
   if (!dialled || [client, ...facts.servers].some((each) => each.runtime?.sharedNetwork)) return undefined;
   const fault = findFault(client, facts);
-  if (fault !== undefined)
-    return { cause: `it dials ${dialled.host}:${dialled.port}, ${fault}`, fix: suggestAddress(client, dialled, facts) };
+  if (fault !== undefined) {
+    const change = suggestAddress(client, dialled, facts);
+    const isUnknownHost = !dialsItself(client) && !findDialledServer(dialled, facts);
+    const caution = `If ${dialled.host} is another ZooKeeper, only start that one, because this one has other data`;
+    const fix = isUnknownHost ? advice`${caution}. Otherwise, correct the name. ${change}` : change;
+    return { cause: `it dials ${dialled.host}:${dialled.port}, ${fault}`, fix };
+  }
   const networks = findDialledServer(dialled, facts)?.runtime?.container?.networks ?? [];
   if (networks.length === 0 || networks.some((name) => runtime.container?.networks?.includes(name))) return undefined;
   return {
@@ -38,7 +43,7 @@ function findFault(client: ProjectClient, facts: Facts): string | undefined {
   const { destination, analysis } = client;
   const hasFamily = (family: string): boolean => analysis.problems.some(({ row }) => row.family === family);
   const matches = destination.servers.map((dialled) => ({ ...dialled, server: findDialledServer(dialled, facts) }));
-  if (analysis.connects.length > 0 || facts.servers.length < facts.voters) return undefined;
+  if (listConnects(client).length > 0 || facts.servers.length < facts.voters) return undefined;
   if (hasFamily('unresolved-name') && matches.every(({ server }) => !server)) return 'whose name does not resolve';
   const isOtherPort = matches.every(({ server, port }) => server && isAvailable(server) && !listensOn(server, port));
   return hasFamily('refused') && isOtherPort ? "which is not the server's port inside its container" : undefined;
@@ -52,13 +57,14 @@ const listensOn = (server: ServerFacts, port: number): boolean =>
 function suggestAddress({ runtime, compose }: ProjectClient, dialled: DialledServer, facts: Facts): Suggestion {
   const servers = facts.servers.map((server) => `${serviceNameOf(server)}:${clientPortOf(server)}`).join(',');
   const address = `${dialled.host}:${dialled.port}`;
-  const [variable, current = ''] =
-    Object.entries(runtime.env).find(([, value]) => value.split(/[,/]/)[0] === address) ?? [];
+  const variables = Object.entries(runtime.env).filter(([, value]) => value.split(/[,/]/)[0] === address);
+  const current = variables[0]?.[1] ?? '';
+  const names = variables.flatMap(([name, value]) => (value === current ? name : [])).join(' and ');
   // The log may not show the chroot, because Kafka first connects without it.
   const chroot = /\/[^\s,;?]*/.exec(current)?.[0] ?? '';
   const up = suggestUp(compose);
-  if (variable !== undefined)
-    return advice`In ${describeFiles(compose)}, set ${variable} of the service ${compose.service} to the address ${servers}${chroot}, and run: ${up}`;
+  if (names !== '')
+    return advice`In ${describeFiles(compose)}, set ${names} of the service ${compose.service} to the address ${servers}${chroot}, and run: ${up}`;
   // Compose does not notice a change in a mounted file.
   const stop = composeCommand(compose, 'stop', compose.service);
   return advice`In the connection string of the service ${compose.service}, replace the addresses with ${servers}, and keep any chroot. Then run: ${stop} && ${up}`;

@@ -32,7 +32,7 @@ const unresolved = (host: string) => failAt([90, 99], `${host}:2181`, `UnknownHo
 const taken = (time: number) =>
   logged(
     time,
-    "ERROR Error while creating ephemeral at /brokers/ids/1, node already exists and owner '1' token=hunter2",
+    "ERROR Error while creating ephemeral at /brokers/ids/1, node already exists and owner '1' token=hunter2 --password hunter2 pwd=hunter2",
   );
 const exited = (finished: number, exitCode = 1): Run => ({ state: 'stopped', finished, exitCode });
 
@@ -74,6 +74,10 @@ describe('a project stays healthy if a service', () => {
     expect(diagnose(lines, run, now).conclusion).toMatchObject({ state: 'healthy', nextSteps: [] });
   });
 
+  it('has not connected yet, which is unknown', () => {
+    expect(diagnose([dial(0), ...failAt([1, 2])], {}, 4).checks.at(-1)).toMatchObject({ status: 'unknown' });
+  });
+
   it('has an unreadable log, which is unknown', () => {
     const { conclusion, checks } = diagnose(new Unavailable('its log is unavailable'), {});
     expect(conclusion.state).toBe('healthy');
@@ -97,6 +101,16 @@ describe('the conclusion names a service that', () => {
     ['is disconnected: it dials zookeper:2181, whose name', unresolved('zookeper'), {}],
     ['is disconnected: it shares no network', unresolved('zk'), { network: 'front' }],
     ['is disconnected: the connection is refused', [dial(0), ...failAt([1, 2])], {}],
+    [
+      'is disconnected: the connection is refused',
+      [90, 99].flatMap((time) =>
+        ['Cannot assign requested address', 'Connection refused'].map((error): Line => [
+          time,
+          `Connection dropped: socket connection error: ${error}`,
+        ]),
+      ),
+      {},
+    ],
     ['has exited: the connection is refused', failAt([1, 2]), exited(3)],
     ['has exited: an ephemeral znode', [connect(1), taken(2)], exited(3)],
     [
