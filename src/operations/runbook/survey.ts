@@ -100,7 +100,12 @@ export function foldersOf({ copy }: SurveyedServer, { stock }: Survey): readonly
 /** Returns a server's id from its `myid`, or else from the member that has its host or this other name. */
 export function idOf({ copy, address }: SurveyedServer, alias: string, { servers }: Survey): number | undefined {
   if (copy?.myId !== undefined) return copy.myId;
-  const names = [address.name ?? address.host, address.host, alias];
+  const names = [
+    address.name ?? address.host,
+    address.host,
+    alias,
+    ...(address.tunnel?.aliasesOf?.(address.host) ?? []),
+  ];
   const listed = servers.flatMap(({ members }) => [...(members ?? [])]);
   const matches = listed.filter(([, { host }]) => names.some((name) => `${host}.`.startsWith(`${name}.`)));
   const [id, other] = new Set(matches.map(([each]) => each));

@@ -6,10 +6,11 @@ import { isWildcardHost } from '../../zookeeper/index.js';
 export interface ContainerStartFacts {
   /** The ports of the host that it would publish, and the containers that have them now. */
   readonly takenPorts: readonly { readonly port: number; readonly holder: string }[];
-  /** The data folders that belong to another user, and that only their owner may change. */
+  /** The data folders that its user may not change. */
   readonly deniedFolders: readonly string[];
 }
 
+const WRITABLE_FOR_OWNER = 0o200;
 /** The groups of the user are unknown, and an ACL also shows in the bits of the group. */
 const WRITABLE_FOR_OTHERS = 0o022;
 
@@ -39,7 +40,8 @@ async function isDenied(engine: Engine, container: ContainerDetails, folder: str
   const isOnVolume = Object.keys(container.volumes).some((path) => `${folder}/`.startsWith(posix.join(path, '/')));
   if (!uid || !isOnVolume || container.bindMounts?.includes(folder)) return false;
   const entry = await engine.findFolder(container.id, posix.join(folder, 'version-2'));
-  return entry !== undefined && entry.uid !== uid && (entry.mode & WRITABLE_FOR_OTHERS) === 0;
+  if (!entry) return false;
+  return (entry.mode & (entry.uid === uid ? WRITABLE_FOR_OWNER : WRITABLE_FOR_OTHERS)) === 0;
 }
 
 async function findUid(engine: Engine, { id, user }: ContainerDetails): Promise<number | undefined> {

@@ -63,7 +63,7 @@ it('a member that is missing a write is rebuilt, and two emptied members do not 
   await docker('stop', member(1));
   await damage(DAMAGE.emptied, member(2), member(3));
   await expectFailure(['cluster', 'up', name], { exitCode: 12, code: 'refused', messageParts: ['members 2, 3'] });
-  await expectSuggestedFix(name, /its data is gone/, `zkd cluster rescue ${name}`, '--yes');
+  await expectSuggestedFix(name, /its data is missing or incomplete/, `zkd cluster rescue ${name}`, '--yes');
   await expectKept();
 });
 

@@ -66,7 +66,8 @@ async function awaitReadiness(
   });
   if (result.outcome === 'ready') return recordProgress(result.ensemble, context);
   if (result.outcome === 'gone') throw noSuchEnsemble(name);
-  throw notReadyError(name, timeoutMs, result, suggestStart(result.ensemble.observed));
+  const hasLostData = result.ensemble.members.some(({ evidence }) => evidence?.isEmptied);
+  throw notReadyError(name, timeoutMs, result, hasLostData ? [] : suggestStart(result.ensemble.observed));
 }
 
 /** Suggests the command that starts stopped or missing members, if there are any. */

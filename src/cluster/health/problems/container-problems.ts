@@ -85,7 +85,8 @@ export function findProblemInEvidence(member: MemberView): Problem | undefined {
   const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
   const isStarting = hasCrashedRecently(member) && (isClosed || isLoading(logTail));
   const knownProblem = findLogProblem(logTail) ?? (isStarting ? findLogProblem(lastCrash) : undefined);
-  return knownProblem ?? (isEmptied ? createProblem('its data is gone', 'up') : undefined);
+  // The files fall short of the progress record. Only a rescue reads all of them, and can tell that they have no data.
+  return knownProblem ?? (isEmptied ? createProblem('its data is missing or incomplete', 'up') : undefined);
 }
 
 /** Returns whether the member's server crashes while it loads its files, without naming what is wrong with them. */
@@ -159,6 +160,7 @@ function findEngineProblem({ evidence, observed }: MemberView): Problem | undefi
   if (evidence?.isEngineDiskFull) return createProblem("there is no space left on the engine's disk", 'free-space');
   const { startError, startErrorReason } = observed?.details ?? {};
   if (!startError) return undefined;
+  if (startErrorReason === 'port-taken') return createProblem(`its port must be freed first: ${startError}`, 'up');
   const action = startErrorReason === 'disk-full' ? 'free-space' : 'up';
   return createProblem(`the engine has refused its last start: ${startError}`, action);
 }

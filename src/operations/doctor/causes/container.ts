@@ -3,7 +3,7 @@ import { pluralize } from '../../../runtime/text/plural.js';
 import { cmd, effectOf, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatAgo } from '../checks/age.js';
 import { explainOutage, findOutageFault, type Explanation } from '../checks/log.js';
-import { listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
+import { adviseLaterStart, listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
 import { STOP_CODES } from '../ensemble-logs.js';
 import type { Facts } from '../facts.js';
 import { suggestConnecting } from '../listening.js';
@@ -58,10 +58,13 @@ export function explainIntervention(server: ServerFacts, facts: Facts): Explanat
   const subject = `the ${pluralize(names.length, 'container')} ${new Intl.ListFormat('en-GB').format(names)}`;
   const cause = `${subject} ${pluralize(names.length, 'was', 'were')} ${action}`;
   if (action === 'paused') return { cause, fixes: [cmd`docker unpause ${names}`] };
+  const delays = new Set(affected.flatMap((other) => adviseLaterStart(other, facts) ?? []));
+  const ready = affected.filter((other) => !adviseLaterStart(other, facts)).map(labelOf);
+  const start = ready.length > 0 ? [cmd`docker start ${ready}`] : [];
   const obstacles = affected.flatMap(listContainerObstacles);
   return {
     cause: [cause + describeExitTimes(affected, facts), ...obstacles.map((each) => each.cause)].join(', and '),
-    fixes: [...obstacles.map(({ fix }) => fix), cmd`docker start ${names}`],
+    fixes: [...obstacles.map(({ fix }) => fix), ...delays, ...start],
   };
 }
 

@@ -88,7 +88,7 @@ function findTakenPorts({ name, startFacts, processFacts }: ServerFacts): Obstac
   return taken.map(({ port }) => ({
     kind: 'port-in-use',
     cause: `another program listens on its port ${port}`,
-    fix: advice`Stop or move that program. To find it, run as root on ${hostOf(name)}: ${cmd`ss -ltnp sport = :${port}`}`,
+    fix: advice`Stop or move the program on port ${String(port)}. To find it, run as root on ${hostOf(name)}: ${cmd`ss -ltnp sport = :${port}`}`,
   }));
 }
 

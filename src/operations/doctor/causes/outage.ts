@@ -7,7 +7,7 @@ import { explainOutage, findOutageFault, type Explanation } from '../checks/log.
 import { CHECK_NETWORK } from '../checks/log-significance.js';
 import { explainMemoryKill, suggestMoreResources } from '../checks/machine.js';
 import { explainPodOutage } from '../checks/pods.js';
-import { KEEP_EMPTY_STOPPED, listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
+import { adviseLaterStart, KEEP_EMPTY_STOPPED, listInStartOrder, mustStayStopped } from '../checks/safe-start.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, STALL_SYMPTOMS, type Finding, type Significance } from '../finding.js';
 import { findActualId, hasQuorum, isAvailable, isResponding } from '../members.js';
@@ -48,18 +48,18 @@ function explainServer(server: ServerFacts, facts: Facts): Finding {
   return (
     report(explainUnreachableMachine(server, facts), { ...FACT, isUnreachable: true, namesServers: true }) ??
     report(explainEmptyServer(server, facts), FACT) ??
-    report(withStart(explainRefusedStart(server), server), FACT) ??
+    report(withStart(explainRefusedStart(server), server, facts), FACT) ??
     report(explainIntervention(server, facts), { ...FACT, namesServers: true }) ??
     report(explainDisconnection(server, facts), FACT) ??
     report(explainSuspension(server), FACT) ??
-    report(withStart(explainMemoryKill(server, facts), server), FACT) ??
+    report(withStart(explainMemoryKill(server, facts), server, facts), FACT) ??
     report(explainWrongFolder(server), FACT) ??
     report(explainUnreachablePort(server), FACT) ??
     report(explainMovedAddresses(server, facts), { ...FACT, namesServers: true }) ??
     report(explainConfiguration(server, facts), FACT) ??
     report(explainPodOutage(server, facts), FACT) ??
     report(explainFatalFault(server, facts), LOGGED) ??
-    reportStoppedProcess(server) ??
+    reportStoppedProcess(server, facts) ??
     report(server.listensOnLoopback ? explainClosedPort(server) : undefined, FACT) ??
     reportIsolation(server, facts) ??
     describeSymptom(server, facts)
@@ -78,14 +78,16 @@ function explainEmptyServer(server: ServerFacts, facts: Facts): Explanation | un
 }
 
 /** Adds the start of a server to its repair, and before that the fixes for whatever else would prevent it. */
-function withStart(explanation: Explanation | undefined, server: ServerFacts): Explanation | undefined {
+function withStart(explanation: Explanation | undefined, server: ServerFacts, facts: Facts): Explanation | undefined {
   if (!explanation) return undefined;
   const logged = findOutageFault(server)?.kind;
   const all = hasNoProcess(server) ? listObstacles(server) : listContainerObstacles(server);
   const obstacles = all.filter(({ kind }) => !kind || kind !== logged);
+  const delay = adviseLaterStart(server, facts);
+  const start = delay === undefined ? suggestStartAfter(explanation.fixes, server) : [delay];
   return {
     cause: [explanation, ...obstacles].map(({ cause }) => cause).join(', and '),
-    fixes: [...explanation.fixes, ...obstacles.map(({ fix }) => fix), ...suggestStartAfter(explanation.fixes, server)],
+    fixes: [...explanation.fixes, ...obstacles.map(({ fix }) => fix), ...start],
   };
 }
 
@@ -97,9 +99,13 @@ function explainFatalFault(server: ServerFacts, facts: Facts): Explanation | und
   // A start script, which logs no exception, may be denied access to any path.
   const isDataDenied = fault.kind === 'permissions' && fault.entry.exceptions.length > 0;
   const ownership = isDataDenied ? suggestOwnership(server) : undefined;
-  if (ownership) return withStart({ cause: fault.cause, fixes: ownership }, server);
+  if (ownership) return withStart({ cause: fault.cause, fixes: ownership }, server, facts);
   const fix = suggestMoreResources(server, fault.kind);
-  return withStart(fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] }, server);
+  return withStart(
+    fix === undefined ? explainOutage(server, facts) : { cause: fault.cause, fixes: [fix] },
+    server,
+    facts,
+  );
 }
 
 function reportIsolation(server: ServerFacts, { servers }: Facts): Finding | undefined {

@@ -20,7 +20,8 @@ export function suggestOwnership(server: ServerFacts): Suggestion[] | undefined 
   const folders = findDataFolders(server);
   const user = runtime && findServerUser(runtime);
   if (!runtime?.container || !folders || user === undefined) return undefined;
-  const options = ['--volumes-from', runtime.name, '--entrypoint', 'chown', runtime.container.image];
-  const chown = cmd`docker run --rm --user 0 ${options} -R ${user} ${folders}`;
+  const options = ['--volumes-from', runtime.name, '--entrypoint', 'sh', runtime.container.image];
+  const repair = [cmd`chown -R ${user} ${folders}`, cmd`chmod -R u+rwX ${folders}`].join(' && ');
+  const chown = cmd`docker run --rm --user 0 ${options} -c ${repair}`;
   return [advice`Unless a volume is mounted read-only, give the data to the server's user: ${chown}`];
 }

@@ -43,9 +43,15 @@ export function reportLoss(stock: Stock<ExaminedCopy>, comparison: Comparison, f
   const cause = `${subject} writes that were probably acknowledged: ${labelOf(server)} still has ${describeWrites(loss.writes)}`;
   const { served } = comparison;
   // Running members may hold that election at any moment.
-  const backup = hasQuorum || server.runtime?.ensemble !== undefined ? [] : [SAVE_FILES];
+  const backup = hasQuorum || server.runtime?.ensemble !== undefined ? [] : [suggestBackup(loss)];
   const steps = served ? adviseWithQuorum(stock, loss, served, facts) : [...backup, suggestRescue(loss)];
   return ranked(fail(cause, ...steps), { rank: 'data', explains: OUTAGE_SYMPTOMS });
+}
+
+/** By default, a backup takes the history that the election would choose. */
+function suggestBackup({ copy: { myId, server } }: Loss): Suggestion {
+  if (myId === undefined) return SAVE_FILES;
+  return advice`Save the files of ${labelOf(server)}: ${cmd`zkd cluster backup --allow-unconfirmed --member ${myId}`}`;
 }
 
 function suggestRescue({ copy }: Loss, flags: readonly string[] = []): Suggestion {

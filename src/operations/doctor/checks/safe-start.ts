@@ -1,7 +1,9 @@
 /** Decides which servers may start while there is no quorum, and in which order. Pure. */
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { Unavailable } from '../../../servers/access/index.js';
 import type { Copy } from '../../../zookeeper/files/index.js';
 import type { Facts } from '../facts.js';
-import { hasQuorum, isEmpty } from '../members.js';
+import { hasQuorum, isEmpty, isResponding, labelOf } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { stockOf, type ExaminedCopy } from '../stock.js';
 import { formsQuorum } from './remaining-quorum.js';
@@ -23,12 +25,45 @@ function listCopiesAhead(copy: Copy<ExaminedCopy>, facts: Facts): Copy<ExaminedC
   return stock.copies.filter((other) => other !== copy && stock.findMissingWrites(copy.latest, [other]));
 }
 
-/** Returns all servers. Without a quorum, the most complete copy is first, and the unread ones are last. */
+/** Returns whether the files of a server are unknown only until its permissions are repaired. */
+const hasLockedFiles = ({ files, startFacts }: ServerFacts): boolean =>
+  files?.copy instanceof Unavailable && Boolean(startFacts?.deniedFolders.length);
+
+/** Returns what to do instead of starting a server now, because it could help to discard the writes of another. */
+export function adviseLaterStart(server: ServerFacts, facts: Facts): Suggestion | undefined {
+  if (facts.voters <= 1) return undefined;
+  const affected = hasQuorum(facts) ? [server] : facts.servers;
+  if (affected.some(hasLockedFiles))
+    return advice`Before you start any server, let zkd compare the files that it could not read: ${cmd`zkd doctor`}`;
+  const delayed = listDelayed(facts);
+  if (!delayed.includes(server)) return undefined;
+  const names = new Intl.ListFormat('en-GB').format(delayed.map(labelOf));
+  return `Start ${names} only after the others are serving, so that no quorum can form without the last writes`;
+}
+
+/** The start of the most complete copy can fail, so the servers that lag must remain fewer than a quorum. */
+function listDelayed(facts: Facts): ServerFacts[] {
+  if (hasQuorum(facts)) return [];
+  const { copies } = stockOf(facts);
+  const lagging = listInStartOrder(facts).filter((server) =>
+    copies.some((copy) => copy.server === server && listCopiesAhead(copy, facts).length > 0),
+  );
+  const hasCompleteVoter = copies.some(({ server, isObserver }) => !isObserver && !lagging.includes(server));
+  if (!hasCompleteVoter) return [];
+  const running = lagging.filter(isResponding);
+  const stopped = lagging.filter((server) => !isResponding(server));
+  return stopped.filter((_, index) => formsQuorum([...running, ...stopped.slice(0, index + 1)], facts));
+}
+
+/**
+ * Returns all servers. Without a quorum, those whose files need a repair of permissions are first. The most complete
+ * copy follows, and other unread ones are last.
+ */
 export function listInStartOrder(facts: Facts): readonly ServerFacts[] {
   const { servers } = facts;
   if (hasQuorum(facts)) return servers;
   const ranks = new Map(stockOf(facts).copies.map((copy) => [copy.server, listCopiesAhead(copy, facts).length]));
-  const rankOf = (server: ServerFacts): number => ranks.get(server) ?? servers.length;
+  const rankOf = (server: ServerFacts): number => ranks.get(server) ?? (hasLockedFiles(server) ? -1 : servers.length);
   return servers.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 

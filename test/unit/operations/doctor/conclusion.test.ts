@@ -386,7 +386,7 @@ describe('a container that may not write its data', () => {
     ['0:0', 'zookeeper'],
   ])('gets a complete command if it starts as the user "%s"', (user, owner) => {
     expect(stepsFor(user)).toEqual([
-      expect.stringMatching(`--volumes-from zoo1 --entrypoint chown zookeeper -R ${owner} /data$`),
+      expect.stringMatching(`--volumes-from zoo1 --entrypoint sh zookeeper -c 'chown -R ${owner} /data && chmod `),
       'docker start zoo1',
     ]);
   });

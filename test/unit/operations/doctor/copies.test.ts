@@ -387,14 +387,19 @@ describe.each(['hosts', 'containers'])('if all servers on %s are stopped, the co
   });
 
   it.each<[string, string, (Files | undefined)[]]>([
-    ['zk3,zk1,zk2', 'after a power cut', [upTo(4), upTo(3), upTo(5)]],
+    ['zk3,zk1', 'first after a power cut', [upTo(4), upTo(3), upTo(5)]],
     ['zk2,zk3,zk1', 'if one was down for long', [upTo(2), upTo(200), upTo(200)]],
     ['zk2,zk3', 'if one is empty', [SESSIONS, upTo(5), upTo(5)]],
     ['zk3', 'if its files are unknown, and the others are empty', [SESSIONS, SESSIONS, undefined]],
     ['zk1,zk2,zk3', 'if they were never used', [SESSIONS, {}, SESSIONS]],
   ])('starts %s %s', async (order, _, copies) => {
     const steps = await listSteps(copies);
-    expect(steps.match(/zk\d/g)?.join()).toBe(order);
+    expect(
+      steps
+        .replace(/Start .* only after/, '')
+        .match(/zk\d/g)
+        ?.join(),
+    ).toBe(order);
     expect(steps).not.toContain('rescue');
   });
 
@@ -413,4 +418,28 @@ it('servers that each run standalone are not a quorum', async () => {
     summary: '2 of 3 servers are running standalone, and there is no quorum',
     causes: [expect.stringMatching(/run standalone without any data.* is on zk3/)],
   });
+});
+
+it('servers that lag cannot form a quorum if the start of the most complete copy fails', async () => {
+  const container = { image: 'zookeeper', isRestarting: false, healthCheckOutput: '' };
+  const killed = async (count: number, index: number) => ({
+    ...(await toFacts(['down', upTo(count)], index)),
+    runtime: { ...RUNTIME, name: `zk${index + 1}`, state: 'stopped', exitCode: 137, container },
+  });
+  const servers = (await Promise.all([3, 3, 5].map(killed))) as ServerFacts[];
+  const { nextSteps } = createReport(factsWith({}, { servers })).conclusion;
+  expect(nextSteps.map(String)).toEqual([expect.stringMatching(/^Start zk2 only after/), 'docker start zk3 zk1']);
+});
+
+it.each<[Server[0], Files]>([
+  ['stopped', upTo(4)],
+  ['stopped', {}],
+  ['serving', upTo(4)],
+])('files that a repair makes readable are compared before any start, if the others are %s', async (...other) => {
+  const startFacts = { user: 'zookeeper', deniedFolders: ['/zk'] };
+  const locked = { ...(await toFacts(['stopped'], 2)), startFacts } as unknown as ServerFacts;
+  const servers = [await toFacts(other, 0), await toFacts(other, 1), locked];
+  const steps = createReport(factsWith({}, { servers })).conclusion.nextSteps.join('\n');
+  expect(steps).toMatch(/chmod.*\nBefore you start any server/);
+  expect(steps).not.toContain('Start the server');
 });
