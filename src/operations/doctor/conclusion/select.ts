@@ -44,7 +44,9 @@ function listCandidates(problems: readonly Problem[], outage: Outage): Problem[]
   const open = problems.filter(isOpen);
   const certain = open.filter((problem) => problem.rank === 'data' || causesOutage(problem));
   const symptoms = open.filter((problem) => problem.check === 'quorum' && !isCause(problem));
-  const failures = problems.filter((problem) => mayStopServer(problem, outage) || mayStallServer(problem, outage));
+  // A warning is blamed only for a timeout that has no certain cause.
+  const stalled = outage.stalled.filter((server) => !listServers(certain).includes(server));
+  const failures = problems.filter((problem) => mayStopServer(problem, outage) || mayStallServer(problem, stalled));
   const likely = open
     .filter((problem) => !certain.includes(problem) && canStopServers(problem))
     // A warning stands in for the failure that it explains, as a slow disk does for a timeout.
@@ -66,7 +68,7 @@ function mayStopServer(problem: Problem, { serving, exited }: Outage): boolean {
 }
 
 /** Even a warning can produce a timeout, if it is known to delay the writes. */
-const mayStallServer = (problem: Problem, { stalled }: Outage): boolean =>
+const mayStallServer = (problem: Problem, stalled: readonly string[]): boolean =>
   isOpen(problem) && stalled.includes(problem.server ?? '') && problem.explains?.includes('writes') === true;
 
 function accountsFor({ server }: Problem, symptom: Problem, { unresponsive }: Outage): boolean {
