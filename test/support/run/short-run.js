@@ -48,6 +48,7 @@ const SLOW = [
   'unit/cluster/actions/recovery/rescue',
   'unit/cluster/actions/up/concurrency',
   'unit/cluster/actions/up/resize-interrupted',
+  'unit/servers/access/start-facts',
   'unit/cluster/actions/up/roll',
   'unit/cluster/actions/up/rotate-keys',
   'unit/cluster/actions/up/secure',

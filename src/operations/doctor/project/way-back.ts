@@ -79,14 +79,13 @@ function suggestCopy({ snapshots, logs }: Candidate, members: readonly Member[],
   const oldData = asShellWord(posix.join('/old/data', snapshots.subfolder, VERSION_FOLDER));
   const oldLogs = asShellWord(posix.join('/old/logs', logs.subfolder, VERSION_FOLDER));
   const steps = [
-    'cd "$member"',
     'mkdir data/version-2',
     'mkdir -p logs/version-2',
     `cp -p ${oldData}/snapshot.* data/version-2`,
     `cp -p ${oldLogs}/log.* logs/version-2`,
     'basename "$member" >data/myid',
   ];
-  const script = `for member in /new/*; do ${steps.join('; ')}; done; chown -R "$(stat -c %u:%g ${oldData})" /new`;
+  const script = `for member in /new/*; do cd "$member" || exit; ${steps.join('; ')}; done; chown -R "$(stat -c %u:%g ${oldData})" /new`;
   const flags = mounts.flatMap((mount) => ['-v', mount]);
   return cmd`docker run --rm --user 0 ${flags} --entrypoint sh ${image} -ec ${script}`;
 }

@@ -197,6 +197,8 @@ export const INCIDENTS: readonly Incident[] = [
       victim.env['ZOO_MY_ID'] = '2';
       await project.recreate([victim]);
       await waitForLog(victim, 'Exception while listening');
+      // The server gives up after three attempts, and the advice depends on whether it still runs.
+      await docker('wait', victim.container);
       await waitForLeader(project.services.slice(1));
     },
   },

@@ -339,11 +339,11 @@ describe('a member between two crashes', () => {
   it.each<[string, Parameters<typeof crashed>, string | undefined]>([
     ['with a full disk', [1, 100, 'No space left on device'], 'free-space'],
     ['with free space again', [5, 1, 'No space left on device', true], undefined],
-    ['with a full heap', [2, 100, 'OutOfMemoryError'], 'heap'],
-    ['long after that', [2, 400, 'OutOfMemoryError'], undefined],
+    ['with a full heap', [2, 100, 'java.lang.OutOfMemoryError'], 'heap'],
+    ['long after that', [2, 400, 'java.lang.OutOfMemoryError'], undefined],
     ['for no known cause', [2, 5, ''], 'logs'],
     ['killed once', [1, 5, ''], undefined],
-    ['after a reboot', [0, 5, 'OutOfMemoryError'], undefined],
+    ['after a reboot', [0, 5, 'java.lang.OutOfMemoryError'], undefined],
   ])('%s', (_, crash, action) => {
     expect(evaluateReadiness(crashed(...crash)).evaluations[0]?.problem?.remedy.action).toBe(action);
     expect(evaluateReadiness(crashed(...crash), { level: 'same-data' }).ready).toBe(true);
