@@ -48,7 +48,6 @@ const SLOW = [
   'unit/cluster/actions/recovery/rescue',
   'unit/cluster/actions/up/concurrency',
   'unit/cluster/actions/up/resize-interrupted',
-  'unit/servers/access/start-facts',
   'unit/cluster/actions/up/roll',
   'unit/cluster/actions/up/rotate-keys',
   'unit/cluster/actions/up/secure',
@@ -57,6 +56,7 @@ const SLOW = [
   'unit/cluster/health/unfinished',
   'unit/operations/backup/heap',
   'unit/operations/backup/restore',
+  'unit/servers/access/start-facts',
   'unit/znodes/export-import',
   'unit/znodes/large-restore',
 ];
