@@ -1,7 +1,7 @@
 /** Names the places in which a user changes the settings of containers. Pure. */
+import { posix } from 'node:path';
 import { composeServiceOf, type ComposeService, type ContainerDetails } from '../../engine/index.js';
 import { pluralize } from '../../runtime/text/plural.js';
-import { isWithin } from '../../znodes/index.js';
 import { WHITELIST_KEY } from '../../zookeeper/index.js';
 import { findConfigFile } from '../access/index.js';
 import { describeVariable, findImage, findVariable } from './variables.js';
@@ -17,7 +17,7 @@ export function describeServices(services: readonly ComposeService[]): string {
 type Mounts = Partial<Pick<ContainerDetails, 'volumes' | 'bindMounts'>>;
 
 export const isMounted = (file: string, { volumes = {}, bindMounts = [] }: Mounts = {}): boolean =>
-  [...Object.keys(volumes), ...bindMounts].some((path) => isWithin(path, file));
+  [...Object.keys(volumes), ...bindMounts].some((path) => `${file}/`.startsWith(posix.join(path, '/')));
 
 /** Names the variable or the file with the four-letter words of these servers, if all have the same. */
 export function describeWhitelist(containers: readonly ContainerDetails[]): string | undefined {
