@@ -10,7 +10,8 @@ import { describeVariable, findImage, findVariable } from './variables.js';
 export function describeServices(services: readonly ComposeService[]): string {
   const names = new Set(services.map(({ service }) => service));
   const files = [...new Set(services.flatMap((service) => service.files))].join(' or ');
-  const list = new Intl.ListFormat('en-GB').format(names);
+  // Every command with --docker gets here, and the first use of Intl.ListFormat takes 30 ms.
+  const list = [...names].join(', ').replace(/, (?=[^,]*$)/, ' and ');
   return `the ${pluralize(names.size, 'service')} ${list} of ${files || 'the compose file'}`;
 }
 
