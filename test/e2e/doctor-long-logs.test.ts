@@ -1,4 +1,4 @@
-/** The doctor on services whose recent lines do not reach back to their start. They replay the lines of real clients. */
+/** The doctor on services whose recent lines do not reach back to their start. They replay client logs. */
 // @module-tag compose
 import { expect, it } from 'vitest';
 import { readClientSample } from '../support/logs/client-samples.js';

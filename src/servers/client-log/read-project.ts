@@ -1,12 +1,5 @@
 /** Reads the recent logs of the containers that share a compose project with the servers. */
-import {
-  COMPOSE_LABEL,
-  isOneOff,
-  readLogHead,
-  type ContainerDetails,
-  type Engine,
-  type LogLine,
-} from '../../engine/index.js';
+import { COMPOSE_LABEL, isOneOff, readLogHead, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { toLogTime } from '../../runtime/text/log-time.js';

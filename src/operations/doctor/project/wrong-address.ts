@@ -26,8 +26,8 @@ export function explainWrongAddress(client: ProjectClient, facts: Facts): Mistak
   if (fault !== undefined) {
     const change = suggestAddress(client, dialled, facts);
     const isUnknownHost = !dialsItself(client) && !findDialledServer(dialled, facts);
-    const caution = `If ${dialled.host} is another ZooKeeper, only start that one, because this one has other data`;
-    const fix = isUnknownHost ? advice`${caution}. Otherwise, correct the name. ${change}` : change;
+    const warning = `If ${dialled.host} is another ZooKeeper, only start that one, because this one has other data`;
+    const fix = isUnknownHost ? advice`${warning}. Otherwise, correct the name. ${change}` : change;
     return { cause: `it dials ${dialled.host}:${dialled.port}, ${fault}`, fix };
   }
   const networks = findDialledServer(dialled, facts)?.runtime?.container?.networks ?? [];
