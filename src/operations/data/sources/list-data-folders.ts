@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { IDLE_COMMAND, withRandomSuffix, withTemporaryContainer } from '../../../cluster/index.js';
 import type { Engine, VolumeMount } from '../../../engine/index.js';
 import { waitAtMost } from '../../../runtime/async/wait-at-most.js';
+import { compare } from '../../../runtime/compare.js';
 import { logsIn, snapshotsIn, VERSION_FOLDER, zxidIn } from '../../../zookeeper/files/index.js';
 import LIST_SCRIPT from './list-data-folders.sh';
 import type { ServerImage } from '../../../engine/images/index.js';
@@ -85,7 +86,8 @@ function parseFolders<Source extends MountSource>(
     const files = paths.filter((file) => file.startsWith(`${path}/`));
     return { ...source, ...describeFolder(posix.dirname(path), files, numbers) };
   });
-  return folders.sort((a, b) => b.writtenAtMs - a.writtenAtMs);
+  // The members of an ensemble write in the same second, and the engine lists its volumes in any order.
+  return folders.sort((a, b) => b.writtenAtMs - a.writtenAtMs || compare(a.volume ?? '', b.volume ?? ''));
 }
 
 function describeFolder(folder: string, files: readonly string[], numbers: ReadonlyMap<string, number>): FolderContent {

@@ -131,6 +131,6 @@ export function selectUnusedVolumes(
   // Some engines report the last change of a volume as its creation, so this only limits the search.
   return volumes
     .filter((volume) => !used.has(volume.name) && (isAnonymousVolume(volume.name) || isRelated(volume)))
-    .sort((a, b) => compare(b.createdAt, a.createdAt))
+    .sort((a, b) => compare(b.createdAt, a.createdAt) || compare(a.name, b.name))
     .map(({ name }) => name);
 }
