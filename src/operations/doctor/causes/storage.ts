@@ -112,8 +112,9 @@ function locateSnapshot(server: ServerFacts, affected: readonly ServerFacts[]): 
   const container = labelOf(server);
   const original = `${container}:${posix.join(folder, VERSION_FOLDER, snapshot)}`;
   const copy = `${container}-${snapshot}`;
+  const keepOutOfGit = cmd`sh -c ${'echo "*" >"$0"'} ${copy}/.gitignore`;
   return {
-    preparations: [cmd`mkdir -p -m 700 ${copy}`, cmd`echo '*' >${copy}/.gitignore`, cmd`docker cp ${original} ${copy}`],
+    preparations: [cmd`mkdir -p -m 700 ${copy}`, keepOutOfGit, cmd`docker cp ${original} ${copy}`],
     flags: ['--from-dir', copy],
   };
 }
