@@ -57,7 +57,7 @@ const STAND_INS: readonly StandIn[] = [
     pattern: /^(zkd cluster rescue --runbook recover\.sh .*)$/,
     action: (step, command) => execute(step, `${command} && yes yes | bash recover.sh`),
   },
-  { pattern: /^Save the files that zkd can reach: (zkd .*)$/, action: execute },
+  { pattern: /^Save the files (?:that zkd can reach|of \S+): (zkd .*)$/, action: execute },
   {
     pattern: /^Create its network if it is missing, and recreate the container with the same volumes$/,
     async action(step) {
