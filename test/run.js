@@ -5,8 +5,9 @@ import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { hasProgram } from '../bin/lib/setup/machine.js';
-import { planRun, planSoakRun } from './support/run/plan-run.js';
-import { SoakResults } from './support/run/soak-results.js';
+import { planGateRun, planRun, planSoakRun } from './support/run/plan-run.js';
+import { GATE_FILES } from './support/run/release-gate.js';
+import { hasCodeOf, JOURNAL, SoakResults } from './support/run/soak-results.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -106,9 +107,31 @@ async function runSoak(args) {
   return code;
 }
 
+/**
+ * Runs files of the release gate. Returns 0 only if all of its files have passed on the current code.
+ * @param {string[]} args
+ */
+async function runGate(args) {
+  const results = new SoakResults(JOURNAL, GATE_FILES);
+  const plan = planGateRun(args, results.listUnverifiedFiles());
+  if (plan.error) return reject(plan.error);
+  if (!hasCodeOf('HEAD')) return reject('The release gate tests a commit. Commit or remove your changes first.');
+  const setUpCode = plan.runsTests ? await setUp('--with-soak') : 0;
+  if (setUpCode !== 0 || receivedSignal) return setUpCode;
+  const code = plan.runsTests ? await runTests(plan) : 0;
+  console.log(results.summarize());
+  if (code !== 0 || results.listUnverifiedFiles().length > 0) {
+    console.log('The release gate has not passed. To continue: npm run test:gate -- --failed');
+    return code || 1;
+  }
+  console.log('The release gate has passed on the current code.');
+  return 0;
+}
+
 async function main() {
   const args = process.argv.slice(2);
   if (args[0] === '--soak') return runSoak(args.slice(1));
+  if (args[0] === '--gate') return runGate(args.slice(1));
   const plan = planRun(args);
   if (plan.error) return reject(plan.error);
   if (plan.notice) console.log(plan.notice);

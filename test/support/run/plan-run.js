@@ -1,6 +1,7 @@
 // Decides what test/run.js runs for a command line.
 import { relative } from 'node:path';
 import { readFailedFiles } from './failed-files.js';
+import { GATE_FILES } from './release-gate.js';
 import { isInShortRun, listTestFiles } from './short-run.js';
 import { listSoakFiles } from './soak-results.js';
 
@@ -53,6 +54,17 @@ export function planSoakRun(args, openFiles) {
     runsChecks: false,
     error,
   };
+}
+
+/**
+ * Plans a run of the release gate. With `--failed`, it has only the files that have not passed on the current code.
+ * @type {(args: string[], unverifiedFiles: string[]) => RunPlan}
+ */
+export function planGateRun(args, unverifiedFiles) {
+  const files = args.includes('--failed') ? unverifiedFiles : GATE_FILES;
+  const error =
+    selectFiles(args, GATE_FILES)?.length === 0 ? 'No file of the release gate has such a path.' : undefined;
+  return { ...planSoakRun(['--failed', ...args], files), error };
 }
 
 /** @type {(failedFiles: string[], options: string[]) => RunPlan} */

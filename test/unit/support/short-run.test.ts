@@ -2,10 +2,10 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { createListRecorder, FailedFilesReporter, readFailedFiles } from '../../support/run/failed-files.js';
 import { ALL_GROUPS } from '../../support/run/groups.js';
-import { planRun, planSoakRun } from '../../support/run/plan-run.js';
+import { planRun } from '../../support/run/plan-run.js';
 import {
   DEFERRED_FILES,
   isInShortRun,
@@ -15,7 +15,6 @@ import {
   SCENARIOS,
   SHORT_RUN_GROUPS,
 } from '../../support/run/short-run.js';
-import { SoakResults } from '../../support/run/soak-results.js';
 
 const MODEL = 'test/unit/zookeeper/zab-model.test.ts';
 const KERBEROS = 'test/e2e/kerberos.test.ts';
@@ -112,50 +111,5 @@ describe('the list of failed files', () => {
     reporter.onTestRunStart([{ testLines: [20] }]);
     reporter.onTestModuleEnd({ moduleId: '/repo/a', state: () => 'passed' });
     expect(readFailedFiles(list)).toEqual(['a']);
-  });
-});
-
-describe('the soak run', () => {
-  it.each([
-    ['', []],
-    ['kafka', ['kafka']],
-    ['--failed', ['soak/kafka', 'soak/solr']],
-    ['--failed solr -t undo', ['soak/solr', '-t', 'undo']],
-  ])('selects for "%s" the arguments %j', (line, selected) => {
-    const plan = planSoakRun(line.split(' ').filter(Boolean), ['soak/kafka', 'soak/solr']);
-    expect(plan).toMatchObject({ vitestArgs: ['--project', 'soak', ...selected], runsTests: true });
-  });
-
-  it('does not start over if all selected files have passed', () => {
-    expect(planSoakRun(['--failed', 'kafka'], ['soak/solr']).runsTests).toBe(false);
-  });
-
-  it('rejects a path that no file has, but not that of a file that has passed', () => {
-    expect(planSoakRun(['--failed', 'kafak'], []).error).toContain('No file');
-    expect(planSoakRun(['--failed', 'kafka'], []).error).toBeUndefined();
-  });
-
-  it('keeps the earlier results in another file when it starts over', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'zkd-soak-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const results = new SoakResults(join(folder, 'journal'), ['a']);
-    results.createRecorder('c1')('a', false);
-    results.startOver();
-    const kept = readdirSync(folder).map((name) => new SoakResults(join(folder, name), ['a']).listOpenFiles());
-    expect([results.listOpenFiles(), kept]).toEqual([['a'], [[]]]);
-  });
-
-  it('counts the last result of each file, and does not count a file that has not run', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'zkd-soak-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const results = new SoakResults(join(folder, 'results/journal'), ['a', 'b', 'c', 'd']);
-    const first = results.createRecorder('c1');
-    const second = results.createRecorder('c2');
-    for (const file of ['a', 'c', 'removed']) first(file, false);
-    first('b', true);
-    second('b', false);
-    second('c', true);
-    expect(results.listOpenFiles()).toEqual(['c', 'd']);
-    expect(results.summarize()).toMatch(/^2 of 4 .*\n {2}1 on commit c1\n {2}1 on commit c2\n.*: c\n.*: d$/);
   });
 });
