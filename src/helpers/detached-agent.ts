@@ -17,7 +17,7 @@ async function sendReport(report: StartReport): Promise<void> {
   if (process.connected) process.disconnect();
 }
 
-/** Removes the state file, unless it was deleted and now belongs to another agent. */
+/** Removes the state file if it still names this process. A later agent may have written its own at the same path. */
 function removeOwnState(stateFile: string): void {
   if (!existsSync(stateFile)) return;
   const state = parseStoredObject(readFileSync(stateFile, 'utf8'));

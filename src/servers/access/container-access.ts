@@ -28,7 +28,7 @@ import { Unavailable } from './unavailable.js';
 
 const NETWORKS_WITHOUT_ADDRESS = ['host', 'none'];
 
-/** Returns the reason for a part that needs a container which this engine does not provide. */
+/** Returns the error for a server whose container zkd cannot access through this engine. */
 const withoutContainer = (cause?: unknown): Unavailable =>
   new Unavailable("requires access to the server's container", {
     fix: "If it runs in a container that has bash, set --docker-host to that container's engine",

@@ -34,6 +34,6 @@ export async function makePlan(body: RequestBody, context: PlanContext): Promise
     case 'restore':
       return planRestore(path, requireText(body, 'change'), context);
     default:
-      throw new ZkdError('usage', 'The request names no known kind of change');
+      throw new ZkdError('usage', 'The field "kind" of the request is missing or has an unknown value');
   }
 }

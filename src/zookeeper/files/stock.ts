@@ -120,7 +120,10 @@ export class Stock<S extends Source = Source> implements Histories {
     return best;
   }
 
-  /** Returns the result of {@link findBest}, followed by the candidates that have dropped proposals. */
+  /**
+   * Returns one candidate for each branch of the history, the best first. Unlike in {@link findBest}, proposals that a
+   * failover has dropped also count as a branch.
+   */
   findBranches<C extends Candidate>(candidates: readonly C[]): C[] {
     const branches = this.findBest(candidates);
     for (const candidate of candidates.toSorted((a, b) => byHistory(a.state, b.state)))

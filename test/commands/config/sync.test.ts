@@ -301,7 +301,7 @@ describe('config sync --watch', () => {
       'web-2: failed',
       'web-2: delivered',
     ]);
-    expect(stderr).toContain('web-1: it received the previous file, because the rollout of the newest one failed');
+    expect(stderr).toContain('web-1: it received the previous file, because the delivery of the newest one failed');
     expect([fileOf('web-1'), fileOf('web-2')]).toEqual(['COLOR=blue\n', 'COLOR=blue\n']);
   });
 

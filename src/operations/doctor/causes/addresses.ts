@@ -12,7 +12,7 @@ import { suggestListeningOnAll } from '../listening.js';
 import { findActualId, isAvailable, labelOf, readMemberLines, type MemberLine } from '../members.js';
 import type { ServerFacts } from '../server-facts.js';
 import { andRecreate } from '../suggest-change.js';
-import { resolvingNetworksOf, suggestStart, suggestStartAfter } from './container.js';
+import { resolvingNetworksOf, suggestStart, suggestStartUnlessRecreated } from './container.js';
 
 const addressesOf = ({ runtime }: ServerFacts): readonly AssignedAddress[] => runtime?.container?.addresses ?? [];
 /** An engine's networks have at most 65,536 addresses by default. */
@@ -97,6 +97,6 @@ export function explainWrongInterface(server: ServerFacts, { servers }: Facts): 
   const fix = effectOf(change) ? advice`${change}. Keep it on the networks ${networks}` : change;
   return {
     cause: `it listens for its peers on ${listening[0].address}, but they reach it at ${shared.address} on the network ${shared.network}`,
-    fixes: [fix, ...suggestStartAfter([fix], server)],
+    fixes: [fix, ...suggestStartUnlessRecreated([fix], server)],
   };
 }

@@ -34,8 +34,8 @@ export function suggestStart(server: ServerFacts): Suggestion[] {
   return [cmd`docker ${isStopped ? 'start' : 'restart'} ${runtime.name}`];
 }
 
-/** Like {@link suggestStart}, unless a fix creates a new container, which a restart of the old one would not do. */
-export const suggestStartAfter = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
+/** Suggests starting the server after these fixes, unless one of them already replaces its container. */
+export const suggestStartUnlessRecreated = (fixes: readonly Suggestion[], server: ServerFacts): Suggestion[] =>
   server.runtime?.container && fixes.some(effectOf) ? [] : suggestStart(server);
 
 /** Returns what was done to a container from outside. A server that has failed by itself would only fail again. */
@@ -133,6 +133,6 @@ export function explainDisconnection(server: ServerFacts, { servers }: Facts): E
   return {
     cause: `its container is not connected to the network ${network} of the other members`,
     // The server may still listen on the address that it had before.
-    fixes: [...fixes, ...suggestStartAfter(fixes, server)],
+    fixes: [...fixes, ...suggestStartUnlessRecreated(fixes, server)],
   };
 }

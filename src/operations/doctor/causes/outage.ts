@@ -15,7 +15,12 @@ import type { ServerFacts } from '../server-facts.js';
 import { suggestProtectingSurvivor } from '../unreachable.js';
 import { explainMovedAddresses } from './addresses.js';
 import { explainConfiguration } from './configuration.js';
-import { explainDisconnection, explainIntervention, explainSuspension, suggestStartAfter } from './container.js';
+import {
+  explainDisconnection,
+  explainIntervention,
+  explainSuspension,
+  suggestStartUnlessRecreated,
+} from './container.js';
 import { explainFailedLogin, explainUnreachableMachine, warnAboutReturn } from './machines.js';
 import { explainUnreachablePort } from './network.js';
 import { listContainerObstacles, listObstacles } from './obstacles.js';
@@ -84,7 +89,7 @@ function withStart(explanation: Explanation | undefined, server: ServerFacts, fa
   const all = hasNoProcess(server) ? listObstacles(server) : listContainerObstacles(server);
   const obstacles = all.filter(({ kind }) => !kind || kind !== logged);
   const delay = adviseLaterStart(server, facts);
-  const start = delay === undefined ? suggestStartAfter(explanation.fixes, server) : [delay];
+  const start = delay === undefined ? suggestStartUnlessRecreated(explanation.fixes, server) : [delay];
   return {
     cause: [explanation, ...obstacles].map(({ cause }) => cause).join(', and '),
     fixes: [...explanation.fixes, ...obstacles.map(({ fix }) => fix), ...start],

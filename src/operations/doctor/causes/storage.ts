@@ -12,7 +12,7 @@ import { serviceOf } from '../definition/config-source.js';
 import type { ServerFacts } from '../server-facts.js';
 import { quoteForCompose } from '../suggest-change.js';
 import { findDataStorage, findStorage } from '../storage.js';
-import { suggestStartAfter } from './container.js';
+import { suggestStartUnlessRecreated } from './container.js';
 
 const MAX_NAMED_VOLUMES = 3;
 /** More steps would not fit into the conclusion. */
@@ -34,7 +34,7 @@ export function explainWrongFolder(server: ServerFacts): Explanation | undefined
     : `In the file that is mounted at ${setup.configFile} of ${labelOf(server)}, set ${settings.join(' and ')}`;
   return {
     cause: `its zoo.cfg has dataDir=${data.folder}, which is on no volume, but the image writes myid to the volume ${prepared}`,
-    fixes: [change, ...suggestStartAfter([change], server)],
+    fixes: [change, ...suggestStartUnlessRecreated([change], server)],
   };
 }
 

@@ -10,7 +10,7 @@ import {
 import { isAnonymousVolume } from '../../../servers/access/index.js';
 import { quoteLog } from '../../../servers/server-log/index.js';
 import type { MountedFolder, UnusedFolder } from '../../data/index.js';
-import { suggestStartAfter } from '../causes/container.js';
+import { suggestStartUnlessRecreated } from '../causes/container.js';
 import { formatVolume, suggestNewVolume } from '../causes/storage.js';
 import type { Facts } from '../facts.js';
 import { fail, OUTAGE_SYMPTOMS, ranked, type Finding, type OptionalCheck } from '../finding.js';
@@ -96,7 +96,7 @@ function reportTakenPorts({ servers }: Facts): Finding | undefined {
  * Returns the mounted data that the server was probably meant to use. If the user has given it a volume of its own,
  * another mount is more likely a backup.
  */
-function findMissedData(server: ServerFacts): DataSet<MountedFolder>[] {
+function findIntendedData(server: ServerFacts): DataSet<MountedFolder>[] {
   const { mountPoint, isAnonymous } = findDataStorage(server)?.data ?? {};
   const hasOwnVolume = mountPoint !== undefined && !isAnonymous;
   return findMountedData(server)
@@ -106,7 +106,7 @@ function findMissedData(server: ServerFacts): DataSet<MountedFolder>[] {
 
 function reportMountedData({ servers, voters }: Facts): Finding | undefined {
   if (!servers.every(hasEmptyTree)) return undefined;
-  const sets = servers.flatMap(findMissedData);
+  const sets = servers.flatMap(findIntendedData);
   if (sets.length === 0) return undefined;
   const cause =
     `the ensemble has no znodes, but there is earlier data in ${sets.map(describeData).join(', and in ')}, which is not in use. ` +
@@ -132,7 +132,7 @@ const outlivesContainer = ({ volume = '' }: MountedFolder): boolean => !isAnonym
 
 /** Returns the only mounted data with which the server could start as the same member. */
 function findOwnData(server: ServerFacts, voters: number): DataSet<MountedFolder> | undefined {
-  const matches = findMissedData(server).filter(({ snapshots: { myId } }) =>
+  const matches = findIntendedData(server).filter(({ snapshots: { myId } }) =>
     myId === undefined ? voters === 1 : myId === setupOf(server)?.myId,
   );
   return matches.length === 1 ? matches[0] : undefined;
@@ -149,7 +149,7 @@ function suggestFolders(server: ServerFacts, dataDir: string, dataLogDir: string
   const change = appliesVariables(server, 'ZOO_DATA_DIR')
     ? inNewContainer(setting)
     : `In the zoo.cfg of ${name}, set dataDir=${dataDir} and dataLogDir=${dataLogDir}`;
-  return [change, ...suggestStartAfter([change], server)];
+  return [change, ...suggestStartUnlessRecreated([change], server)];
 }
 
 /** Requires the snapshots of all members, because a quorum of the others could lose the writes of one. */

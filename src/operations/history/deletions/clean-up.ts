@@ -14,20 +14,20 @@ const UNUSUAL_FACTOR = 3;
 
 /** Tracks a size that each burst has, and that may still grow. */
 class UsualSize {
-  #largest: { readonly burst: Burst; readonly size: number } | undefined;
+  #largest: { readonly burst: DeleteBurst; readonly size: number } | undefined;
   #secondLargest = 0;
 
-  update(burst: Burst, size: number): void {
+  update(burst: DeleteBurst, size: number): void {
     const largest = this.#largest ?? { burst, size };
     if (largest.burst !== burst) this.#secondLargest = Math.max(this.#secondLargest, Math.min(largest.size, size));
     this.#largest = size > largest.size ? { burst, size } : largest;
   }
 
-  isRecord(burst: Burst): boolean {
+  isRecord(burst: DeleteBurst): boolean {
     return this.#largest?.burst === burst && this.#largest.size > this.#secondLargest;
   }
 
-  isUsual(burst: Burst): boolean {
+  isUsual(burst: DeleteBurst): boolean {
     return this.#largest?.burst !== burst || this.#largest.size < UNUSUAL_FACTOR * this.#secondLargest;
   }
 }
@@ -39,13 +39,13 @@ interface ParentHistory {
   /** The size of the smallest tree that was deleted with such a child. */
   smallestTree: number;
   last: TransactionStamp;
-  current?: Burst;
+  current?: DeleteBurst;
   readonly burstSizes: UsualSize;
   readonly treeSizes: UsualSize;
 }
 
-/** Deletes below one parent, between which their session has neither written anything nor paused. */
-export class Burst {
+/** Consecutive deletes of one session below one parent. A pause or another write of that session ends the burst. */
+export class DeleteBurst {
   /** The number of deleted znodes, including the descendants of the parent's children. */
   count = 0;
 
@@ -86,7 +86,7 @@ export class CleanUpTracker {
   }
 
   /** Returns the burst to which the delete belongs. */
-  recordDelete(path: string, stamp: TransactionStamp): Burst {
+  recordDelete(path: string, stamp: TransactionStamp): DeleteBurst {
     const treeSize = 1 + (this.#parents.take(path)?.current?.count ?? 0);
     if (stamp.timeMs - this.#lastDeleteMs > LONG_PAUSE_MS) this.#largestTree = 0;
     this.#largestTree = Math.max(this.#largestTree, treeSize);
@@ -99,7 +99,7 @@ export class CleanUpTracker {
     const pauseMs = stamp.timeMs - parent.last.timeMs;
     const hasNewChildren = (this.lastCreations.get(key) ?? 0n) > parent.last.zxid;
     if (hasNewChildren && (hasWritten || pauseMs > LONG_PAUSE_MS)) parent.rounds += 1;
-    if (!parent.current || hasWritten || pauseMs > SHORT_PAUSE_MS) parent.current = new Burst(parent);
+    if (!parent.current || hasWritten || pauseMs > SHORT_PAUSE_MS) parent.current = new DeleteBurst(parent);
     parent.smallestTree = Math.min(parent.smallestTree, this.#largestTree);
     parent.last = stamp;
     parent.current.addTree(treeSize);

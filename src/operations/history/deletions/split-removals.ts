@@ -1,6 +1,6 @@
 /** Splits the deletes of one session into removals, going backwards from its last delete. Pure. */
 import { parentPath } from '../../../zookeeper/index.js';
-import { SHORT_PAUSE_MS, type Burst } from './clean-up.js';
+import { SHORT_PAUSE_MS, type DeleteBurst } from './clean-up.js';
 import { Removal, type SessionFacts } from './removal.js';
 import { groupIntoTrees, isDelete, type Activity, type Delete, type Step } from './steps.js';
 
@@ -20,13 +20,13 @@ export function splitRemovals(steps: readonly Step[], options: SplitOptions): Re
  * Finds the bursts that look like a clean-up, but may be part of the removal next to them. A recursive delete that
  * stops halfway leaves the parents, so its deletes below some of them look like the application's own.
  */
-function findAdjoiningCleanUps(steps: readonly Step[], removals: readonly Removal[], root: string): Set<Burst> {
+function findAdjoiningCleanUps(steps: readonly Step[], removals: readonly Removal[], root: string): Set<DeleteBurst> {
   const unusual = removals.filter(({ last }) => !isCleanUp(last, root));
-  const adjoining = new Set<Burst>();
+  const adjoining = new Set<DeleteBurst>();
   if (unusual.length === 0 || unusual.length === removals.length) return adjoining;
   const firstDeletes = new Set(unusual.map(({ first }) => first));
   const inForests = new Set(unusual.flatMap(({ deletes }) => (groupIntoTrees(deletes).length > 1 ? deletes : [])));
-  const byEnds = new Map<Delete, Burst>();
+  const byEnds = new Map<Delete, DeleteBurst>();
   for (const { first, last } of removals.filter((removal) => isCleanUp(removal.last, root))) {
     byEnds.set(first, last.burst);
     byEnds.set(last, last.burst);
@@ -58,7 +58,7 @@ class Splitter {
 
   constructor(
     private readonly options: SplitOptions,
-    private readonly adjoining: ReadonlySet<Burst>,
+    private readonly adjoining: ReadonlySet<DeleteBurst>,
   ) {}
 
   split(steps: readonly Step[]): Removal[] {

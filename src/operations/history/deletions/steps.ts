@@ -1,7 +1,7 @@
 /** What one session has done in a tree, and the trees that its deletes form. Pure. */
 import { parentPath } from '../../../zookeeper/index.js';
 import type { TransactionHeader } from '../../../zookeeper/files/index.js';
-import type { Burst } from './clean-up.js';
+import type { DeleteBurst } from './clean-up.js';
 
 /** The delete of a persistent znode. */
 export interface Delete {
@@ -13,7 +13,7 @@ export interface Delete {
   readonly createdZxid: bigint;
   /** Whether the deleting session had created the znode. */
   readonly isOwn: boolean;
-  readonly burst: Burst;
+  readonly burst: DeleteBurst;
   /** Whether the delete is in the period that the user has asked for. */
   readonly isListed: boolean;
 }

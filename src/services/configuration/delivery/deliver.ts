@@ -1,6 +1,6 @@
 /**
  * Rolls a file out to containers, a limited number at a time. Each container must become healthy before the next one is
- * updated, and the rollout stops after a failure. Containers that are starting or crashing are not checked, so they get
+ * updated, and the delivery stops after a failure. Containers that are starting or crashing are not checked, so they get
  * the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
  */
 import type { Engine } from '../../../engine/index.js';
@@ -14,11 +14,11 @@ import {
   hasDeparted,
   hasFile,
   isServiceInstance,
-  readRollouts,
-  type ContainerRollout,
+  readUpdates,
+  type ContainerUpdate,
   type DeliveryOutcome,
   type DeliveryRequest,
-} from './container-rollout.js';
+} from './container-update.js';
 import { writeRecord } from './delivery-records.js';
 import { deliverIntoContainer, isDelivered, type ContainerDelivery, type ContainerOutcome } from './into-container.js';
 import { deliverIntoStoppedContainer } from './into-stopped-container.js';
@@ -37,23 +37,23 @@ export async function deliver(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
-  const rollouts = await readRollouts(session, request);
+  const updates = await readUpdates(session, request);
   // The targets are recorded before the delivery, so that `config status` shows the desired state at once.
-  const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
+  const unsaved = updates.flatMap((update) => update.unsaved);
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
   const examined = await Promise.all(
-    rollouts.map(async (rollout) => {
-      const examination = await examine(engine, deliveryOf(request, rollout), request.lastRejection);
-      return { ...rollout, ...examination };
+    updates.map(async (update) => {
+      const examination = await examine(engine, deliveryOf(request, update), request.lastRejection);
+      return { ...update, ...examination };
     }),
   );
-  await new Rollout(session, engine, request, examined).run();
+  await new RollingDelivery(session, engine, request, examined).run();
   return selectOutcomes(examined);
 }
 
-type Replica = ContainerRollout & Examination;
+type Replica = ContainerUpdate & Examination;
 
-class Rollout {
+class RollingDelivery {
   readonly #session: ZooKeeperSession;
   readonly #engine: Engine;
   readonly #request: DeliveryRequest;
@@ -110,7 +110,7 @@ class Rollout {
   }
 
   /**
-   * Tries the content on one canary at a time until it is verified, and returns whether the rollout may continue. A
+   * Tries the content on one canary at a time until it is verified, and returns whether the delivery may continue. A
    * container that was already broken says nothing about the file, so the next one is tried after its rollback.
    */
   async #tryCanaries(canaries: readonly Replica[]): Promise<boolean> {
@@ -220,16 +220,16 @@ class Rollout {
 
 /** Whether a stopped instance did not get the file. That is not a failure as long as the service has running ones. */
 function isSkipped(
-  { isStopped, records, outcome, progress }: ContainerRollout,
-  all: readonly ContainerRollout[],
+  { isStopped, records, outcome, progress }: ContainerUpdate,
+  all: readonly ContainerUpdate[],
 ): boolean {
   const hasFailedAsCanary = progress === 'failed';
   if (!isStopped || hasFailedAsCanary || hasFile(outcome)) return false;
   return isServiceInstance(records) && all.some((other) => !other.isStopped);
 }
 
-const selectOutcomes = (rollouts: readonly ContainerRollout[]): DeliveryOutcome[] =>
-  rollouts.filter((rollout) => !hasDeparted(rollout) && !isSkipped(rollout, rollouts)).map(({ outcome }) => outcome);
+const selectOutcomes = (updates: readonly ContainerUpdate[]): DeliveryOutcome[] =>
+  updates.filter((update) => !hasDeparted(update) && !isSkipped(update, updates)).map(({ outcome }) => outcome);
 
 /** Returns the outcomes that {@link deliver} would have if no container failed. Changes nothing. */
 export async function previewDelivery(
@@ -237,16 +237,16 @@ export async function previewDelivery(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
-  const preview = async (rollout: ContainerRollout): Promise<DeliveryOutcome> => {
+  const preview = async (update: ContainerUpdate): Promise<DeliveryOutcome> => {
     try {
-      const isCurrent = await isDelivered(engine, deliveryOf(request, rollout));
-      return { ...rollout.outcome, outcome: isCurrent ? 'unchanged' : 'delivered' };
+      const isCurrent = await isDelivered(engine, deliveryOf(request, update));
+      return { ...update.outcome, outcome: isCurrent ? 'unchanged' : 'delivered' };
     } catch (error) {
-      return { ...rollout.outcome, outcome: 'failed', error: asZkdError(error) };
+      return { ...update.outcome, outcome: 'failed', error: asZkdError(error) };
     }
   };
-  const rollouts = await readRollouts(session, request);
+  const updates = await readUpdates(session, request);
   return selectOutcomes(
-    await Promise.all(rollouts.map(async (rollout) => ({ ...rollout, outcome: await preview(rollout) }))),
+    await Promise.all(updates.map(async (update) => ({ ...update, outcome: await preview(update) }))),
   );
 }

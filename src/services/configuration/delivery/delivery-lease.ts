@@ -14,7 +14,7 @@ import {
   type Clients,
   type LeaderLease,
 } from '../../registry/index.js';
-import type { DeliveryRequest } from './container-rollout.js';
+import type { DeliveryRequest } from './container-update.js';
 import type { DeliverySpec } from './plan-delivery.js';
 import { rejectionPath } from './rejections.js';
 

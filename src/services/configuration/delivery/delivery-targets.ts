@@ -26,7 +26,7 @@ export interface Target extends NamedTarget {
   readonly isHealthy: boolean;
   /**
    * Whether the container is an instance that is not in service yet. It gets the file as soon as another
-   * container is healthy with it, and its failure then does not stop the rollout.
+   * container is healthy with it, and its failure then does not stop the delivery.
    */
   readonly isOutOfService?: boolean;
   /** Whether the instance is not registered until it has the file. */

@@ -2,13 +2,13 @@
 import type { Engine } from '../../../engine/index.js';
 import { compare } from '../../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-rollout.js';
+import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
 import { deliver } from './deliver.js';
 import { readRecord, recordPath, type AppliedFile } from './delivery-records.js';
 import { versionOf, type RenderedContent } from './delivery-source.js';
 import type { Target } from './delivery-targets.js';
 
-const PREVIOUS_FILE_WARNING = 'it received the previous file, because the rollout of the newest one failed';
+const PREVIOUS_FILE_WARNING = 'it received the previous file, because the delivery of the newest one failed';
 
 interface TargetState {
   readonly target: Target;

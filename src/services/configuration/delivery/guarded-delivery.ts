@@ -2,7 +2,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { ignoreError } from '../../../runtime/ignore-error.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-rollout.js';
+import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
 import { deliver } from './deliver.js';
 import { deleteRecord } from './delivery-records.js';
 import { readRejection, rejectionPath, writeRejection, type Rejection } from './rejections.js';

@@ -2,7 +2,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { listRegistrations, viewEngine, type RegistryIdentity } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../../zookeeper/index.js';
-import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-rollout.js';
+import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './container-update.js';
 import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
 import {
   describeSkipped,

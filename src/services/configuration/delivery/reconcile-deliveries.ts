@@ -1,7 +1,7 @@
 /**
  * Keeps delivered files up to date. The files are delivered again when a key, a service or the template's result has
  * changed. They are also delivered to containers that are new, restarted or replaced. If new content makes a container
- * unhealthy, the rollout pauses until the content changes. Other failures are retried with a back-off. Meanwhile, new
+ * unhealthy, the delivery pauses until the content changes. Other failures are retried with a back-off. Meanwhile, new
  * containers get the last good content.
  */
 import type { Engine } from '../../../engine/index.js';
@@ -13,7 +13,7 @@ import type { SessionSource, ZooKeeperSession } from '../../../zookeeper/index.j
 import { hasSecrets } from '../store/secrets.js';
 import { followSources, readSources } from '../templates/sources.js';
 import type { Sources } from '../templates/template-data.js';
-import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-rollout.js';
+import { hasFile, type DeliveryOutcome, type DeliveryRequest } from './container-update.js';
 import { renderContent, sourcesRequestOf } from './delivery-source.js';
 import type { Target } from './delivery-targets.js';
 import type { DeliverySpec } from './plan-delivery.js';

@@ -1,4 +1,4 @@
-/** Chooses the next containers of a rollout. Pure. */
+/** Chooses the next containers of a delivery. Pure. */
 import { parseWholeNumber } from '../../../runtime/text/quantities.js';
 import { invalidValue } from '../../../errors.js';
 
@@ -20,7 +20,7 @@ export function parseMaxUnavailable(input: string): MaxUnavailable {
 export const resolveMaxUnavailable = (max: MaxUnavailable, total: number): number =>
   'count' in max ? max.count : Math.max(1, Math.floor((total * max.percent) / 100));
 
-export interface RolloutTarget {
+export interface UpdateTarget {
   /** Whether the container is healthy, as far as the engine knows. */
   readonly isHealthy: boolean;
   readonly progress: 'waiting' | 'in-flight' | 'done' | 'failed';
@@ -30,7 +30,7 @@ export interface RolloutTarget {
  * Returns the targets to start now. Unhealthy ones come first, because they are unavailable anyway. At most `limit`
  * targets are in progress at a time. Returns none after a failure.
  */
-export function nextTargets<S extends RolloutTarget>(targets: readonly S[], limit: number): S[] {
+export function nextTargets<S extends UpdateTarget>(targets: readonly S[], limit: number): S[] {
   if (targets.some(({ progress }) => progress === 'failed')) return [];
   const inFlightCount = targets.filter(({ progress }) => progress === 'in-flight').length;
   const waiting = targets.filter(({ progress }) => progress === 'waiting');

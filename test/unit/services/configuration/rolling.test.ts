@@ -4,21 +4,17 @@ import {
   resolveMaxUnavailable,
   nextTargets,
   parseMaxUnavailable,
-  type RolloutTarget,
+  type UpdateTarget,
 } from '../../../../src/services/configuration/delivery/rolling.js';
 import { failureOf } from '../../../support/failure-of.js';
 
-type NamedRolloutTarget = { -readonly [K in keyof RolloutTarget]: RolloutTarget[K] } & { readonly name: string };
-const target = (
-  name: string,
-  isHealthy = true,
-  progress: RolloutTarget['progress'] = 'waiting',
-): NamedRolloutTarget => ({
+type NamedUpdateTarget = { -readonly [K in keyof UpdateTarget]: UpdateTarget[K] } & { readonly name: string };
+const target = (name: string, isHealthy = true, progress: UpdateTarget['progress'] = 'waiting'): NamedUpdateTarget => ({
   name,
   isHealthy,
   progress,
 });
-const names = (targets: readonly NamedRolloutTarget[]): string => targets.map(({ name }) => name).join(' ');
+const names = (targets: readonly NamedUpdateTarget[]): string => targets.map(({ name }) => name).join(' ');
 
 describe('a rolling delivery', () => {
   it('starts with the unhealthy containers', () => {
@@ -39,7 +35,7 @@ describe('a rolling delivery', () => {
         fc.infiniteStream(fc.nat()),
         (healthy, limit, luck) => {
           const targets = healthy.map((isHealthy, index) => target(String(index), isHealthy));
-          const underWay = (): NamedRolloutTarget[] => targets.filter(({ progress }) => progress === 'in-flight');
+          const underWay = (): NamedUpdateTarget[] => targets.filter(({ progress }) => progress === 'in-flight');
           for (let round = 0; round < targets.length; round += 1) {
             for (const next of nextTargets(targets, limit)) next.progress = 'in-flight';
             const down = targets.filter(

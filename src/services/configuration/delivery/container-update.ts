@@ -10,7 +10,7 @@ import type { Target } from './delivery-targets.js';
 import type { ContainerDelivery, ContainerOutcome } from './into-container.js';
 import { describeLeftFiles } from './left-state.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
-import type { MaxUnavailable, RolloutTarget } from './rolling.js';
+import type { MaxUnavailable, UpdateTarget } from './rolling.js';
 import type { Rejection } from './rejections.js';
 import { announceRestart, runUnderLease } from '../../registry/index.js';
 
@@ -67,8 +67,8 @@ export interface DeliveryOutcome {
 
 export const hasFile = ({ outcome }: DeliveryOutcome): boolean => outcome === 'delivered' || outcome === 'unchanged';
 
-export interface ContainerRollout extends RolloutTarget {
-  progress: RolloutTarget['progress'];
+export interface ContainerUpdate extends UpdateTarget {
+  progress: UpdateTarget['progress'];
   readonly container: string;
   readonly records: readonly TargetRecord[];
   /** The records that differ from the stored ones. */
@@ -83,7 +83,7 @@ export const isServiceInstance = (records: readonly TargetRecord[]): boolean =>
   records.some(({ service }) => service !== null);
 
 /** Whether the container is an instance of a service that went away during the delivery, which is not a failure. */
-export const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
+export const hasDeparted = ({ records, outcome }: ContainerUpdate): boolean =>
   isServiceInstance(records) && hasReason(outcome.error, 'gone');
 
 /** Groups the targets by container: several files of one container are a single delivery. */
@@ -97,14 +97,14 @@ function groupByContainer(targets: readonly Target[]): (readonly [Target, ...Tar
   return [...groups.values()];
 }
 
-export const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<ContainerRollout[]> =>
-  Promise.all(groupByContainer(request.targets).map((group) => readRollout(session, request, group)));
+export const readUpdates = (session: ZooKeeperSession, request: DeliveryRequest): Promise<ContainerUpdate[]> =>
+  Promise.all(groupByContainer(request.targets).map((group) => readUpdate(session, request, group)));
 
-async function readRollout(
+async function readUpdate(
   session: ZooKeeperSession,
   { engine, roots, source, isSecret }: DeliveryRequest,
   group: readonly [Target, ...Target[]],
-): Promise<ContainerRollout> {
+): Promise<ContainerUpdate> {
   const [{ container, isHealthy, isOutOfService = false, isHeld = false, isStopped = false }] = group;
   const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
@@ -136,7 +136,7 @@ const isRecorded = (records: readonly TargetRecord[], containerId: string, versi
 
 export function deliveryOf(
   request: DeliveryRequest,
-  { container, records, outcome, isOutOfService }: ContainerRollout,
+  { container, records, outcome, isOutOfService }: ContainerUpdate,
 ): ContainerDelivery {
   const { content, appliedVersions, owner, after, timeoutMs, isDefaultTimeout, isSecret, signal } = request;
   const notificationId = notificationIdOf(after);
@@ -165,11 +165,11 @@ export async function deliverToContainer(
   session: ZooKeeperSession,
   engine: Engine,
   request: DeliveryRequest,
-  rollout: ContainerRollout,
+  update: ContainerUpdate,
   write: (delivery: ContainerDelivery) => Promise<ContainerOutcome>,
 ): Promise<DeliveryOutcome> {
   const { content, after, by, appliedVersions, roots, timeoutMs, isDefaultTimeout, signal } = request;
-  const { records, outcome } = rollout;
+  const { records, outcome } = update;
   const context = {
     session,
     engine,
@@ -181,7 +181,7 @@ export async function deliverToContainer(
   };
   let drain: RestartDrain | undefined;
   const delivery: ContainerDelivery = {
-    ...deliveryOf(request, rollout),
+    ...deliveryOf(request, update),
     drainOf(containerId) {
       drain = request.createDrain?.({ ...context, containerId, paths: outcome.paths });
       return drain;
