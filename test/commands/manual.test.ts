@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { manualPage } from '../../src/runtime/manual.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
+import { readManual } from '../support/scenarios/manual-section.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAX_LINE_LENGTH = 120;
@@ -62,6 +63,39 @@ describe('the pages that the source names', () => {
     const code = sources.flatMap((text) => text.split('\n')).filter((line) => !/^\s*(\/?\*|\/\/|# )/.test(line));
     expect(code.filter((line) => /\bdocs\/\S+\.md/.test(line))).toEqual([]);
     expect(manualPage('kafka.md')).toBe(join(ROOT, 'docs/kafka.md'));
+  });
+});
+
+/** Saved runbooks, scripts and job logs outlive their release, so never remove a row from these tables. */
+describe('a reference in a message, runbook or script of any release', () => {
+  it.each([
+    ['backup.md', 'ClickHouse after a restore', '(clickhouse.md#restore-zookeeper)'],
+    ['backup.md', 'Restore lost transaction logs', '--from-volume LOGS'],
+    ['clickhouse.md', 'Restore ZooKeeper', 'SYSTEM RESTORE REPLICA'],
+    ['kafka.md', 'Restore ZooKeeper', 'reconcile.py'],
+    ['outage.md', 'Recover by hand', 'zkd cluster unpack'],
+    ['solr.md', 'Restore a configset', 'zkd znode restore /solr/configs/'],
+    ['solr.md', 'Restore ZooKeeper', 'rebuild-collections.py'],
+  ])('to %s, section "%s", leads to %s', (page, heading, text) => {
+    expect(readManual(`docs/${page}`, heading)).toContain(text);
+  });
+
+  it.each([
+    ['backup.md', '(moving.md)'],
+    ['compose.md', '--alias zookeeper'],
+    ['compose.md', '(ensembles.md#keep-your-zoocfg-and-other-files)'],
+    ['configuration.md', '# Templates'],
+    ['doctor.md', '# Checks'],
+    ['ensembles.md', '--volume ./jaas.conf'],
+    ['export-format.md', '# The znodes'],
+    ['images.md', '(moving.md#import-the-data-of-another-server)'],
+    ['moving.md', '--from-container'],
+    ['registry.md', '# Registrator settings'],
+    ['strimzi.md', 'zkd cluster unpack'],
+    ['swarm.md', '# Differences from a single engine'],
+    ['undo.md', '# Make the application notice'],
+  ])('to %s leads to %s', (page, text) => {
+    expect(readManual(`docs/${page}`)).toContain(text);
   });
 });
 

@@ -1,4 +1,4 @@
-/** Follows docs/registry.md with the real Traefik. The short form is test/commands/config/render-traefik.test.ts. */
+/** Follows docs/traefik.md with the real Traefik. The short form is test/commands/config/render-traefik.test.ts. */
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request, type IncomingMessage } from 'node:http';

@@ -117,6 +117,14 @@ function exitCodesPage(): Page {
     {
       text: 'A command that runs your command, such as "lock run", exits with the code of your command. If zkd itself fails, the last line on stderr starts with "zkd:". --own-exit-base N adds N to the codes of zkd.',
     },
+    {
+      title: 'FAILED ROLLBACKS',
+      text: 'If a step fails and zkd cannot roll it back, zkd keeps all backups and volumes. With --json, the failures are in "error.details.failedRollbacks".',
+    },
+    {
+      title: 'CREDENTIALS IN ERRORS',
+      text: 'Errors show "..." in place of a value that looks like a credential, such as digest:USER:PASSWORD or a password in a URL or a setting. zkd recognises a bare USER:PASSWORD only where it expects credentials or an ACL.',
+    },
   ];
 }
 

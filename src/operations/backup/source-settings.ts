@@ -27,7 +27,7 @@ const DEFAULT_HEAPS: Readonly<Record<string, string>> = {
 /** A later variable overrides an earlier one. */
 const OPTION_VARIABLES = ['JAVA_TOOL_OPTIONS', 'KAFKA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS'];
 
-const MOVE_LOGINS = `To move the logins, see ${manualPage('compose.md')}`;
+const MOVE_LOGINS = `To move the logins, see ${manualPage('ensembles.md')}`;
 const LOST_PROTECTIONS: Readonly<Record<Protection, string>> = {
   'required-login': `required a login, but the ensemble accepts clients without it. ${MOVE_LOGINS}`,
   sasl: `had SASL logins, but the ensemble has none, so clients cannot use the znodes whose ACLs require a login. ${MOVE_LOGINS}`,
@@ -110,7 +110,7 @@ function describeDifferences(group: SourceGroup, ensemble: string): Suggestion[]
     );
   if (manual.length > 0)
     warnings.push(
-      `These settings of ${source} are not restored, and may need files, secrets or other values (see ${manualPage('compose.md')}): ${joinTexts(manual)}`,
+      `These settings of ${source} are not restored, and may need files, secrets or other values (see ${manualPage('ensembles.md')}): ${joinTexts(manual)}`,
     );
   return warnings;
 }

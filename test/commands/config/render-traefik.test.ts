@@ -1,4 +1,4 @@
-/** The template of docs/registry.md, on fakes. test/soak/traefik.test.ts runs the whole guide with Traefik. */
+/** The template of docs/traefik.md, on fakes. test/soak/traefik.test.ts runs the whole guide with Traefik. */
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { findFile, readTraefikGuide } from '../../support/scenarios/traefik-guide.js';

@@ -48,7 +48,7 @@ const EXPLANATIONS: readonly (readonly [RegExp, Explanation])[] = [
   [/^ZOO(KEEPER)?_\w*(TLS|SSL|SECURE|X509)\w*=/, instead('use --secure, which requires TLS with new certificates')],
   [
     /^(ALLOW_ANONYMOUS_LOGIN|ZOO(KEEPER)?_\w*(AUTH|SASL|USER|PASSWORD)\w*)=/,
-    instead(`pass the logins in a JAAS file, with --volume and --java-options (see ${manualPage('compose.md')})`),
+    instead(`pass the logins in a JAAS file, with --volume and --java-options (see ${manualPage('ensembles.md')})`),
   ],
 ];
 
