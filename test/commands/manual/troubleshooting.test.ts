@@ -24,6 +24,14 @@ const readServerSample = (name: string): string =>
 const readServers = (...names: string[]): string[] => names.map(readServerSample);
 const readClients = (...names: string[]): string[] => names.map((name) => readClientSample(name, 'curator'));
 
+// No recorded log has these messages.
+const REJECTED_WORD_LOG = 'ruok is not executed because it is not in the whitelist.';
+const TAKEN_BROKER_ID_LOG = [
+  "[2026-12-28 01:43:22,947] ERROR Error while creating ephemeral at /brokers/ids/1, node already exists and owner '1'",
+  '[2026-12-28 01:43:22,950] ERROR Fatal error during KafkaServer startup (kafka.server.KafkaServer)',
+  'org.apache.zookeeper.KeeperException$NodeExistsException: KeeperErrorCode = NodeExists',
+].join('\n');
+
 const CHECKS: Readonly<Partial<Record<string, EntryCheck>>> = {
   'Unable to load database on disk': {
     logs: readServers('log-damaged', 'epoch-files', 'permissions', 'transaction-too-large'),
@@ -45,6 +53,7 @@ const CHECKS: Readonly<Partial<Record<string, EntryCheck>>> = {
   'Too many connections from': { logs: readServers('connection-limit'), advice: 'leaks connections' },
   'Len error': { logs: readServers('request-too-large'), advice: 'all servers and clients' },
   'Refusing session … as it has seen zxid': { logs: readServers('client-ahead'), advice: 'restart that client' },
+  'Connection refused': { logs: readClients('refused'), advice: 'localhost is the container itself' },
   'KeeperErrorCode = ConnectionLoss': {
     logs: [readClientSample('refused', 'curator'), readClientSample('disconnected.large-request', 'java-3.9')],
     advice: 'localhost is the container itself',
@@ -62,10 +71,16 @@ const CHECKS: Readonly<Partial<Record<string, EntryCheck>>> = {
     advice: 'znode find / --min-size 1m',
   },
   'KeeperErrorCode = NoAuth': { logs: readClients('no-auth'), advice: "Compare the client's credentials with the ACL" },
+  'ruok is not executed because it is not in the whitelist': {
+    logs: [REJECTED_WORD_LOG],
+    advice: 'Add that word to 4lw.commands.whitelist',
+  },
+  'Invalid cluster.id': { logs: [readClientSample('other-data.kafka', 'kafka')], advice: 'Keep meta.properties' },
+  'KeeperErrorCode = NodeExists': { logs: [TAKEN_BROKER_ID_LOG], advice: 'Wait for the session timeout' },
 };
 
 const NO_ENGINE = new Error('The engine must not be opened');
-const READ_ONLY_COMMAND = /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode (?:acl get|find)) | --dry-run$/;
+const READ_ONLY_COMMAND = /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode (?:acl get|find))(?: |$)| --dry-run$/;
 const COMMAND_BY_REMEDY: Readonly<Partial<Record<string, string>>> = {
   rebuild: 'zkd cluster up zk --rebuild ',
   heap: 'zkd cluster up zk --heap ',
