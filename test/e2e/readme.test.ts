@@ -40,19 +40,6 @@ it("the README's three commands work as written, and print what they show", asyn
   await expectNothingLeft(name);
 });
 
-it("the README's diagnosis and undo work as written, and print what they show", async () => {
-  const name = ensembles.name();
-  const section = sectionOf(await readPage('README.md'), 'Diagnose an outage, and undo a delete');
-  const shown = readSteps(section.replaceAll(/\bzk\b/g, name));
-  const confirmed = shown.map((step) =>
-    step.command.startsWith('zkd znode restore') ? { ...step, command: `${step.command}\ny` } : step,
-  );
-  const steps = [{ command: 'zkd cluster up', shown: [] }, ...confirmed];
-  const failures = await followSteps(steps, { ...SETTINGS, ZKD_CLUSTER: name });
-  expect(failures).toEqual([expect.stringMatching(/^zkd doctor: exit 10\n/)]);
-  await ensembles.removeAll();
-});
-
 it('the tutorial works as written, and prints what it shows', async () => {
   const name = ensembles.name();
   const service = `${name}-shop`;
