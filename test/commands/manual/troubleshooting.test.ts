@@ -80,7 +80,8 @@ const CHECKS: Readonly<Partial<Record<string, EntryCheck>>> = {
 };
 
 const NO_ENGINE = new Error('The engine must not be opened');
-const READ_ONLY_COMMAND = /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode (?:acl get|find))(?: |$)| --dry-run$/;
+const READ_ONLY_COMMAND =
+  /^zkd (?:doctor|cluster (?:status|df|top)|session ls|znode (?:acl get|find))(?: |$)| --dry-run$/;
 const COMMAND_BY_REMEDY: Readonly<Partial<Record<string, string>>> = {
   rebuild: 'zkd cluster up zk --rebuild ',
   heap: 'zkd cluster up zk --heap ',

@@ -1,7 +1,7 @@
 /**
  * Rolls a file out to containers, a limited number at a time. Each container must become healthy before the next one is
- * updated, and the delivery stops after a failure. Containers that are starting or crashing are not checked, so they get
- * the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
+ * updated, and the delivery stops after a failure. Containers that are starting or crashing are not checked, so they
+ * get the file only after another container has been healthy with it. If necessary, one of them tries it as a canary.
  */
 import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';

@@ -85,7 +85,7 @@ export async function planContainers(
   checkNoneReplaced(plan, existing);
   if (plan.surplus.length > 0)
     context.observer.warn(
-      `The service has more containers than --replicas ${request.replicas}. These are left unchanged: ${plan.surplus.join(', ')}`,
+      `The service has more containers than the requested ${request.replicas}. The extra ones are left unchanged: ${plan.surplus.join(', ')}`,
     );
   if (plan.outdated.length > 0) {
     context.observer.warn(
