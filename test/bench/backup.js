@@ -57,8 +57,8 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
         const name = `cluster backup --no-verify, ${count} znodes`;
         return compareSeveral({
           comparisons: [
-            { name, baseline: 'docker cp of the two folders', limit: 1.6 },
-            { name, baseline: 'docker cp of the two folders, through gzip', limit: 0.7 },
+            { name, baseline: 'docker cp of the two folders', goal: 1.6 },
+            { name, baseline: 'docker cp of the two folders, through gzip', goal: 0.8 },
           ],
           rounds: rounds(5),
           async measure() {
@@ -87,7 +87,7 @@ export function backupBenches({ ensemble, rounds, nodes, zkdScript }) {
           name: `cluster restore, ${count} znodes`,
           baseline: 'three bare starts with this data',
           rounds: rounds(3),
-          limit: 1.5,
+          goal: 1.5,
           measureBaseline: () => measureBareStarts(ensemble.containers, PORTS),
           async measureSubject() {
             const tookMs = await zkd('restore', file, RESTORED, '--client-port', 'auto', '--timeout', '5m');

@@ -11,6 +11,7 @@ import { engineRestartBenches } from './engine-restart.js';
 import { ensembleBenches } from './ensembles.js';
 import { explorationBenches } from './exploration.js';
 import { historyBenches } from './history.js';
+import { inspectionBenches } from './inspection.js';
 import { kubernetesBenches } from './kubernetes.js';
 import { PREFIX } from './leftovers.js';
 import { lockBenches } from './locks.js';
@@ -59,6 +60,7 @@ export function allBenches({ image, ...options }) {
     registryBenches,
     engineRestartBenches,
     lockBenches,
+    inspectionBenches,
     configBenches,
     deliveryBenches,
     uiBenches,

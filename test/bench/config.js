@@ -79,7 +79,7 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
         await zkd('apply', writeKeys(folder, 'bench', KEYS, 'first').yaml, '--yes');
         return compareSeveral({
           comparisons: [
-            { name: `config apply, ${KEYS} keys`, baseline: 'kazoo, one set after the other', limit: 1 / 3 },
+            { name: `config apply, ${KEYS} keys`, baseline: 'kazoo, one set after the other', goal: 1 / 3 },
           ],
           rounds: rounds(5),
           async measure() {
@@ -103,9 +103,9 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
               name: `config watch, ${WATCHED} keys, idle`,
               baseline: '1% of a CPU',
               unit: 'ms a minute',
-              limit: 1,
+              goal: 1,
             },
-            { name: `config watch, ${WATCHED} keys, memory`, baseline: 'its goal', unit: 'MB', limit: 1 },
+            { name: `config watch, ${WATCHED} keys, memory`, baseline: 'its goal', unit: 'MB', goal: 1 },
           ],
           rounds: rounds(1),
           isWarm: true,

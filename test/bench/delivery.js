@@ -18,7 +18,7 @@ const FILE = '/tmp/app.env';
 const PROGRAM = `trap "cat ${FILE}" HUP; sleep infinity & while :; do wait; done`;
 const SYNC = ['config', 'sync', 'bench', '--target', `${CONTAINER}:${FILE}`, '--signal', 'HUP', '--watch'];
 const CHANGES = 25;
-const LIMIT = 2;
+const GOAL = 2;
 const RELOAD_TIMEOUT_MS = 30_000;
 const env = { ZKD_CONNECT: HOSTS, ZKD_CLUSTER: '', CI: '' };
 
@@ -81,7 +81,7 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
           byHand.push(await time(`hand${round}`, copyAndSignal));
         }
         return [
-          summarize('median', median, byHand, byZkd, LIMIT),
+          summarize('median', median, byHand, byZkd, GOAL),
           summarize('slowest', slowest, byHand, byZkd),
           summarize('median with --settle 1ms', median, byHand, withoutSettling),
         ];
@@ -99,7 +99,7 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
 
 const slowest = (values) => Math.max(...values);
 
-function summarize(kind, pick, baseline, subject, limit) {
+function summarize(kind, pick, baseline, subject, goal) {
   const baselineMedian = pick(baseline);
   const subjectMedian = pick(subject);
   return {
@@ -110,8 +110,7 @@ function summarize(kind, pick, baseline, subject, limit) {
     baselineMedian,
     subjectMedian,
     ratio: subjectMedian / baselineMedian,
-    limit,
-    met: subjectMedian / baselineMedian <= (limit ?? Infinity),
+    goal,
     samples: { baseline, subject },
   };
 }

@@ -99,8 +99,8 @@ export function distantBenches({ image, nodes, rounds, zkdScript }) {
       for (const [name, task] of Object.entries(tasksIn(folder))) {
         const baseline = 'kazoo, 500 requests in flight';
         const comparisons = [
-          { name: `${name}, ${count} znodes at ${ROUND_TRIP_MS} ms`, baseline, limit: 0.5 },
-          { name: `another client's 99th percentile during ${name}`, baseline, limit: 1 },
+          { name: `${name}, ${count} znodes at ${ROUND_TRIP_MS} ms`, baseline, goal: 0.5 },
+          { name: `another client's 99th percentile during ${name}`, baseline, goal: 1 },
         ];
         const measure = async () => {
           if (task.removes) server = await startServer(folder, count);

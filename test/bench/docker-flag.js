@@ -5,25 +5,33 @@ import { compare, timeProcess } from './measure.js';
 const CONTAINER = `${PREFIX}-unpublished`;
 const docker = (...args) => timeProcess('docker', args, {});
 
+/** Calls `work` with the flags that select a new server, and a function that times zkCli.sh in its container. */
+export async function withUnpublishedServer({ zkd, image }, work) {
+  const target = ['--docker', CONTAINER];
+  const zkCli = (...args) => docker('exec', CONTAINER, 'zkCli.sh', '-waitforconnection', ...args);
+  await docker('run', '--detach', '--name', CONTAINER, image);
+  try {
+    await zkd('cluster', 'wait', ...target);
+    return await work({ target, zkCli });
+  } finally {
+    await docker('rm', '--force', '--volumes', CONTAINER);
+  }
+}
+
 /** Returns the benchmark of `--docker`. benches.js describes the parameter. */
 export function dockerFlagBenches({ zkd, rounds, image }) {
   return {
-    async 'get-docker'() {
-      await docker('run', '--detach', '--name', CONTAINER, image);
-      try {
-        await zkd('cluster', 'wait', '--docker', CONTAINER);
-        await zkd('znode', 'create', '/app', 'value', '--docker', CONTAINER);
-        return await compare({
+    'get-docker': () =>
+      withUnpublishedServer({ zkd, image }, async ({ target, zkCli }) => {
+        await zkd('znode', 'create', '/app', 'value', ...target);
+        return compare({
           name: 'zkd znode get --docker',
           baseline: 'docker exec zkCli.sh get',
-          limit: 0.35,
+          goal: 0.35,
           rounds: rounds(10),
-          measureSubject: () => zkd('znode', 'get', '/app', '--docker', CONTAINER),
-          measureBaseline: () => docker('exec', CONTAINER, 'zkCli.sh', '-waitforconnection', 'get', '/app'),
+          measureSubject: () => zkd('znode', 'get', '/app', ...target),
+          measureBaseline: () => zkCli('get', '/app'),
         });
-      } finally {
-        await docker('rm', '--force', '--volumes', CONTAINER);
-      }
-    },
+      }),
   };
 }

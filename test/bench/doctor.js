@@ -57,7 +57,7 @@ export const doctorBenches = ({ ensemble: { up, name, containers }, image, zkd, 
         name: `doctor, project with ${APPLICATIONS} talkative containers`,
         // For metrics, the doctor neither reads the applications nor searches for earlier data.
         baseline: 'the checks of the server alone',
-        limit: 1.5,
+        goal: 1.5,
         rounds: rounds(5),
         measureBaseline: () => zkd('doctor', '--docker', project, '--output', 'prometheus'),
         measureSubject: () => zkd('doctor', '--docker', project),

@@ -44,7 +44,7 @@ async function measureRestarts(engine, zkdScript, rounds) {
   return compare({
     name: "the engine's return to record",
     baseline: 'the goal',
-    limit: 1,
+    goal: 1,
     rounds,
     measureBaseline: () => GOAL_MS,
     async measureSubject() {

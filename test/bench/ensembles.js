@@ -22,7 +22,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
         return await compareSeveral({
           comparisons: [
             { name: 'cluster up --size 3', baseline: 'docker compose up --wait' },
-            { name: 'cluster down', baseline: 'docker compose down', limit: 0.85 },
+            { name: 'cluster down', baseline: 'docker compose down', goal: 0.85 },
             { name: 'cluster up --size 3', baseline: 'docker compose up --wait, tuned as zkd does' },
             { name: 'cluster down', baseline: 'docker compose down, tuned as zkd does' },
           ],
@@ -46,7 +46,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
         baseline: 'three bare engine starts',
         subject: 'zkd cluster up',
         rounds: rounds(10),
-        limit: 1.1,
+        goal: 1.1,
         measureBaseline: () => measureBareEngine(image, [24191, 24192, 24193]),
         async measureSubject() {
           const tookMs = await up();
@@ -82,7 +82,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
           baseline: 'three bare restarts',
           subject: 'zkd cluster up --heap',
           rounds: rounds(5),
-          limit: 1.2,
+          goal: 1.2,
           measureBaseline: () => measureBareRestarts(containers, [24181, 24182, 24183]),
           measureSubject: () =>
             zkd('cluster', 'up', name, '--quiet', '--heap', `${(heap = heap === 256 ? 257 : 256)}m`),
@@ -99,7 +99,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
           baseline: 'zkd cluster ps',
           subject: 'zkd cluster status',
           rounds: rounds(20),
-          limit: 1.5,
+          goal: 1.5,
           measureBaseline: () => zkd('cluster', 'ps', name),
           measureSubject: () => zkd('cluster', 'status', name),
         });
@@ -113,7 +113,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
         baseline: 'node -e 0',
         subject: 'zkd --version',
         rounds: rounds(20),
-        limit: 3,
+        goal: 3,
         measureBaseline: bareNode,
         measureSubject: () => zkd('--version'),
       }),
@@ -125,7 +125,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
           baseline: 'node -e 0',
           subject: 'zkd cluster ps',
           rounds: rounds(20),
-          limit: 5,
+          goal: 5,
           startMs: 50,
           measureBaseline: bareNode,
           measureSubject: () => zkd('cluster', 'ps', name),
@@ -142,7 +142,7 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
           baseline: 'zkd cluster ps',
           subject: 'zkd cluster up',
           rounds: rounds(20),
-          limit: 1.4,
+          goal: 1.4,
           measureBaseline: () => zkd('cluster', 'ps', name),
           measureSubject: () => zkd('cluster', 'up', name, '--quiet'),
         });

@@ -37,7 +37,7 @@ export function explorationBenches({ ensemble, rounds, zkdScript }) {
             name: '1,000 piped reads in znode shell',
             baseline: `zkCli.sh, ${zkCli.location}`,
             rounds: rounds(10),
-            limit: 0.3,
+            goal: 0.3,
             measureBaseline: () => zkCli.run([], reads),
             measureSubject: () => zkd(['znode', 'shell'], reads),
           });
@@ -54,7 +54,7 @@ export function explorationBenches({ ensemble, rounds, zkdScript }) {
           name: 'completion of a path, 10 of 1,000 children',
           baseline: 'zkd znode get',
           rounds: rounds(20),
-          limit: 1.2,
+          goal: 1.2,
           measureBaseline: () => zkd(['znode', 'get', `${partial}0`], { isComplete: (stdout) => stdout === DATA }),
           measureSubject: () => zkd(args, { isComplete: (stdout) => stdout.split(partial).length - 1 === 10 }),
         });

@@ -59,7 +59,7 @@ export const historyBenches = ({ image, rounds, zkdScript }) => ({
           {
             name: `znode history, ${count} transactions, most memory`,
             baseline: 'its goal',
-            limit: 1,
+            goal: 1,
             unit: 'MB',
           },
         ],
@@ -73,7 +73,7 @@ export const historyBenches = ({ image, rounds, zkdScript }) => ({
         name: `znode history, ${MILLION} transactions`,
         baseline: 'TxnLogToolkit with grep',
         rounds: rounds(3),
-        limit: 0.333,
+        goal: 0.333,
         measureBaseline: () => timeProcess('docker', ['exec', container, 'bash', '-c', toolkit]),
         measureSubject: () => timeProcess(process.execPath, args),
       });

@@ -25,6 +25,7 @@ export function findKazoo() {
     /** Returns the command line of a script, for scripts that take their own measurements. */
     command: (script) => ['env', `PYTHONPATH=${env.PYTHONPATH}`, python, '-B', `${scripts}${script}`],
     get: (hosts, path) => run('get.py', hosts, path),
+    children: (hosts, path) => run('children.py', hosts, path),
     lockRun: (...args) => run('lock_run.py', ...args),
     setKeys: (...args) => run('set_keys.py', ...args),
     seed: (...args) => run('seed.py', ...args),

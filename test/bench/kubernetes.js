@@ -33,7 +33,7 @@ export function kubernetesBenches({ rounds, nodes, zkdScript }) {
       name: 'cluster status --kube',
       baseline: 'kubectl exec POD -- true',
       rounds: rounds(10),
-      limit: 6,
+      goal: 6,
       measureBaseline: () => timeProcess('kubectl', ['exec', '--namespace=prod', pod, '--', 'true'], env),
       measureSubject: () => timeProcess(process.execPath, zkdArgs('status'), env),
     });
@@ -43,7 +43,7 @@ export function kubernetesBenches({ rounds, nodes, zkdScript }) {
       name: `cluster backup --kube, ${count} znodes`,
       baseline: 'kubectl cp of the data folder',
       rounds: rounds(5),
-      limit: 0.5,
+      goal: 0.5,
       measureBaseline() {
         const copy = join(folder, 'copy');
         rmSync(copy, { recursive: true, force: true });
@@ -75,7 +75,7 @@ export function kubernetesBenches({ rounds, nodes, zkdScript }) {
         await fill(zooKeeper.address, 9 * tenth, '/more');
         const large = await measurePeak(zooKeeper);
         const name = `cluster backup --kube, ${10 * tenth} znodes, most memory`;
-        const comparisons = [{ name, baseline: 'a tenth of them', unit: 'MB', limit: 1.5 }];
+        const comparisons = [{ name, baseline: 'a tenth of them', unit: 'MB', goal: 1.5 }];
         return compareSeveral({ comparisons, rounds: 1, isWarm: true, measure: () => [small, large] });
       }),
   };

@@ -48,9 +48,9 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
         const timesOf = async (client) => readTimes(programs[client], [HOSTS, `/bench-${client}`, String(TURNS)]);
         return compareSeveral({
           comparisons: [
-            { name: 'a free lock, acquired and released', baseline: 'kazoo', limit: 1 },
+            { name: 'a free lock, acquired and released', baseline: 'kazoo', goal: 1 },
             { name: 'a free lock, acquired and released', baseline: 'Curator' },
-            { name: 'a lock handed to the next waiter', baseline: 'kazoo', limit: 1 },
+            { name: 'a lock handed to the next waiter', baseline: 'kazoo', goal: 1 },
             { name: 'a lock handed to the next waiter', baseline: 'Curator' },
           ],
           rounds: rounds(5),
@@ -73,7 +73,7 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
           name: 'zkd lock run -- true',
           baseline: 'a kazoo script',
           rounds: rounds(20),
-          limit: 0.9,
+          goal: 0.9,
           measureBaseline: () => kazoo.lockRun(HOSTS, '/bench-kazoo', 'true'),
           measureSubject: () => zkd('run', '/bench-zkd', '--quiet', '--', 'true'),
         }),

@@ -62,7 +62,7 @@ export function median(values) {
 
 /**
  * Runs the baseline and the subject alternately for `rounds` rounds after one warm-up round, and returns the result.
- * The optional `limit` is the highest acceptable ratio.
+ * The optional `goal` is the ratio that zkd aims for.
  */
 export async function compare({ measureBaseline, measureSubject, ...comparison }) {
   const measure = async () => [await measureBaseline(), await measureSubject()];
@@ -89,15 +89,14 @@ export async function compareSeveral({ comparisons, rounds, measure, isWarm = fa
     const figures = { baselineMedian: median(baseline), subjectMedian: median(subject) };
     const ratio = figures.subjectMedian / figures.baselineMedian;
     // `startMs` is the time that the startup of oclif may add to a short command.
-    const limit = comparison.limit && comparison.limit + (comparison.startMs ?? 0) / figures.baselineMedian;
+    const goal = comparison.goal && comparison.goal + (comparison.startMs ?? 0) / figures.baselineMedian;
     return {
       unit: 'ms',
       ...comparison,
       rounds,
       ...figures,
       ratio,
-      limit,
-      met: ratio <= (limit ?? Infinity),
+      goal,
       samples: samples[index],
     };
   });
@@ -114,7 +113,7 @@ export async function peakMegabytes(folder, args, env = {}) {
 /** Compares a measurement with a fixed goal. */
 export const against = (name, goal, rounds, measure, unit = 'ms') =>
   compareSeveral({
-    comparisons: [{ name, baseline: 'its goal', limit: 1, unit }],
+    comparisons: [{ name, baseline: 'its goal', goal: 1, unit }],
     rounds,
     isWarm: true,
     measure: async () => [goal, await measure()],

@@ -105,7 +105,7 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
         return compareSeveral({
           comparisons: [
             { name, baseline },
-            { name: 'the same, less its time without containers', baseline, limit: 1.5 },
+            { name: 'the same, less its time without containers', baseline, goal: 1.5 },
           ],
           rounds: rounds(9),
           async measure() {
@@ -174,15 +174,14 @@ async function waitForNode(session, path, shouldExist) {
   }
 }
 
-/** Returns the rows that compare the record with the engine's event: the median, with a limit, and the slowest. */
+/** Returns the rows that compare the record with the engine's event: the median, with a goal, and the slowest. */
 function summarize(name, samples) {
   const sortedTimes = (which) => samples.map((sample) => sample[which]).sort((a, b) => a - b);
-  const row = (kind, pick, limitMs) => {
+  const row = (kind, pick, allowedMs) => {
     const baselineMedian = pick(sortedTimes('event'));
     const subjectMedian = pick(sortedTimes('record'));
-    const limit = limitMs === undefined ? undefined : (baselineMedian + limitMs) / baselineMedian;
+    const goal = allowedMs === undefined ? undefined : (baselineMedian + allowedMs) / baselineMedian;
     const ratio = subjectMedian / baselineMedian;
-    const met = ratio <= (limit ?? Infinity);
     return {
       unit: 'ms',
       name: `${name}, ${kind}`,
@@ -191,8 +190,7 @@ function summarize(name, samples) {
       baselineMedian,
       subjectMedian,
       ratio,
-      limit,
-      met,
+      goal,
       samples,
     };
   };

@@ -57,6 +57,6 @@ export async function compareRescue({ node, pods, dataFolder, address, folder, e
   const isComplete = (output) => output.includes('serve the recovered data');
   const runMs = await timeProcess('bash', ['recover.sh'], env, { input: 'yes\nyes\n', isComplete });
   const name = `cluster rescue --kube and its runbook, ${megabytesOf(nodes)} MB`;
-  const comparisons = [{ name, baseline: "kubectl cp of one pod's data folder", limit: 12 }];
+  const comparisons = [{ name, baseline: "kubectl cp of one pod's data folder", goal: 12 }];
   return compareSeveral({ comparisons, rounds: 1, isWarm: true, measure: () => [median(copies), writeMs + runMs] });
 }

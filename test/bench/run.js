@@ -1,7 +1,7 @@
-// npm run bench [-- --only NAME,... --rounds N --nodes N]: compares zkd with the alternatives in a single run. Prints
-// each result as soon as it is available, as a row of a table, and saves all samples in test-results/bench.json.
-// A missed limit is shown but does not fail the run, because timings on a shared machine are unreliable. Exits with
-// code 1 if something could not be measured at all.
+// npm run bench [-- --only NAME,... --rounds N --nodes N --accept]: compares zkd with the alternatives in a single run.
+// Prints each result as soon as it is available, as a row of a table, and saves all samples in test-results/bench.json.
+// A missed limit or goal is shown but does not fail the run, because timings on a shared machine are unreliable.
+// --accept rewrites the limits of the measured rows. Exits with code 1 if something could not be measured at all.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,12 +13,14 @@ import { parseArgs } from 'node:util';
 import { IMAGE } from '../support/images.js';
 import { allBenches } from './benches.js';
 import { removeLeftovers } from './leftovers.js';
+import { acceptRows, withLimits } from './limits.js';
 
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
     rounds: { type: 'string' },
     nodes: { type: 'string' },
+    accept: { type: 'boolean' },
     image: { type: 'string', default: IMAGE },
   },
 });
@@ -55,12 +57,17 @@ function amount(value, unit) {
   return `${value.toFixed(value < 10 ? 1 : 0)} ${unit}`;
 }
 
-const printRow = (...cells) => console.log(`| ${cells.join(' | ')} |`.replace('|  |', '| |'));
+const printRow = (...cells) => console.log(`| ${cells.join(' | ')} |`.replaceAll('|  ', '| '));
 
-function printResult({ name, baseline, rounds, baselineMedian, subjectMedian, unit, ratio, limit, met }) {
+function formatBound(bound, ratio, wordIfAbove) {
+  if (bound === undefined) return '';
+  return ratio > bound ? `${bound.toFixed(2)}, ${wordIfAbove}` : bound.toFixed(2);
+}
+
+function printResult({ name, baseline, rounds, baselineMedian, subjectMedian, unit, ratio, limit, goal }) {
   const medians = [baselineMedian, subjectMedian].map((value) => amount(value, unit));
-  const goal = limit ? `${limit.toFixed(2)}${met ? '' : ', missed'}` : '';
-  printRow(name, baseline, rounds, ...medians, ratio.toFixed(2), goal);
+  const bounds = [formatBound(limit, ratio, 'REGRESSION'), formatBound(goal, ratio, 'missed')];
+  printRow(name, baseline, rounds, ...medians, ratio.toFixed(2), ...bounds);
 }
 
 const known = Object.keys(allBenches(options));
@@ -75,13 +82,15 @@ mkdirSync(reports, { recursive: true });
 console.log(
   `${cpus().length} cores of ${cpus()[0].model}, Node ${process.version}, ${options.image} without class-data archives\n`,
 );
-printRow('what', 'against', 'rounds', 'baseline', 'zkd', 'ratio', 'limit');
-printRow(...Array.from({ length: 7 }, () => '---'));
+printRow('what', 'against', 'rounds', 'baseline', 'zkd', 'ratio', 'limit', 'goal');
+printRow(...Array.from({ length: 8 }, () => '---'));
 const results = [];
 for (const name of names) {
   const figures = await measure(name);
-  for (const result of figures ?? []) printResult(result);
-  results.push(...(figures ?? []));
+  const rows = withLimits(name, figures ?? []);
+  for (const row of rows) printResult(row);
+  results.push(...rows);
+  if (figures && options.accept) acceptRows(name, figures);
   writeFileSync(join(reports, 'bench.json'), `${JSON.stringify(results, null, 2)}\n`);
   if (interruption.signal.aborted) process.exit(128 + constants.signals[interruption.signal.reason]);
   if (figures) continue;

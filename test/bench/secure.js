@@ -67,8 +67,8 @@ export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
     secure: () =>
       compareSeveral({
         comparisons: [
-          { name: 'cluster up --secure', baseline: 'plain', limit: 2 },
-          { name: 'znode get --cluster, secure', baseline: 'plain', limit: 2 },
+          { name: 'cluster up --secure', baseline: 'plain', goal: 2 },
+          { name: 'znode get --cluster, secure', baseline: 'plain', goal: 2 },
         ],
         rounds: rounds(5),
         async measure() {
@@ -80,7 +80,7 @@ export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
     convert: () =>
       compareSeveral({
         comparisons: [
-          { name: 'longest pause of a writer in a conversion', baseline: 'in a rolling restart', limit: 1.2 },
+          { name: 'longest pause of a writer in a conversion', baseline: 'in a rolling restart', goal: 1.2 },
         ],
         rounds: rounds(3),
         isWarm: true,

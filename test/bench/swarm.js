@@ -102,8 +102,8 @@ export const swarmBenches = ({ rounds, image }) => ({
     onSwarm(image, (run) =>
       compareSeveral({
         comparisons: [
-          { name: 'cluster up --swarm', baseline: 'docker stack deploy, tuned as zkd does', limit: 1.2 },
-          { name: 'a changed heap, three hosts', baseline: 'its goal', limit: 1 },
+          { name: 'cluster up --swarm', baseline: 'docker stack deploy, tuned as zkd does', goal: 1.2 },
+          { name: 'a changed heap, three hosts', baseline: 'its goal', goal: 1 },
         ],
         rounds: rounds(3),
         measure: () => createAndChange(image, run),

@@ -48,7 +48,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
       await timeUntil('first', () => show('znodes?path=/many'));
       const change = (text) => timeUntil(text, () => session.set('/many', Buffer.from(text)));
       figures.push(await against('ui, a change of a znode', 300, rounds(20), () => change(crypto.randomUUID())));
-      const memory = { name: 'ui, memory after 400 reloads', baseline: 'after 200', limit: 1.1, unit: 'MB' };
+      const memory = { name: 'ui, memory after 400 reloads', baseline: 'after 200', goal: 1.1, unit: 'MB' };
       figures.push(
         await compareSeveral({
           comparisons: [memory],

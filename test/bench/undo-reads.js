@@ -122,9 +122,9 @@ export const undoReadBenches = ({ image, nodes, rounds, zkd, zkdScript }) => ({
     const title = 'undo with 2 GB of older logs';
     return compareSeveral({
       comparisons: [
-        { name: `${title}, transferred`, baseline: 'the needed snapshot and logs', limit: 1.2, unit: 'MB' },
-        { name: title, baseline: 'with 200 MB', limit: 1.3 },
-        { name: `${title}, most memory`, baseline: 'with 200 MB', limit: 1.1, unit: 'MB' },
+        { name: `${title}, transferred`, baseline: 'the needed snapshot and logs', goal: 1.2, unit: 'MB' },
+        { name: title, baseline: 'with 200 MB', goal: 1.3 },
+        { name: `${title}, most memory`, baseline: 'with 200 MB', goal: 1.1, unit: 'MB' },
       ],
       rounds: rounds(5),
       async measure() {

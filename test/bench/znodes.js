@@ -45,7 +45,7 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
    */
   const treeBench = (
     name,
-    limit,
+    goal,
     { needsExports = false, prepare = () => undefined, operate, cleanUp = () => undefined },
   ) =>
     within(async ({ kazoo, seed, folder }) => {
@@ -79,8 +79,8 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
       };
       return compareSeveral({
         comparisons: [
-          { name: `${name}, ${count} znodes`, baseline: 'kazoo, one request after the other', limit },
-          { name: `${name}, ${count} znodes`, baseline: 'kazoo, 500 requests in flight', limit: 1 },
+          { name: `${name}, ${count} znodes`, baseline: 'kazoo, one request after the other', goal },
+          { name: `${name}, ${count} znodes`, baseline: 'kazoo, 500 requests in flight', goal: 1 },
         ],
         rounds: rounds(1),
         // Creating the tree has warmed up the servers, and a round takes long.
@@ -108,13 +108,13 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
             await compare({
               ...common,
               baseline: `zkCli.sh get, ${zkCli.location}`,
-              limit: 0.35,
+              goal: 0.35,
               measureBaseline: () => zkCli.run(['get', path]),
             }),
             await compare({
               ...common,
               baseline: 'a kazoo script',
-              limit: 0.9,
+              goal: 0.9,
               measureBaseline: () => kazoo.get(HOSTS, path),
             }),
           ];
@@ -199,14 +199,14 @@ export function znodeBenches({ ensemble, rounds, nodes, zkdScript }) {
           const comparison = {
             name: `znode ${name}, ${many} znodes, most memory`,
             baseline: 'its goal',
-            limit: 1,
+            goal: 1,
             unit: 'MB',
           };
           figures.push(
             ...(await compareSeveral({ ...single, comparisons: [comparison], measure: () => [MAX_MB, peak] })),
           );
         }
-        const growth = { name: 'znode export, most memory', baseline: `export of ${fewer} znodes`, limit: 1.1 };
+        const growth = { name: 'znode export, most memory', baseline: `export of ${fewer} znodes`, goal: 1.1 };
         const measure = async () => [
           await peakOf(folder, 'export', '/fewer', file),
           await peakOf(folder, 'export', TREE, file),

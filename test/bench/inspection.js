@@ -1,0 +1,83 @@
+// Measures `lock inspect` and `containers ls` at their usual size: one held lock, and two containers. The other tools
+// only list and read the znodes. zkd also finds the holder's connection and the state of the containers.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { openSlowLink } from '../support/slow-link.js';
+import { withUnpublishedServer } from './docker-flag.js';
+import { findKazoo } from './kazoo.js';
+import { PREFIX } from './leftovers.js';
+import { compare, timeProcess } from './measure.js';
+
+const PORTS = [24181, 24182, 24183];
+const ROUND_TRIP_MS = 50;
+const LOCK = '/lock';
+const SERVICE = `${PREFIX}-web`;
+const env = { ZKD_CLUSTER: '', CI: '' };
+
+const hostsAt = (ports) => ports.map((port) => `127.0.0.1:${port}`).join();
+
+/** Returns the benchmarks of inspection. benches.js describes the parameter, and run.js ends the processes. */
+export function inspectionBenches({ ensemble, zkd, zkdScript, rounds, image }) {
+  const cluster = ['--cluster', ensemble.name];
+
+  /** Starts a command that keeps running, and waits for its first output. */
+  async function start(...args) {
+    const options = { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'ignore'] };
+    const child = spawn(process.execPath, [zkdScript, ...args], options);
+    await once(child.stdout, 'data', { signal: AbortSignal.timeout(30_000) });
+  }
+
+  const holdLock = (target) => start('lock', 'run', LOCK, ...target, '--', 'sh', '-c', 'echo held; exec sleep 600');
+  const timeZkd = (args, expected) =>
+    timeProcess(process.execPath, [zkdScript, ...args], env, { isComplete: (stdout) => stdout.includes(expected) });
+  const inspectLock = (target) => timeZkd(['lock', 'inspect', LOCK, ...target], 'exclusive');
+
+  return {
+    async inspect() {
+      const kazoo = findKazoo();
+      await ensemble.up();
+      await holdLock(cluster);
+      const replicas = ['--service', SERVICE, '--port', '80', '--replicas', '2'];
+      await zkd('containers', 'run', ...cluster, ...replicas, image, '--', 'sleep', '600');
+      await start('containers', 'agent', '--explicit', '--json', ...cluster);
+      const links = await Promise.all(PORTS.map((port) => openSlowLink({ host: '127.0.0.1', port }, ROUND_TRIP_MS)));
+      const distant = hostsAt(links.map(({ port }) => port));
+      const common = { baseline: 'a kazoo script', rounds: rounds(20) };
+      return [
+        await compare({
+          ...common,
+          name: 'zkd lock inspect --cluster',
+          goal: 1.6,
+          measureBaseline: () => kazoo.children(hostsAt(PORTS), LOCK),
+          measureSubject: () => inspectLock(cluster),
+        }),
+        await compare({
+          ...common,
+          name: `zkd lock inspect --connect, at ${ROUND_TRIP_MS} ms`,
+          goal: 1.8,
+          measureBaseline: () => kazoo.children(distant, LOCK),
+          measureSubject: () => inspectLock(['--connect', distant]),
+        }),
+        await compare({
+          ...common,
+          name: 'zkd containers ls --cluster',
+          goal: 1.7,
+          measureBaseline: () => kazoo.children(hostsAt(PORTS), `/docker/${SERVICE}`),
+          measureSubject: () => timeZkd(['containers', 'ls', ...cluster], `${SERVICE}-2`),
+        }),
+      ];
+    },
+    'inspect-docker': () =>
+      withUnpublishedServer({ zkd, image }, async ({ target, zkCli }) => {
+        await holdLock(target);
+        return compare({
+          name: 'zkd lock inspect --docker',
+          baseline: 'docker exec zkCli.sh ls',
+          goal: 0.65,
+          rounds: rounds(10),
+          measureBaseline: () => zkCli('ls', LOCK),
+          measureSubject: () => inspectLock(target),
+        });
+      }),
+  };
+}
